@@ -115,7 +115,7 @@ let frameworkTargets: [Target] = [
             "BrokerPrimitives", "BrokerWire", "BrokerPluginAPI", "BrokerCLibrary", "BrokerWorld", nioCore, nioPosix,
             nioTLS,
         ]),
-    framework("Edges/Metrics"),
+    framework("Edges/Metrics", ["BrokerPrimitives"]),
     framework("Edges/HTTP", [nioCore, nioPosix, nioHTTP1, nioWebSocket]),
 
     framework("Shell/Files", inC: true),

@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPluginTesting

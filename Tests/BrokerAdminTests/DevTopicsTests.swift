@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import BrokerClient
 import NIOCore
 import Testing

@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import Testing
 
 @testable import BrokerAdmin

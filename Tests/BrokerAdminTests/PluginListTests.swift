@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import BrokerPluginAPI
 import Testing
 

@@ -117,7 +117,7 @@ struct LogDirectoryTests {
             for entry in try storage.list(String(directory.dropLast())) where !entry.isDirectory {
                 let problems = try inspector.inspect(directory + entry.name) { line in
                     kinds[line.kind, default: 0] += 1
-                    #expect(line.json.hasPrefix(#"{"kind":"\#(line.kind)""#))
+                    #expect("\(line.json)".hasPrefix(#"{"kind":"\#(line.kind)""#))
                 }
                 #expect(problems == 0, "\(entry.name)")
             }

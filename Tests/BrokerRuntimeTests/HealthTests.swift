@@ -34,7 +34,7 @@ struct HealthTests {
         let report = standing { $0.others = [HealthCheck("groups", isOK: false, "say \"why\"\n")] }
         #expect(
             report.json(isVerbose: false)
-                == #"{"status":"unavailable","checks":[{"name":"groups","ok":false,"detail":"say \"why\"\u000a"}]}"#)
+                == #"{"status":"unavailable","checks":[{"name":"groups","ok":false,"detail":"say \"why\"\n"}]}"#)
         #expect(report.json(isVerbose: true).contains(#"{"name":"controller","ok":true,"#))
     }
 

@@ -1,3 +1,5 @@
+internal import BrokerPrimitives
+
 extension MetricsPage {
     /// The page as a request of OpenTelemetry's protocol in JSON (OTLP 1, `ExportMetricsServiceRequest`).
     ///
@@ -21,9 +23,9 @@ extension MetricsPage {
                 case .histogram: #""histogram":{"aggregationTemporality":2,\#(data)}"#
                 case .summary: #""summary":{\#(data)}"#
                 }
-            let unit = metric.unit.map { #""unit":\#(JSONText.quoted(Self.code(of: $0))),"# } ?? ""
+            let unit = metric.unit.map { #""unit":\#(JSONValue.string(Self.code(of: $0))),"# } ?? ""
             return
-                #"{"name":\#(JSONText.quoted(metric.name)),"description":\#(JSONText.quoted(metric.help)),\#(unit)\#(typed)}"#
+                #"{"name":\#(JSONValue.string(metric.name)),"description":\#(JSONValue.string(metric.help)),\#(unit)\#(typed)}"#
         }
         let owner = Self.attributes(resource.map { ($0.name, $0.value) })
         let scope = #"{"scope":{"name":"broker"},"metrics":[\#(metrics.joined(separator: ","))]}"#
@@ -31,7 +33,7 @@ extension MetricsPage {
     }
 
     private static func attributes(_ pairs: some Sequence<(String, String)>) -> String {
-        let all = pairs.map { #"{"key":\#(JSONText.quoted($0)),"value":{"stringValue":\#(JSONText.quoted($1))}}"# }
+        let all = pairs.map { #"{"key":\#(JSONValue.string($0)),"value":{"stringValue":\#(JSONValue.string($1))}}"# }
         return #""attributes":[\#(all.joined(separator: ","))]"#
     }
 

@@ -33,7 +33,9 @@ public enum FrameEncoder {
             writer.beginFrame()
             try writer.message(header, version: headerVersion)
             try writer.message(body, version: version)
-            do throws(WireError) { try writer.endFrame() } catch { throw error.inMessage(Body.messageName, version: version) }
+            do throws(WireError) { try writer.endFrame() } catch {
+                throw error.inMessage(Body.messageName, version: version)
+            }
             return EncodedBytes(bytes: writer.copy(), splices: writer.splices, errorCodes: writer.errorCodes)
         }
     }

@@ -1,3 +1,4 @@
+internal import BrokerPrimitives
 internal import ArgumentParser
 
 /// What to build for.

@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import BrokerCLibrary
 import ArgumentParser
 import BrokerPluginAPI

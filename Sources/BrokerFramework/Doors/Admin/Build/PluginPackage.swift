@@ -1,3 +1,5 @@
+import BrokerPrimitives
+
 /// What the manifest of a package says, as far as a broker with its plug-ins needs it.
 struct PluginPackage: Hashable, Sendable {
     struct Library: Hashable, Sendable {

@@ -1,3 +1,5 @@
+import BrokerPrimitives
+
 /// What a module declares, as the compiler tells it.
 enum SymbolGraph {
     /// The types that a broker can be assembled with, as `Module::Type`.

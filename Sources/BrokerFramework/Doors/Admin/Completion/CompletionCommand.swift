@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import ArgumentParser
 
 /// `broker completion`: prints what makes a shell complete this command's words.

@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import ArgumentParser
 import BrokerRuntime
 import Logging

@@ -1,3 +1,5 @@
+import BrokerPrimitives
+
 /// What one check of `broker doctor` found, and what to do about it.
 struct Finding: Hashable, Sendable {
     enum Verdict: String, Comparable, Sendable {

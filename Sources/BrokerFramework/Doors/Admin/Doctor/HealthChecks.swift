@@ -1,3 +1,4 @@
+internal import BrokerPrimitives
 internal import BrokerRuntime
 
 /// Judges what a running broker says of itself over HTTP.

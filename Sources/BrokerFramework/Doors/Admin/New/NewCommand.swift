@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import ArgumentParser
 
 /// `new`: packages to begin with.

@@ -1,3 +1,4 @@
+internal import BrokerPrimitives
 internal import BrokerClient
 internal import BrokerModel
 

@@ -1,3 +1,4 @@
+internal import BrokerPrimitives
 internal import BrokerModel
 
 /// The file of `kafka-reassign-partitions`, which says where partitions' replicas are to be.

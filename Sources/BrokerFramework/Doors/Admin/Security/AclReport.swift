@@ -1,3 +1,4 @@
+internal import BrokerPrimitives
 internal import BrokerPluginAPI
 
 /// ACLs for people and for programs.

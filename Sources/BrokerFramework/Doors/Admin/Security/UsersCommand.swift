@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import ArgumentParser
 import BrokerClient
 import BrokerPluginAPI

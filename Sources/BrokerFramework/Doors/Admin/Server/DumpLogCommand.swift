@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import ArgumentParser
 import BrokerCommitLog
 import BrokerMetadata
@@ -54,7 +55,7 @@ struct DumpLogCommand<Composition: BrokerComposition>: AsyncParsableCommand {
             inspector.decompress = { BatchAdmission(codecs: codecs).decompressed($0) }
             if Self.isMetadata(path) { inspector.describe = Self.describe }
             return try inspector.inspect(name) { line in
-                lines.line(output == .json ? line.json : line.text)
+                lines.line(output == .json ? "\(line.json)" : line.text)
             }
         } catch {
             throw CommandFailure("\(path): \(error)", kind: .inputOutput)

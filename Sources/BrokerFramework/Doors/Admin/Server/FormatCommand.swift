@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import BrokerMetadata
 import ArgumentParser
 import BrokerRuntime

@@ -1,3 +1,4 @@
+internal import BrokerPrimitives
 internal import BrokerWorld
 internal import Logging
 

@@ -1,3 +1,4 @@
+internal import BrokerPrimitives
 internal import ArgumentParser
 
 /// What kind of failure ends a command: a word for programs, and the exit code that belongs to it.

@@ -1,3 +1,4 @@
+internal import BrokerPrimitives
 internal import BrokerClient
 
 /// The answer of a command that deletes several things: a line for each; what failed is told as `Failures` does.

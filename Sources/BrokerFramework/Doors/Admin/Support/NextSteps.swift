@@ -1,3 +1,5 @@
+import BrokerPrimitives
+
 /// Commands that a user may want next.
 struct NextSteps {
     /// Each with a word on what it does; empty where the command says it.

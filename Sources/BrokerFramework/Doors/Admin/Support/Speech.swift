@@ -1,3 +1,4 @@
+internal import BrokerPrimitives
 internal import Synchronization
 
 /// How a command speaks to whoever reads standard error: in words, or in JSON where the answer is to be JSON.

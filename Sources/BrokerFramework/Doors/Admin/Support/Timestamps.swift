@@ -1,3 +1,4 @@
+internal import BrokerPrimitives
 internal import BrokerModel
 
 /// Points in time as people write them, without a calendar library: UTC, and the Gregorian calendar at all times.
@@ -130,4 +131,8 @@ enum Timestamps {
             return (isEast ? 1 : -1) * (hours * 60 + minutes)
         }
     }
+}
+
+extension JSONValue {
+    static func milliseconds(_ time: Timestamp) -> JSONValue { .integer(time.milliseconds) }
 }

@@ -25,14 +25,15 @@ package struct QuorumStateFile: Hashable, Sendable {
 
     /// Reads a file's content; nil if it is malformed or of a later version.
     package init?(_ bytes: ByteBuffer) {
-        guard let json = FlatJSON(bytes), let version = json.numbers["data_version"], version == 0 || version == 1,
-            let leader = json.numbers["leaderId"].flatMap({ Int32(exactly: $0) }),
-            let epoch = json.numbers["leaderEpoch"].flatMap({ Int32(exactly: $0) }),
-            let voted = json.numbers["votedId"].flatMap({ Int32(exactly: $0) })
+        guard let json = try? JSONParser.parse(bytes.readableBytesView), let version = json["data_version"]?.number,
+            version == 0 || version == 1,
+            let leader = json["leaderId"]?.number.flatMap({ Int32(exactly: $0) }),
+            let epoch = json["leaderEpoch"]?.number.flatMap({ Int32(exactly: $0) }),
+            let voted = json["votedId"]?.number.flatMap({ Int32(exactly: $0) })
         else { return nil }
         self.init(leaderID: leader, leaderEpoch: epoch, votedID: voted)
         guard version == 1 else { return }
-        guard let id = json.strings["votedDirectoryId"].flatMap({ KafkaUUID($0) }) else { return nil }
+        guard let id = json["votedDirectoryId"]?.text.flatMap({ KafkaUUID($0) }) else { return nil }
         votedDirectoryID = id
     }
 
@@ -53,7 +54,8 @@ package struct CleanShutdownFile: Hashable, Sendable {
     package init(brokerEpoch: Int64) { self.brokerEpoch = brokerEpoch }
 
     package init(_ bytes: ByteBuffer) {
-        brokerEpoch = FlatJSON(bytes).flatMap { $0.numbers["version"] == 0 ? $0.numbers["brokerEpoch"] : nil } ?? -1
+        let json = try? JSONParser.parse(bytes.readableBytesView)
+        brokerEpoch = (json?["version"]?.number == 0 ? json?["brokerEpoch"]?.number : nil) ?? -1
     }
 
     package var encoded: ByteBuffer { ByteBuffer(string: "{\"version\":0,\"brokerEpoch\":\(brokerEpoch)}") }

@@ -54,8 +54,11 @@ struct ConsoleDoor: Sendable {
 
     /// What the page must know before it can ask a broker.
     var facts: String {
-        let names = mechanisms.map { "\"\($0)\"" }.joined(separator: ",")
-        return "{\"node\":\(nodeID),\"mechanisms\":[\(names)],\"readOnly\":\(isReadOnly)}"
+        let facts: JSONValue = [
+            "node": .integer(nodeID), "mechanisms": .array(mechanisms.map(JSONValue.string)),
+            "readOnly": .bool(isReadOnly),
+        ]
+        return "\(facts)"
     }
 
     /// Where a broker of the cluster is reached, and whom its certificate is for.

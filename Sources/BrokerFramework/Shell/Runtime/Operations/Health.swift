@@ -1,4 +1,5 @@
 import BrokerMetrics
+import BrokerPrimitives
 
 /// One question about a broker's health, answered.
 package struct HealthCheck: Hashable, Sendable {
@@ -47,17 +48,16 @@ package struct HealthReport: Hashable, Sendable {
     /// The report as JSON. Checks that are fine are told only if `isVerbose`.
     package func json(isVerbose: Bool) -> String {
         let status = !isOK ? "unavailable" : checks.contains { $0.verdict == .degraded } ? "degraded" : "ok"
-        var members = ["\"status\":\(JSONText.quoted(status))"]
-        members += figures.map { "\(JSONText.quoted($0.name)):\($0.value)" }
+        var members = [JSONValue.Member(name: "status", value: .string(status))]
+        members += figures.map { .init(name: $0.name, value: .integer($0.value)) }
         let told = isVerbose ? checks : checks.filter { $0.verdict != .ok }
         if !told.isEmpty {
-            let rows = told.map { check in
-                "{\"name\":\(JSONText.quoted(check.name)),\"ok\":\(check.verdict == .ok),"
-                    + "\"detail\":\(JSONText.quoted(check.detail))}"
+            let rows = told.map { check -> JSONValue in
+                ["name": .string(check.name), "ok": .bool(check.verdict == .ok), "detail": .string(check.detail)]
             }
-            members.append("\"checks\":[\(rows.joined(separator: ","))]")
+            members.append(.init(name: "checks", value: .array(rows)))
         }
-        return "{\(members.joined(separator: ","))}"
+        return "\(JSONValue.object(members))"
     }
 }
 

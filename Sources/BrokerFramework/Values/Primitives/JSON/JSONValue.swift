@@ -1,7 +1,5 @@
-internal import BrokerModel
-
 /// A JSON value. Objects keep the order of their members.
-enum JSONValue: Hashable, Sendable {
+package enum JSONValue: Hashable, Sendable {
     case null
     case bool(Bool)
     case integer(Int64)
@@ -11,47 +9,56 @@ enum JSONValue: Hashable, Sendable {
     case array([JSONValue])
     case object([Member])
 
-    struct Member: Hashable, Sendable {
-        var name: String
-        var value: JSONValue
+    package struct Member: Hashable, Sendable {
+        package var name: String
+        package var value: JSONValue
+
+        package init(name: String, value: JSONValue) {
+            self.name = name
+            self.value = value
+        }
     }
 
     /// The member of that name; the last one if it is repeated.
-    subscript(name: String) -> JSONValue? {
+    package subscript(name: String) -> JSONValue? {
         guard case .object(let members) = self else { return nil }
         return members.last { $0.name == name }?.value
     }
 
     /// The text of a string; nil for anything else.
-    var text: String? {
+    package var text: String? {
         if case .string(let text) = self { text } else { nil }
     }
 
+    /// The value of an integer; nil for anything else.
+    package var number: Int64? {
+        if case .integer(let value) = self { value } else { nil }
+    }
+
     /// The values of an array; none for anything else.
-    var elements: [JSONValue] {
+    package var elements: [JSONValue] {
         if case .array(let elements) = self { elements } else { [] }
     }
 
     /// An object with the other one's members behind its own; anything else as it is.
-    func merged(_ other: JSONValue) -> JSONValue {
+    package func merged(_ other: JSONValue) -> JSONValue {
         guard case .object(let members) = self, case .object(let more) = other else { return self }
         return .object(members + more)
     }
 
-    static func optional(_ text: String?) -> JSONValue { text.map(JSONValue.string) ?? .null }
-    static func milliseconds(_ time: Timestamp) -> JSONValue { .integer(time.milliseconds) }
-    static func integer(_ value: some BinaryInteger) -> JSONValue { .integer(Int64(clamping: value)) }
+    package static func optional(_ text: String?) -> JSONValue { text.map(JSONValue.string) ?? .null }
+    package static func integer(_ value: some BinaryInteger) -> JSONValue { .integer(Int64(clamping: value)) }
 }
 
 extension JSONValue: ExpressibleByDictionaryLiteral {
-    init(dictionaryLiteral elements: (String, JSONValue)...) {
+    package init(dictionaryLiteral elements: (String, JSONValue)...) {
         self = .object(elements.map { Member(name: $0.0, value: $0.1) })
     }
 }
 
 extension JSONValue: CustomStringConvertible {
     /// The value on one line.
-    var description: String {
+    package var description: String {
         var text = ""
         write(to: &text)
         return text

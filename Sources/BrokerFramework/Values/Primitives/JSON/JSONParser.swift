@@ -1,14 +1,19 @@
 /// Why a text is not JSON, or not of the form that is wanted.
-struct JSONError: Error, Hashable, CustomStringConvertible {
+package struct JSONError: Error, Hashable, CustomStringConvertible {
     /// Bytes from the start of the text; nil if it is JSON.
-    var position: Int?
-    var reason: String
+    package var position: Int?
+    package var reason: String
 
-    var description: String { position.map { "not JSON at byte \($0): \(reason)" } ?? "no record: \(reason)" }
+    package init(position: Int? = nil, reason: String) {
+        self.position = position
+        self.reason = reason
+    }
+
+    package var description: String { position.map { "not JSON at byte \($0): \(reason)" } ?? "no record: \(reason)" }
 }
 
 /// Reads JSON as RFC 8259 has it; nothing more is accepted.
-struct JSONParser {
+package struct JSONParser {
     private static let depthLimit = 64
     private let bytes: [UInt8]
     private var position = 0
@@ -17,7 +22,7 @@ struct JSONParser {
     private init(_ bytes: [UInt8]) { self.bytes = bytes }
 
     /// The value that fills `bytes`.
-    static func parse(_ bytes: some Sequence<UInt8>) throws(JSONError) -> JSONValue {
+    package static func parse(_ bytes: some Sequence<UInt8>) throws(JSONError) -> JSONValue {
         var parser = JSONParser(Array(bytes))
         let value = try parser.value()
         parser.skipBlanks()
