@@ -26,6 +26,7 @@ interop: setup
 	Scripts/test.sh interop
 
 # Lives of a broker's directory, with every fault there is: LIVES of them, from the seed FIRST on.
+simulate: export SWIFT_DETERMINISTIC_HASHING = 1
 simulate: setup
 	BROKER_LIFE_COUNT=$(or $(LIVES),10000) BROKER_LIFE_FIRST=$(or $(FIRST),0) $(SWIFT) test --disable-xctest --filter BrokerRuntimeTests.LifeTests
 	BROKER_CLUSTER_COUNT=$$(($(or $(LIVES),10000) / 5)) BROKER_CLUSTER_FIRST=$(or $(FIRST),0) \

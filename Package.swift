@@ -231,7 +231,7 @@ let testTargets: [Target] = [
             "BrokerCLibrary", "BrokerWorld", "BrokerCommitLog", "BrokerMetrics", "BrokerHTTP", "BrokerWire",
             "BrokerTestKit", "BrokerTesting", "BrokerClient", "Codecs", "Authorizers", "DefaultPlugins", "FileStorage",
             "MemoryStorage", "Partitioners", nioCore, nioEmbedded, logging,
-        ]),
+        ], resources: [.copy("ClusterLife/Scenarios")]),
     tests(
         "BrokerClient",
         values + [

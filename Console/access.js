@@ -1,12 +1,13 @@
 import { salt } from "./cluster.js";
 import { KafkaError } from "./protocol.js";
-import { Table, h, note } from "./view.js";
+import { Table, h, note, propose } from "./view.js";
 
 const OPERATIONS = ["unknown", "any", "all", "read", "write", "create", "delete", "alter", "describe", "cluster action",
   "describe configs", "alter configs", "idempotent write", "create tokens", "describe tokens", "two-phase commit"];
 const RESOURCES = ["unknown", "any", "topic", "group", "cluster", "transactional id", "delegation token", "user"];
 const [ANY, LITERAL, PREFIXED, DENIED, ALLOWED] = [1, 3, 4, 2, 3];
-const SCRAM = { mechanism: 2, hash: "SHA-512", iterations: 4096 };
+const SCRAM = { 1: "SHA-256", 2: "SHA-512" };
+const ITERATIONS = 4096;
 
 const NOT_HEEDED = "The brokers heed no ACLs, so none holds anybody back. To change that, start them with authorizer=acl, and with "
   + "super.users, who may do everything and give others their rights here.";
@@ -24,7 +25,8 @@ const choice = (label, options) => h("select", { "aria-label": label }, options)
 export function accessPage(cluster) {
   const [rules, users, answer] = [h("div"), h("div"), h("output")];
   const mayChange = !cluster.facts.readOnly;
-  const remover = (remove, what) => h("button", { type: "button", "aria-label": `Remove ${what}`, onclick: () => run(remove) }, "Remove");
+  const remover = (remove, what) => h("button", { type: "button", "aria-label": `Remove ${what}`,
+    onclick: () => propose(answer, async () => [note(`${what} will be removed, at once on all brokers.`, "warn"), () => make(remove)]) }, "Remove");
   const table = new Table([
     { title: "Principal", value: (row) => row.principal },
     { title: "May", value: (row) => row.permission, cell: (row) => h(`span.${row.permission === "allowed" ? "good" : "bad"}`, {}, row.permission) },
@@ -36,16 +38,15 @@ export function accessPage(cluster) {
   ]);
   const newRule = mayChange ? ruleForm() : h("div");
 
+  async function make(change) {
+    const failed = (await change()).find((result) => result.errorCode);
+    if (failed) throw new KafkaError(failed.errorCode, failed.errorMessage);
+    await refresh();
+  }
+
   /** Makes a change, and shows what has become of it. */
   async function run(change) {
-    try {
-      const failed = (await change()).find((result) => result.errorCode);
-      if (failed) throw new KafkaError(failed.errorCode, failed.errorMessage);
-      answer.replaceChildren(note("Done.", "good"));
-      await refresh();
-    } catch (error) {
-      answer.replaceChildren(note(error.message, "bad"));
-    }
+    answer.replaceChildren(await make(change).then(() => note("Done.", "good"), (error) => note(error.message, "bad")));
   }
 
   function ruleForm() {
@@ -64,11 +65,15 @@ export function accessPage(cluster) {
   function userForm() {
     const [user, password] = [field("User", { required: true }), field("Password", { type: "password", required: true, autocomplete: "new-password" })];
     const set = async () => {
-      const random = crypto.getRandomValues(new Uint8Array(18));
-      return (await cluster.ask("AlterUserScramCredentials", { deletions: [], upsertions: [{
-        name: user.value, mechanism: SCRAM.mechanism, iterations: SCRAM.iterations, salt: random,
-        saltedPassword: await salt(password.value, SCRAM.hash, random, SCRAM.iterations),
-      }] })).results;
+      const results = [];
+      // For each mechanism, or the old password would still do for one; a request may name a user once.
+      for (const [mechanism, hash] of Object.entries(SCRAM)) {
+        const random = crypto.getRandomValues(new Uint8Array(18));
+        results.push(...(await cluster.ask("AlterUserScramCredentials", { deletions: [], upsertions: [{
+          name: user.value, mechanism, iterations: ITERATIONS, salt: random, saltedPassword: await salt(password.value, hash, random, ITERATIONS),
+        }] })).results);
+      }
+      return results;
     };
     return h("form.bar", { onsubmit: (event) => { event.preventDefault(); run(set); } }, user, password, h("button.main", {}, "Set password"));
   }
@@ -76,9 +81,8 @@ export function accessPage(cluster) {
   async function refresh() {
     const logins = await cluster.ask("DescribeUserScramCredentials", { users: null });
     const people = logins.results.map(({ user, credentialInfos }) => h("li", {}, user, " ", mayChange && remover(async () =>
-      (await cluster.ask("AlterUserScramCredentials", {
-        upsertions: [], deletions: credentialInfos.map(({ mechanism }) => ({ name: user, mechanism })),
-      })).results, user)));
+      (await Promise.all(credentialInfos.map(({ mechanism }) =>
+        cluster.ask("AlterUserScramCredentials", { upsertions: [], deletions: [{ name: user, mechanism }] })))).flatMap((one) => one.results), user)));
     users.replaceChildren(people.length > 0 ? h("ul", {}, people) : note(withoutUsers(cluster.facts)));
     const { resources } = await cluster.ask("DescribeAcls", {
       resourceTypeFilter: ANY, resourceNameFilter: null, patternTypeFilter: ANY, principalFilter: null, hostFilter: null,

@@ -1,5 +1,14 @@
 import { Table, bytes, h, note, time } from "./view.js";
 
+/** For one partition after the other, what each policy would take away with those configs. */
+export async function* removals(cluster, name, configs) {
+  for (const { partitionIndex, leaderId } of (await cluster.topics([name])).get(name).partitions) {
+    if (leaderId < 0) throw new Error(`Partition ${partitionIndex} has no leader.`);
+    const { policies } = await cluster.ask("PlanCleanup", { topicName: name, partitionIndex, configs }, leaderId);
+    yield policies.filter((policy) => policy.recordCount > 0).map((policy) => ({ ...policy, partition: partitionIndex }));
+  }
+}
+
 /** What the topic's cleanup policies would take away now, or with other configs. */
 export function cleanupTab(cluster, name) {
   const state = h("div", { role: "status" });
@@ -17,16 +26,18 @@ export function cleanupTab(cluster, name) {
 
   async function plan() {
     const mine = ++turn;
-    const configs = tried.value.split(/[\s,]+/).filter(Boolean).map((pair) => ({ name: pair.split("=")[0], value: pair.split("=").slice(1).join("=") }));
+    const configs = tried.value.split(/,?\s+|,(?=[^,=\s]+=)/).filter(Boolean).map((pair) => ({ name: pair.split("=")[0], value: pair.split("=").slice(1).join("=") }));
     const rows = [];
     state.replaceChildren(note("Looking through the log…"));
+    table.element.hidden = true;
     try {
-      for (const { partitionIndex, leaderId } of (await cluster.topics([name])).get(name).partitions) {
-        const { policies } = await cluster.ask("PlanCleanup", { topicName: name, partitionIndex, configs }, leaderId);
+      for await (const found of removals(cluster, name, configs)) {
         if (mine !== turn) return;
-        rows.push(...policies.filter((policy) => policy.recordCount > 0).map((policy) => ({ ...policy, partition: partitionIndex })));
+        rows.push(...found);
         table.rows = rows;
+        table.element.hidden = rows.length === 0;
       }
+      table.element.hidden = false;
       state.replaceChildren();
     } catch (error) {
       if (mine === turn) state.replaceChildren(note(error.message, "bad"));

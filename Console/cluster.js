@@ -1,14 +1,18 @@
 import { Connection, KafkaError, errors } from "./protocol.js";
+import { place, some } from "./view.js";
 
 const utf8 = new TextEncoder();
 
 /** The brokers, each by a connection of its own. */
 export class Cluster {
   #nodes = new Map();
+  #mechanisms = ["SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"];
   #least = new Map();
   #leastUntil = 0;
   /** All topics as they were last: to be shown until they have been asked for again, which takes a while for thousands. */
   known = new Map();
+  /** What could not be found out since the page was last refreshed, in sentences: what is missing must not pass for nothing. */
+  doubts = new Set();
 
   /** `facts` is what the broker tells of itself; `login` is {user, password} where clients log in. */
   constructor(facts, token, login) {
@@ -30,9 +34,21 @@ export class Cluster {
     address.protocol = location.protocol === "https:" ? "wss:" : "ws:";
     address.searchParams.set("node", id);
     if (this.token) address.searchParams.set("token", this.token);
-    const connection = await Connection.open(address);
-    if (this.facts.mechanisms.length > 0) await logIn(connection, this.facts.mechanisms, this.login);
-    return connection;
+    if (this.facts.mechanisms.length === 0) return Connection.open(address);
+    let failure = new Error(`Nobody can log in here: the console knows PLAIN and SCRAM, the broker ${this.facts.mechanisms.join(", ")}.`);
+    // Nobody knows for which of them they have a password.
+    for (const mechanism of this.#mechanisms.filter((name) => this.facts.mechanisms.includes(name))) {
+      const connection = await Connection.open(address);
+      try {
+        await logIn(connection, mechanism, this.login);
+        this.#mechanisms = [mechanism];
+        return connection;
+      } catch (error) {
+        connection.close(error.message);
+        failure = error;
+      }
+    }
+    throw failure;
   }
 
   async ask(name, body, node) {
@@ -75,11 +91,12 @@ export class Cluster {
 
   /** What each broker that answers says to a question, as [[node, answer]]. */
   async everywhere(name, body) {
-    if (!this.brokers) await this.topics([]);
+    await this.topics([]);
     const answers = await Promise.all(this.brokers.map(async ({ nodeId }) => {
       try {
         return [[nodeId, await this.ask(name, body, nodeId)]];
-      } catch {
+      } catch (error) {
+        if (error.code !== "CLUSTER_AUTHORIZATION_FAILED") this.doubts.add(`What broker ${nodeId} has is missing here: ${error.message}`);
         return [];
       }
     }));
@@ -102,8 +119,8 @@ export class Cluster {
     return sizes;
   }
 
-  /** Offsets by time, −1 for the end and −2 for the start: Map(topic → Map(partition → offset)). */
-  async offsets(topics, timestamp) {
+  /** Offsets by time, −1 for the end and −2 for the start: Map(topic → Map(partition → offset)), without those nobody tells. */
+  async offsets(topics, timestamp, isolationLevel = 0) {
     const byLeader = new Map();
     for (const topic of topics) {
       for (const { leaderId, partitionIndex } of topic.partitions) {
@@ -117,12 +134,15 @@ export class Cluster {
     const found = new Map(topics.map((topic) => [topic.name, new Map()]));
     await Promise.all([...byLeader].map(async ([leader, some]) => {
       const answer = await this.ask("ListOffsets", {
-        replicaId: -1, topics: [...some].map(([name, partitions]) => ({ name, partitions })),
-      }, leader);
+        replicaId: -1, isolationLevel, topics: [...some].map(([name, partitions]) => ({ name, partitions })),
+      }, leader).catch(() => ({ topics: [] }));
       for (const { name, partitions } of answer.topics) {
         for (const one of partitions) if (!one.errorCode) found.get(name).set(one.partitionIndex, one.offset);
       }
     }));
+    const unknown = topics.flatMap(({ name, partitions }) =>
+      partitions.filter((one) => !found.get(name).has(one.partitionIndex)).map((one) => place(name, one.partitionIndex)));
+    if (unknown.length > 0) this.doubts.add(`No leader answers for ${some(unknown)}: what is there is missing here.`);
     return found;
   }
 
@@ -132,24 +152,45 @@ export class Cluster {
     return coordinators[0].nodeId;
   }
 
-  /** Where groups of one coordinator are, and how far behind: Map(group → [{topic, partition, offset, end, lag}]). */
+  /**
+   * Where groups of one coordinator are in their topics, and how far behind: Map(group → [{topic, partition, offset, start, end, lag}]).
+   *
+   * `offset` is null where nothing was committed, `lag` where it is not known.
+   */
   async progress(groups, node) {
     const answer = await this.ask("OffsetFetch", { groups: groups.map((groupId) => ({ groupId, topics: null })) }, node);
+    for (const { errorCode } of answer.groups) if (errorCode) this.doubts.add(`Offsets are missing here: ${errors[errorCode]}`);
     const names = new Set(answer.groups.flatMap((group) => group.topics.map((topic) => topic.name)));
     const topics = names.size > 0 ? await this.topics([...names]) : new Map();
-    const ends = await this.offsets([...topics.values()], -1);
-    return new Map(answer.groups.map((group) => [group.groupId, group.topics.flatMap(({ name, partitions }) =>
-      partitions.map(({ partitionIndex, committedOffset }) => {
-        const end = ends.get(name)?.get(partitionIndex);
-        return { topic: name, partition: partitionIndex, offset: committedOffset, end,
-          lag: end === undefined ? null : Math.max(0, end - committedOffset) };
-      }))]));
+    const [starts, ends] = await Promise.all([-2, -1].map((time) => this.offsets([...topics.values()], time)));
+    const progress = new Map(answer.groups.map((group) => [group.groupId, group.topics.flatMap(({ name, partitions }) => {
+      const committed = new Map(partitions.map((one) => [one.partitionIndex, one.committedOffset]));
+      return topics.get(name).partitions.map(({ partitionIndex: partition, leaderId }) => {
+        const [offset, start, end] = [committed.get(partition) ?? null, starts.get(name).get(partition), ends.get(name).get(partition)];
+        const lag = end === undefined ? null : Math.max(0, end - Math.max(offset, start ?? 0));
+        return { topic: name, partition, leaderId, offset, start, end, lag };
+      });
+    })]));
+    // The end of a transaction takes an offset, which nobody reads.
+    await Promise.all([...progress.values()].flat().filter((part) => part.lag === 1).slice(0, 200).map(async (part) => {
+      const wanted = { topicName: part.topic, partitionIndex: part.partition, offset: part.end - 1, maxRecords: 1, maxValueBytes: 0 };
+      const last = await this.ask("SearchRecords", wanted, part.leaderId).catch(() => null);
+      if (last?.records.length === 0 && last.nextOffset >= part.end) part.lag = 0;
+    }));
+    return progress;
+  }
+
+  /** The configs of a topic or a broker, with their documentation and what else is said of each. */
+  async configs(resource) {
+    const { results: [answer] } = await this.ask("DescribeConfigs", {
+      resources: [{ ...resource, configurationKeys: null }], includeSynonyms: true, includeDocumentation: true,
+    }, resource.resourceType === 4 ? Number(resource.resourceName) : undefined);
+    if (answer.errorCode) throw new KafkaError(answer.errorCode, answer.errorMessage);
+    return answer.configs;
   }
 }
 
-async function logIn(connection, mechanisms, { user, password }) {
-  const mechanism = ["PLAIN", "SCRAM-SHA-512", "SCRAM-SHA-256"].find((name) => mechanisms.includes(name));
-  if (!mechanism) throw new Error(`Nobody can log in here: the console knows PLAIN and SCRAM, the broker ${mechanisms.join(", ")}.`);
+async function logIn(connection, mechanism, { user, password }) {
   await connection.ask("SaslHandshake", { mechanism });
   const say = async (text) => {
     const { authBytes } = await connection.ask("SaslAuthenticate", { authBytes: utf8.encode(text) });
@@ -184,5 +225,3 @@ async function scram(say, hash, user, password) {
   const signature = new Uint8Array(await hmac(await crypto.subtle.digest(hash, key), `${first},${challenge},${last}`));
   await say(`${last},p=${base64(key.map((byte, index) => byte ^ signature[index]))}`);
 }
-
-export { KafkaError, errors };

@@ -1,5 +1,6 @@
+import { removals } from "./cleanup.js";
 import { KafkaError } from "./protocol.js";
-import { bytes, duration, h, note } from "./view.js";
+import { bytes, duration, h, note, number, propose } from "./view.js";
 
 const SOURCES = { 1: "set here", 2: "set for the broker", 3: "set for all brokers", 4: "server.properties", 5: "default", 8: "set here" };
 const SET = 0, REMOVE = 1;
@@ -12,57 +13,77 @@ function inWords({ name, value }) {
   return ` · ${count < 0 || count > Number.MAX_SAFE_INTEGER ? "no limit" : say(count)}`;
 }
 
-/** What is set for a topic, where that comes from, and what it does. */
+/** What holds where nothing is set `here`. It may be said in another unit. */
+function inherited({ synonyms }, here) {
+  const { name, value } = synonyms.find((one) => one.source !== here && one.value !== null) ?? {};
+  const unit = { hours: 36e5, minutes: 6e4 }[name?.split(".").at(-1)];
+  return unit && value > 0 ? String(value * unit) : value;
+}
+
+/** What is set for a topic or a broker, where that comes from, and what it does. */
 export function configsTab(cluster, name) {
+  const isTopic = typeof name === "string";
+  const here = isTopic ? 1 : 2;
   const [list, filter] = [h("div"), h("input", { type: "search", placeholder: "Filter", "aria-label": "Filter", oninput: () => show() })];
-  const resource = { resourceType: 2, resourceName: name };
+  const resource = { resourceType: isTopic ? 2 : 4, resourceName: String(name) };
   let configs = null;
 
-  async function change(config, operation, value) {
+  /** Records do not come back when a config is set back. */
+  async function loss(config) {
+    if (!/retention|clean|compact/.test(config.name)) return null;
+    try {
+      if (!isTopic) throw new Error("It holds for every topic that does not say otherwise.");
+      if (config.value === undefined) throw new Error("The default is not known.");
+      const all = (await Array.fromAsync(removals(cluster, name, [config]))).flat();
+      const sum = (field) => all.reduce((total, one) => total + one[field], 0);
+      if (all.length === 0) return note("Cleaning would take nothing away now.");
+      return note(`Cleaning will then take away ${number(sum("recordCount"))} records (${bytes(sum("byteCount"))}), for good.`, "warn");
+    } catch (error) {
+      return note(`Records may be deleted by this; how many cannot be told. ${error.message}`, "warn");
+    }
+  }
+
+  async function plan(config, operation, value) {
     const ask = async (validateOnly) => {
       const { responses: [answer] } = await cluster.ask("IncrementalAlterConfigs", {
         resources: [{ ...resource, configs: [{ name: config.name, configOperation: operation, value }] }], validateOnly,
-      });
+      }, isTopic ? undefined : name);
       if (answer.errorCode) throw new KafkaError(answer.errorCode, answer.errorMessage);
     };
     await ask(true);
-    await ask(false);
-    configs = null;
-    await refresh();
+    const next = { name: config.name, value: value ?? inherited(config, here) };
+    const words = (one) => (one.value ?? "the default") + inWords(one);
+    return [[h("p", {}, `${words(config)} → ${words(next)}, at once.`), await loss(next)], async () => {
+      await ask(false);
+      configs = null;
+      await refresh();
+    }];
   }
 
   function editor(config) {
     const input = h("input", { value: config.value ?? "", "aria-label": config.name, disabled: cluster.facts.readOnly || config.readOnly });
     const answer = h("output");
-    const run = (operation, value) => async () => {
-      try {
-        await change(config, operation, value?.());
-      } catch (error) {
-        answer.replaceChildren(note(error.message, "bad"));
-      }
-    };
+    const run = (operation, value) => () => propose(answer, () => plan(config, operation, value()));
+    input.addEventListener("input", () => answer.replaceChildren());
     return h("details.record", {},
       h("summary", {}, h("strong", {}, config.name),
         h("span", {}, config.isSensitive ? "…" : config.value || "–", h("span.muted", {}, inWords(config))),
         h("span.muted", {}, SOURCES[config.configSource] ?? "")),
       h("pre", {}, config.documentation ?? "", "\n\n", h("span.bar", {}, input,
         !input.disabled && h("button.main", { type: "button", onclick: run(SET, () => input.value) }, "Set"),
-        !input.disabled && config.configSource === 1 && h("button", { type: "button", onclick: run(REMOVE, () => null) }, "Back to the default"), answer)));
+        !input.disabled && config.configSource === here && h("button", { type: "button", onclick: run(REMOVE, () => null) }, "Back to the default")), answer));
   }
 
   function show() {
     const wanted = (configs ?? []).filter((config) => config.name.includes(filter.value.trim()));
-    wanted.sort((a, b) => (a.configSource === 1 ? 0 : 1) - (b.configSource === 1 ? 0 : 1) || a.name.localeCompare(b.name));
+    wanted.sort((a, b) => (a.configSource === here ? 0 : 1) - (b.configSource === here ? 0 : 1) || a.name.localeCompare(b.name));
     list.replaceChildren(...wanted.map(editor));
   }
 
   async function refresh() {
     // Whoever is typing is not disturbed.
     if (configs) return;
-    const { results: [answer] } = await cluster.ask("DescribeConfigs", {
-      resources: [{ ...resource, configurationKeys: null }], includeSynonyms: false, includeDocumentation: true });
-    if (answer.errorCode) throw new KafkaError(answer.errorCode, answer.errorMessage);
-    configs = answer.configs;
+    configs = await cluster.configs(resource);
     show();
   }
   return { element: h("div", {}, h("p.bar", {}, filter), list), refresh };

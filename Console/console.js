@@ -1,28 +1,36 @@
 import { accessPage } from "./access.js";
 import { Cluster } from "./cluster.js";
 import { groupPage, groupsPage } from "./groups.js";
-import { overviewPage } from "./overview.js";
+import { brokerPage, overviewPage } from "./overview.js";
 import { pluginsPage } from "./plugins.js";
 import { learn } from "./protocol.js";
 import { quotasPage } from "./quotas.js";
 import { recall } from "./seen.js";
 import { topicPage, topicsPage } from "./topics.js";
 import { transactionsPage } from "./transactions.js";
-import { h, note } from "./view.js";
+import { h, note, time } from "./view.js";
 
 const REFRESH = 3000;
 const main = document.querySelector("main");
-const pages = { "": ["Overview", overviewPage], topics: ["Topics", topicsPage, topicPage], groups: ["Groups", groupsPage, groupPage],
+const pages = { "": ["Overview", overviewPage, brokerPage], topics: ["Topics", topicsPage, topicPage], groups: ["Groups", groupsPage, groupPage],
   transactions: ["Transactions", transactionsPage], access: ["Access", accessPage], quotas: ["Quotas", quotasPage],
   plugins: ["Plug-ins", pluginsPage] };
 let cluster;
 let turn = 0;
 
+function decoded(text) {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}
+
 /** Shows what the address names, and looks again from time to time for as long as it is looked at. */
 async function show() {
   const mine = ++turn;
-  const [name, ...rest] = location.hash.replace(/^#\/?/, "").split("/").map(decodeURIComponent);
-  const [title, list, detail] = pages[name] ?? pages[""];
+  const [name, ...rest] = location.hash.replace(/^#\/?/, "").split("/").map(decoded);
+  const [title, list, detail] = pages[Object.hasOwn(pages, name) ? name : ""];
   for (const link of document.querySelectorAll("nav a")) {
     link.toggleAttribute("aria-current", link.dataset.page === name);
     if (link.dataset.page === name) link.setAttribute("aria-current", "page");
@@ -33,13 +41,22 @@ async function show() {
   main.replaceChildren(problem, page.element);
   main.focus({ preventScroll: true });
   scrollTo(0, 0);
+  let age = "";
+  // A screen reader would say it again each time.
+  const tell = (text, kind) => problem.textContent === text || problem.replaceChildren(text && note(text, kind));
   while (mine === turn) {
+    const slow = setTimeout(() => problem.textContent || tell(`Waiting for the brokers.${age}`, "warn"), REFRESH);
     try {
-      if (!document.hidden) await page.refresh();
-      problem.replaceChildren();
+      if (!document.hidden) {
+        cluster.doubts.clear();
+        await page.refresh();
+        age = ` What is shown is of ${time(Date.now()).slice(11, 19)}.`;
+        tell([...cluster.doubts].join(" "), "bad");
+      }
     } catch (error) {
-      if (mine === turn) problem.replaceChildren(note(error.message, "bad"));
+      tell(error.message + age, "bad");
     }
+    clearTimeout(slow);
     if (page.isStill) return;
     await new Promise((resolve) => setTimeout(resolve, REFRESH));
   }
@@ -97,7 +114,8 @@ async function begin() {
     : await ask("Log in", fields, (login) => enter(facts, token, login));
   document.querySelector("nav").replaceChildren(
     ...Object.entries(pages).map(([name, [title]]) => h("a", { href: `#/${name}`, "data-page": name }, title)));
-  if (facts.readOnly) document.querySelector("#state").textContent = "read-only";
+  const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
+  document.querySelector("#state").textContent = `${facts.readOnly ? "read-only, " : ""}times of ${timeZone}`;
   addEventListener("hashchange", show);
   show();
 }

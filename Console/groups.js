@@ -1,7 +1,8 @@
 import { KafkaError, assignment } from "./protocol.js";
-import { judge, place, sum } from "./verdict.js";
-import { Table, chart, facts, h, link, note, number } from "./view.js";
+import { judge, lagOf } from "./verdict.js";
+import { Table, chart, facts, h, link, note, number, place, propose } from "./view.js";
 
+const OFFSETS = "__consumer_offsets";
 const verdict = ([kind, word, reason]) => [h(`span.${kind}`, {}, word), reason && ` – ${reason}`];
 
 /** All groups: [{id, state, type, node, parts}]. */
@@ -13,6 +14,8 @@ async function everyGroup(cluster) {
       id: group.groupId, state: group.groupState, type: group.groupType || "classic", node, parts: parts.get(group.groupId) ?? [],
     }));
   }));
+  const { partitions } = await cluster.topics([OFFSETS]).then((topics) => topics.get(OFFSETS), () => ({ partitions: [] }));
+  if (partitions.some((one) => one.leaderId < 0)) cluster.doubts.add(`Groups may be missing here: partitions of ${OFFSETS} have no leader.`);
   return found.flat();
 }
 
@@ -25,7 +28,7 @@ export function readersTab(cluster, topic) {
   ], { empty: "No group has read this topic." });
   async function refresh() {
     const groups = (await everyGroup(cluster)).map((group) => ({ ...group, parts: group.parts.filter((part) => part.topic === topic) }));
-    table.rows = groups.filter((group) => group.parts.length > 0).map((group) => ({ ...group, lag: sum(group.parts, "lag") }));
+    table.rows = groups.filter((group) => group.parts.length > 0).map((group) => ({ ...group, lag: lagOf(group.parts) }));
   }
   return { element: table.element, refresh };
 }
@@ -41,7 +44,7 @@ export function groupsPage(cluster) {
   ], { empty: "There are no groups. One begins with its first member or commit." });
   async function refresh() {
     table.rows = (await everyGroup(cluster)).map((group) => ({
-      ...group, lag: sum(group.parts, "lag"), verdict: judge(cluster.seen, group),
+      ...group, lag: lagOf(group.parts), verdict: judge(cluster.seen, group),
     }));
   }
   return { element: h("div", {}, h("h1", {}, "Groups"), table.element), refresh };
@@ -53,7 +56,7 @@ async function members(cluster, group, node) {
   if (classic.groupState !== "Dead" && !classic.errorCode) {
     return [classic.groupState, classic.members.map((member) => ({
       id: member.groupInstanceId ?? member.memberId, client: member.clientId, host: member.clientHost,
-      has: Object.entries(assignment(member.memberAssignment)),
+      has: classic.protocolType === "consumer" ? Object.entries(assignment(member.memberAssignment)) : [],
     }))];
   }
   const { groups: [found] } = await cluster.ask("ConsumerGroupDescribe", { groupIds: [group], includeAuthorizedOperations: false }, node);
@@ -66,7 +69,7 @@ async function members(cluster, group, node) {
 
 /** To the records that the group has yet to read in a partition. */
 function next({ topic, partition, offset }) {
-  const there = link("What waits", "topics", topic, "records", partition, offset);
+  const there = link("What waits", "topics", topic, "records", partition, offset ?? 0);
   there.setAttribute("aria-label", `What waits in ${place(topic, partition)}`);
   return there;
 }
@@ -95,7 +98,7 @@ export function groupPage(cluster, group) {
     const read = new Set(people.flatMap(({ has }) => has.flatMap(([topic, partitions]) => partitions.map((one) => place(topic, one)))));
     const judged = judge(cluster.seen, { id: group, state, parts: now }, read);
     summary.replaceChildren(facts({
-      State: state, Members: number(people.length), Lag: number(sum(now, "lag")), Verdict: h("span", {}, verdict(judged)), Coordinator: number(node),
+      State: state, Members: number(people.length), Lag: number(lagOf(now)), Verdict: h("span", {}, verdict(judged)), Coordinator: number(node),
     }));
     const { line: seen } = cluster.seen.groups.get(group);
     if (seen.length > 1) line.replaceChildren(chart(seen, "Lag as this tab has seen it"));
@@ -112,7 +115,7 @@ export function groupPage(cluster, group) {
 function mover(cluster, group, current) {
   const goal = h("select", { "aria-label": "Where to" }, [["-2", "the beginning"], ["-1", "the end"], ["time", "the first record since"]].map(
     ([value, text]) => h("option", { value }, text)));
-  const since = h("input", { type: "datetime-local", "aria-label": "Time", hidden: true });
+  const since = h("input", { type: "datetime-local", step: "any", "aria-label": "Time", hidden: true });
   const preview = h("div");
   goal.addEventListener("change", () => (since.hidden = goal.value !== "time"));
 
@@ -124,9 +127,11 @@ function mover(cluster, group, current) {
     const [found, ends] = await Promise.all([cluster.offsets(topics, time), cluster.offsets(topics, -1)]);
     return current().map((part) => {
       const to = found.get(part.topic)?.get(part.partition);
+      const end = ends.get(part.topic)?.get(part.partition);
+      if (to === undefined || end === undefined) throw new Error(`No leader answers for ${place(part.topic, part.partition)}; try again.`);
       // Behind the last record there is nothing to find.
-      return { ...part, to: to === undefined || to < 0 ? ends.get(part.topic)?.get(part.partition) : to };
-    }).filter((part) => part.to !== undefined && part.to !== part.offset);
+      return { ...part, to: to < 0 ? end : to };
+    }).filter((part) => part.to !== part.offset);
   }
 
   async function apply(moves) {
@@ -140,25 +145,13 @@ function mover(cluster, group, current) {
     if (failed) throw new KafkaError(failed.errorCode);
   }
 
-  async function show() {
-    try {
-      const moves = await plan();
-      preview.replaceChildren(moves.length === 0 ? note("Nothing would change.") : h("div", {},
-        h("ul", {}, moves.slice(0, 50).map((move) => h("li", {}, `${move.topic}-${move.partition}: ${number(move.offset)} → ${number(move.to)}`)),
-          moves.length > 50 && h("li", {}, `and ${number(moves.length - 50)} more`)),
-        h("button.main", { type: "button", onclick: async () => {
-          try {
-            await apply(moves);
-            preview.replaceChildren(note("Done.", "good"));
-          } catch (error) {
-            preview.replaceChildren(note(error.message, "bad"));
-          }
-        } }, "Do it")));
-    } catch (error) {
-      preview.replaceChildren(note(error.message, "bad"));
-    }
-  }
+  const show = () => propose(preview, async () => {
+    const moves = await plan();
+    if (moves.length === 0) return [note("Nothing would change.")];
+    const lines = moves.slice(0, 50).map((move) => h("li", {}, `${place(move.topic, move.partition)}: ${number(move.offset)} → ${number(move.to)}`));
+    return [h("ul", {}, lines, moves.length > 50 && h("li", {}, `and ${number(moves.length - 50)} more`)), () => apply(moves)];
+  });
 
-  return h("details", {}, h("summary", {}, "Move the group"),
+  return h("details", { oninput: () => preview.replaceChildren() }, h("summary", {}, "Move the group"),
     h("p.bar", {}, "to", goal, since, h("button", { type: "button", onclick: show }, "Show what would change")), preview);
 }

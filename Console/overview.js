@@ -1,3 +1,4 @@
+import { configsTab } from "./configs.js";
 import { Table, age, bytes, facts, h, link, number, time } from "./view.js";
 
 /** Replicas of the metadata fetch several times a second. */
@@ -17,11 +18,16 @@ function absence({ since, brokers }, id) {
   return last ? ` since ${clock} (${age(last)})` : ` since before ${clock}`;
 }
 
+export function brokerPage(cluster, id) {
+  const { element, refresh } = configsTab(cluster, Number(id));
+  return { element: h("div", {}, h("h1", {}, `Broker ${id}`), element), refresh };
+}
+
 /** How the cluster stands: who leads, who lags, what lacks replicas. */
 export function overviewPage(cluster) {
   const [summary, quorum, missing] = [h("div"), h("div"), h("div")];
   const brokers = new Table([
-    { title: "Broker", value: (row) => row.id, isNumber: true },
+    { title: "Broker", value: (row) => row.id, cell: (row) => link(row.id, "", row.id), isNumber: true },
     { title: "State", value: (row) => row.state, cell: (row) => [
       h(`span.${row.state === "up" ? "good" : "bad"}`, {}, row.state), row.state === "away" && absence(cluster.seen, row.id)] },
     { title: "Address", value: (row) => row.address },
@@ -29,7 +35,8 @@ export function overviewPage(cluster) {
     { title: "Leads", value: (row) => row.leads, isNumber: true },
     { title: "Replicas", value: (row) => row.replicas, isNumber: true },
     { title: "Data", value: (row) => row.size, cell: (row) => bytes(row.size), isNumber: true },
-    { title: "Disk free", value: (row) => row.free, cell: (row) => bytes(row.free), isNumber: true },
+    { title: "Disk free", value: (row) => row.free, cell: (row) => [bytes(row.free), " ", row.total > 0
+      && h("meter", { value: 1 - row.free / row.total, low: 0.75, high: 0.9, optimum: 0, "aria-label": "Share of the disk in use" })], isNumber: true },
   ], { filter: false });
 
   async function refresh() {
@@ -51,11 +58,11 @@ export function overviewPage(cluster) {
       const sum = (values) => (results.length > 0 ? values.reduce((a, b) => a + b, 0) : null);
       return {
         id: broker.brokerId, address: `${broker.host}:${broker.port}`, rack: broker.rack,
-        state: broker.isFenced ? "away" : results.length > 0 ? "up" : "silent",
+        state: broker.isFenced ? "away" : results.length > 0 || cluster.doubts.size === 0 ? "up" : "silent",
         leads: partitions.filter((one) => one.leaderId === broker.brokerId).length,
         replicas: partitions.filter((one) => one.replicaNodes.includes(broker.brokerId)).length,
         size: sum(results.flatMap((dir) => dir.topics.flatMap((topic) => topic.partitions.map((one) => one.partitionSize)))),
-        free: sum(results.map((dir) => dir.usableBytes)),
+        free: sum(results.map((dir) => dir.usableBytes)), total: sum(results.map((dir) => dir.totalBytes)),
       };
     });
     brokers.rows = rows;

@@ -23,6 +23,18 @@ function varint(value) {
 const utf8 = (text) => [...new TextEncoder().encode(text)];
 const field = (text) => (text === null ? varint(-1) : [...varint(utf8(text).length), ...utf8(text)]);
 
+/** What Kafka's producer takes a key's partition from. */
+function murmur2(bytes) {
+  const mix = (value) => Math.imul(value, 0x5bd1e995);
+  let hash = 0x9747b28c ^ bytes.length;
+  for (let at = 0; at < bytes.length; at += 4) {
+    const word = bytes.slice(at, at + 4).reduce((all, byte, index) => all | (byte << (8 * index)), 0);
+    hash = at + 4 > bytes.length ? mix(hash ^ word) : mix(hash) ^ mix(mix(word) ^ (mix(word) >>> 24));
+  }
+  hash = mix(hash ^ (hash >>> 13));
+  return (hash ^ (hash >>> 15)) & 0x7fffffff;
+}
+
 /** A batch of one record. */
 function batch({ key, value, headers }) {
   const body = [0, ...varint(0), ...varint(0), ...field(key), ...field(value), ...varint(headers.length),
@@ -55,14 +67,17 @@ export function produceTab(cluster, name) {
       try {
         const { key, value, headers, deletes } = Object.fromEntries(new FormData(form));
         const topic = (await cluster.topics([name])).get(name);
-        const place = topic.partitions[partition.value === "" ? Math.floor(Math.random() * topic.partitions.length) : Number(partition.value)];
+        const chosen = key === "" ? Math.floor(Math.random() * 2 ** 31) : murmur2(utf8(key));
+        const place = topic.partitions[partition.value === "" ? chosen % topic.partitions.length : Number(partition.value)];
+        if (place.leaderId < 0) throw new Error(`Partition ${place.partitionIndex} has no leader.`);
         const records = batch({ key: key === "" ? null : key, value: deletes ? null : value,
           headers: headers.split("\n").filter(Boolean).map((line) => [line.split(":")[0].trim(), line.split(":").slice(1).join(":").trim()]) });
         const { responses } = await cluster.ask("Produce", { acks: -1, timeoutMs: 20_000,
           topicData: [{ name, partitionData: [{ index: place.partitionIndex, records }] }] }, place.leaderId);
         const done = responses[0].partitionResponses[0];
         if (done.errorCode) throw new KafkaError(done.errorCode, done.errorMessage);
-        answer.replaceChildren(note(`Written to partition ${done.index} at offset ${done.baseOffset}.`, "good"));
+        const where = done.baseOffset < 0 ? "where the topic's partitioner wants it" : `to partition ${done.index} at offset ${done.baseOffset}`;
+        answer.replaceChildren(note(`Written ${where}.`, "good"));
       } catch (error) {
         answer.replaceChildren(note(error.message, "bad"));
       }
@@ -73,7 +88,7 @@ export function produceTab(cluster, name) {
   h("p.bar", {}, h("button.main", {}, "Write"), h("label", {}, h("input", { type: "checkbox", name: "deletes" }), "no value, which deletes the key")), answer);
   async function refresh() {
     const topic = (await cluster.topics([name])).get(name);
-    partition.replaceChildren(h("option", { value: "" }, "any"), ...topic.partitions.map((one) => h("option", { value: String(one.partitionIndex) }, one.partitionIndex)));
+    partition.replaceChildren(h("option", { value: "" }, "by the key, as Kafka's Java producer chooses"), ...topic.partitions.map((one) => h("option", { value: String(one.partitionIndex) }, one.partitionIndex)));
   }
   return { element: form, refresh: async () => partition.children.length === 0 && refresh() };
 }

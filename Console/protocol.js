@@ -54,7 +54,7 @@ export function learn(text) {
 }
 
 const utf8 = new TextEncoder();
-const text = new TextDecoder();
+const text = new TextDecoder("utf-8", { ignoreBOM: true });
 
 class Writer {
   constructor() {
@@ -239,6 +239,9 @@ export class KafkaError extends Error {
   }
 }
 
+/** How long a broker may be silent, in milliseconds: what it only looks up takes no time. */
+const patience = (name) => (/^(ApiVersions|Metadata|OffsetFetch|List|Describe)/.test(name) ? 8000 : 120_000);
+
 /** Requests to one broker; answers come in the order that was asked. */
 export class Connection {
   #socket;
@@ -250,6 +253,7 @@ export class Connection {
   #correlation = 0;
   #versions = {};
   #end;
+  #timer;
   /** Fulfilled when the connection has ended. */
   closed = new Promise((resolve) => (this.#end = resolve));
 
@@ -258,14 +262,13 @@ export class Connection {
     return new Promise((resolve, reject) => {
       const socket = (connection.#socket = new WebSocket(url));
       socket.binaryType = "arraybuffer";
-      socket.onmessage = (event) => connection.#received(new Uint8Array(event.data));
-      socket.onclose = () => {
-        connection.isClosed = true;
-        connection.#end();
-        const error = new Error("The broker has closed the connection.");
-        for (const one of connection.#pending.splice(0)) one.reject(error);
-        reject(error);
+      socket.onmessage = (event) => {
+        connection.#received(new Uint8Array(event.data));
+        connection.#expect();
       };
+      socket.onclose = () => connection.close("The broker has closed the connection.");
+      connection.closed.then(reject);
+      connection.#expect("ApiVersions");
       socket.onopen = async () => {
         try {
           const answer = await connection.ask("ApiVersions", { clientSoftwareName: "console", clientSoftwareVersion: "1" });
@@ -278,9 +281,17 @@ export class Connection {
     });
   }
 
-  /** Whether the broker has an API that is not Kafka's. */
-  has(name) {
-    return apis[name].key in this.#versions;
+  close(why) {
+    const error = new Error(why);
+    this.isClosed = true;
+    this.#socket.close();
+    this.#end(error);
+    for (const one of this.#pending.splice(0)) one.reject(error);
+  }
+
+  #expect(name = this.#pending[0]?.api.name) {
+    clearTimeout(this.#timer);
+    if (name) this.#timer = setTimeout(() => this.close("The broker does not answer."), patience(name));
   }
 
   ask(name, body = {}) {
@@ -301,7 +312,7 @@ export class Connection {
     write(writer, api.request, body, version, isFlexible);
     writer.view.setInt32(size, writer.at - 4);
     return new Promise((resolve, reject) => {
-      this.#pending.push({ id, api, version, resolve, reject });
+      if (this.#pending.push({ id, api, version, resolve, reject }) === 1) this.#expect();
       this.#socket.send(writer.bytes);
     });
   }

@@ -4,7 +4,7 @@ import { readersTab } from "./groups.js";
 import { KafkaError } from "./protocol.js";
 import { produceTab } from "./produce.js";
 import { recordsTab } from "./records.js";
-import { Table, bytes, facts, h, link, number, uuid } from "./view.js";
+import { Table, bytes, chart, facts, h, link, number, uuid } from "./view.js";
 
 const sum = (values) => [...values].reduce((a, b) => a + b, 0);
 /** Of a topic's partitions, each as large as its largest replica. */
@@ -88,19 +88,30 @@ function partitionsTab(cluster, name) {
     { title: "Replicas", value: (row) => row.replicas },
     { title: "In sync", value: (row) => row.isr, cell: (row) => h("span", { class: row.isLacking ? "bad" : null }, row.isr) },
     { title: "Start", value: (row) => row.start, isNumber: true }, { title: "End", value: (row) => row.end, isNumber: true },
-    { title: "Size", value: (row) => row.size, cell: (row) => bytes(row.size), isNumber: true },
+    { title: "Size", value: (row) => row.size, isNumber: true,
+      cell: (row) => [bytes(row.size), " ", h("meter", { value: row.size / largest, "aria-label": "Share of the largest" })] },
   ], { filter: false });
+  const [line, rates] = [h("div"), []];
+  let [largest, before] = [1, null];
   async function refresh() {
     const topic = (await cluster.topics([name])).get(name);
     const [starts, ends, sizes] = await Promise.all([
       cluster.offsets([topic], -2), cluster.offsets([topic], -1), cluster.sizes(name, topic.partitions.map((one) => one.partitionIndex))]);
+    const now = { at: Date.now(), ends: ends.get(name) };
+    if (before) {
+      const count = sum([...now.ends].map(([index, end]) => Math.max(0, end - (before.ends.get(index) ?? end))));
+      if (rates.push([now.at, Math.round((count * 1000) / (now.at - before.at))]) > 400) rates.shift();
+      if (rates.length > 1) line.replaceChildren(chart(rates, "Records/s"));
+    }
+    before = now;
+    largest = [...(sizes.get(name)?.values() ?? [])].reduce((most, nodes) => Math.max(most, ...nodes.values()), 1);
     table.rows = topic.partitions.map((one) => ({
       id: one.partitionIndex, leader: one.leaderId, replicas: one.replicaNodes.join(", "), isr: one.isrNodes.join(", "),
       isLacking: one.isrNodes.length < one.replicaNodes.length, start: starts.get(name).get(one.partitionIndex),
       end: ends.get(name).get(one.partitionIndex), size: Math.max(0, ...(sizes.get(name)?.get(one.partitionIndex)?.values() ?? [])),
     }));
   }
-  return { element: table.element, refresh };
+  return { element: h("div", {}, table.element, line), refresh };
 }
 
 const tabs = { records: ["Records", recordsTab], partitions: ["Partitions", partitionsTab], configs: ["Configs", configsTab],
@@ -109,6 +120,7 @@ const tabs = { records: ["Records", recordsTab], partitions: ["Partitions", part
 
 export function topicPage(cluster, name, tab = "records", ...place) {
   const summary = h("div");
+  if (!Object.hasOwn(tabs, tab)) tab = "records";
   const page = tabs[tab][1](cluster, name, ...place);
   async function refresh() {
     const topic = (await cluster.topics([name])).get(name);

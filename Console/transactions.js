@@ -1,5 +1,4 @@
-import { KafkaError } from "./protocol.js";
-import { Table, h, note, number, time } from "./view.js";
+import { Table, h, note, number, propose, time } from "./view.js";
 
 /** Transactions that are open or known, on every coordinator. */
 export function transactionsPage(cluster) {
@@ -16,17 +15,10 @@ export function transactionsPage(cluster) {
   ], { empty: "There are no transactions." });
 
   /** Whoever takes over a transactional id ends what its producer has left open, and shuts that one out. */
-  async function abort({ transactionalId, node }) {
-    try {
-      const { errorCode } = await cluster.ask(
-        "InitProducerId", { transactionalId, transactionTimeoutMs: 60_000, producerId: -1, producerEpoch: -1 }, node);
-      if (errorCode) throw new KafkaError(errorCode);
-      answer.replaceChildren(note("Aborted.", "good"));
-      await refresh();
-    } catch (error) {
-      answer.replaceChildren(note(error.message, "bad"));
-    }
-  }
+  const abort = ({ transactionalId, node }) => propose(answer, async () => [
+    note(`What ${transactionalId} has written in its open transaction is given up, and its producer has to start anew.`, "warn"),
+    () => cluster.ask("InitProducerId", { transactionalId, transactionTimeoutMs: 60_000, producerId: -1, producerEpoch: -1 }, node).then(refresh),
+  ]);
 
   async function refresh() {
     const answers = await cluster.everywhere("ListTransactions", { stateFilters: [], producerIdFilters: [], durationFilter: -1 });

@@ -8,7 +8,7 @@ export function h(name, attributes = {}, ...children) {
     else if (key in element && typeof value !== "string") element[key] = value;
     else if (value !== false && value !== null && value !== undefined) element.setAttribute(key, value);
   }
-  element.append(...children.flat(Infinity).filter((child) => child !== null && child !== undefined && child !== false));
+  for (const child of children.flat(Infinity)) if (child !== null && child !== undefined && child !== false) element.append(child);
   return element;
 }
 
@@ -29,8 +29,15 @@ export function duration(milliseconds) {
   return `${number(count)} ${unit}${unit === "day" && count !== 1 ? "s" : ""}`;
 }
 
-export const time = (milliseconds) =>
-  milliseconds < 0 ? "–" : new Date(milliseconds).toISOString().replace("T", " ").replace("Z", "");
+/** In the browser's zone, as times are typed. Records may have numbers there that are no date. */
+export function time(milliseconds) {
+  const local = new Date(milliseconds - new Date(milliseconds).getTimezoneOffset() * 60_000);
+  if (milliseconds === -1) return "–";
+  return isNaN(local) ? String(milliseconds) : local.toISOString().replace("T", " ").replace("Z", "");
+}
+
+export const place = (topic, partition) => `${topic}-${partition}`;
+export const some = (names) => names.slice(0, 3).join(", ") + (names.length > 3 ? ` and ${number(names.length - 3)} more` : "");
 
 export const uuid = (id) =>
   btoa(String.fromCharCode(...id)).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
@@ -48,7 +55,8 @@ const { compare } = new Intl.Collator("en", { numeric: true });
  * first, and 1, or −1 for the largest first.
  */
 export class Table {
-  #rows = [];
+  /** Null until it is known whether there are any. */
+  #rows = null;
   #shown = [];
   #order;
   #search = "";
@@ -85,6 +93,7 @@ export class Table {
   }
 
   #arrange() {
+    if (!this.#rows) return;
     const [index, direction] = this.#order;
     const { value } = this.columns[index];
     const matches = (row) => this.columns.some((column) => String(column.value(row)).toLowerCase().includes(this.#search));
@@ -98,6 +107,7 @@ export class Table {
   }
 
   #draw() {
+    if (!this.#rows) return;
     if (this.#shown.length === 0) {
       return this.body.replaceChildren(h("tr", {}, h("td.muted", { colSpan: this.columns.length }, this.empty)));
     }
@@ -108,12 +118,14 @@ export class Table {
       cell.style.height = `${rows * ROW}px`;
       return rows > 0 && h("tr.gap", { "aria-hidden": "true" }, cell);
     };
+    const focused = this.body.contains(document.activeElement) && document.activeElement;
     this.body.replaceChildren(...[
       gap(first),
       ...this.#shown.slice(first, last).map((row) => h("tr", {}, this.columns.map(({ value, cell, isNumber }) =>
         h("td", { class: isNumber ? "number" : null }, cell ? cell(row) : isNumber ? number(value(row)) : value(row))))),
       gap(this.#shown.length - last),
     ].filter(Boolean));
+    if (focused) [...this.body.querySelectorAll("a, button")].find((one) => one.isEqualNode(focused))?.focus({ preventScroll: true });
   }
 }
 
@@ -130,7 +142,7 @@ export function chart(points, label) {
   line.setAttribute("points", points.map(([at, value]) =>
     `${((at - from) / Math.max(1, to - from)) * 300},${58 - (value / most) * 56}`).join(" "));
   svg.append(line);
-  return h("figure", {}, svg, h("figcaption.muted", {}, `${label}: ${number(points.at(-1)?.[1])}, at most ${number(most)}`));
+  return h("figure", {}, svg, h("figcaption.muted", {}, `${label}: ${number(points.at(-1)?.[1])}, at most ${number(Math.max(...points.map(([, value]) => value)))} within ${duration(to - from)}`));
 }
 
 /** Facts in pairs. */
@@ -138,4 +150,27 @@ export const facts = (pairs) =>
   h("dl", {}, Object.entries(pairs).map(([name, value]) => h("div", {}, h("dt", {}, name), h("dd", {}, value))));
 
 export const note = (text, kind = "muted") => h(`p.${kind}`, { role: kind === "bad" ? "alert" : null }, text);
+
+/**
+ * Shows in `output` what a change would do, and makes it when that is wanted.
+ *
+ * `plan` answers [what will happen, a function that does it]; without the second there is nothing to do.
+ */
+export async function propose(output, plan) {
+  const fail = (error) => output.replaceChildren(note(error.message, "bad"));
+  const waiting = note("Finding out what would happen…");
+  output.replaceChildren(waiting);
+  const [what, change] = await plan().catch((error) => [note(error.message, "bad")]);
+  // Something else is wanted by now.
+  if (waiting.parentNode !== output) return;
+  const apply = ({ target }) => {
+    target.disabled = true;
+    change().then(() => output.replaceChildren(note("Done.", "good")), fail);
+  };
+  const proposal = h("div", { tabindex: "-1" }, what, change && h("p.bar", {}, h("button.main", { type: "button", onclick: apply }, "Do it"),
+    h("button", { type: "button", onclick: () => output.replaceChildren() }, "Leave it")));
+  output.replaceChildren(proposal);
+  proposal.focus();
+}
+
 export const link = (text, ...path) => h("a", { href: `#/${path.map(encodeURIComponent).join("/")}` }, text);

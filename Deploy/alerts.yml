@@ -31,10 +31,16 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "{{ $value }} partitions of {{ $labels.instance }} refuse producers with acks=all."}
       - alert: GroupFarBehind
-        expr: max by (group, topic) (broker_group_lag_seconds) > 900
+        # The end of a transaction takes an offset, which nobody reads.
+        expr: max by (group, topic) (broker_group_lag_seconds and broker_group_lag > 1) > 900
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "Group {{ $labels.group }} has not read records of {{ $labels.topic }} that are {{ $value | humanizeDuration }} old."}
+      - alert: MetricsOmitted
+        expr: broker_metrics_omitted > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "No alert sees {{ $value }} {{ $labels.of }} of {{ $labels.instance }}: raise metrics.max.topics and metrics.max.partitions."}
       - alert: DiskNearlyFull
         expr: broker_log_directory_usable_bytes / broker_log_directory_total_bytes < 0.1
         for: 5m

@@ -45,11 +45,12 @@ spec:
           env:
             - {name: CLUSTER_ID, valueFrom: {configMapKeyRef: {name: broker, key: cluster-id}}}
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             # Kubernetes 1.28 and later.
             - {name: KAFKA_NODE_ID, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
             - {name: KAFKA_PROCESS_ROLES, value: "broker,controller"}
             - {name: KAFKA_LISTENERS, value: "PLAINTEXT://:9092,CONTROLLER://:9093"}
-            - {name: KAFKA_ADVERTISED_LISTENERS, value: "PLAINTEXT://$(POD).broker:9092"}
+            - {name: KAFKA_ADVERTISED_LISTENERS, value: "PLAINTEXT://$(POD).broker.$(NAMESPACE).svc:9092"}
             - {name: KAFKA_CONTROLLER_LISTENER_NAMES, value: CONTROLLER}
             - {name: KAFKA_CONTROLLER_QUORUM_VOTERS, value: "0@broker-0.broker:9093,1@broker-1.broker:9093,2@broker-2.broker:9093"}
             - {name: KAFKA_DEFAULT_REPLICATION_FACTOR, value: "3"}

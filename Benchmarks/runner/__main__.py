@@ -14,6 +14,7 @@ import cluster
 import consumer_groups
 import lifecycle
 import report
+import search
 import transactions
 from kafka import KafkaError
 from loads import EXTRAS, figures, groups, loads, run_in_turn
@@ -21,7 +22,7 @@ from servers import Laboratory, ServerFailure
 
 
 def arguments():
-    names = [load.name for load in loads()] + ["start", "partitions", "cleaning", "groups", "transactions", "cluster"]
+    names = [load.name for load in loads()] + ["start", "partitions", "cleaning", "groups", "transactions", "cluster", "search"]
     parser = argparse.ArgumentParser(prog="run.sh", description=__doc__)
     parser.add_argument("--output", choices=["table", "json"], default="table")
     parser.add_argument("--quick", action="store_true", help="smaller loads and fewer rounds: within 45 s")
@@ -38,7 +39,7 @@ def arguments():
     options = parser.parse_args()
     options.only = options.only.split(",") if options.only else [name for name in names if name not in EXTRAS]
     if options.control or options.against:
-        options.only = [name for name in options.only if name not in ("start", "partitions", "cleaning", "groups", "transactions", "cluster")]
+        options.only = [name for name in options.only if name not in ("start", "partitions", "cleaning", "groups", "transactions", "cluster", "search")]
     for name in set(options.only) - set(names):
         parser.error(f"no measurement is called {name}")
     options.rounds = options.rounds or (3 if options.quick else 5)
@@ -140,6 +141,8 @@ def main():
             run.attempt("balanced group", balanced_group.balanced_group(laboratory, options.members))
         if "transactions" in options.only:
             run.attempt("transactions", transactions.transactions(laboratory))
+        if "search" in options.only:
+            run.attempt("search", search.search(laboratory, 1000, options.rounds))
         if "cluster" in options.only:
             run.attempt("cluster", cluster.acknowledged_by_all(laboratory, 1 if options.quick else 5))
             run.attempt("partitions of a cluster", cluster.many_partitions(laboratory, options.partitions))

@@ -87,6 +87,16 @@ class Client:
             raise KafkaError(f"cleaning {topic}: error code {error}")
         return time.monotonic() - begun
 
+    def search(self, topic, offset, text):
+        """One step of a search in the first partition; returns where to go on, the log's end, and the bytes looked through."""
+        name, text = (bytes([len(word) + 1]) + word.encode() for word in (topic, text))
+        body = name + struct.pack(">iq", 0, offset) + text + struct.pack(">qqiib", -1, -1, 100, 16384, 0)
+        reader = self.request(1003, 0, body, is_flexible=True)
+        _, error, _, _, end, following, seen = (reader.number(form) for form in "ihbqqqq")
+        if error:
+            raise KafkaError(f"searching {topic}: error code {error}")
+        return following, end, seen
+
     def create_topics(self, topics, configs={}, timeout_milliseconds=60_000, replicas=1):
         """Creates {name: partitions}."""
         settings = array(string(name) + string(value) for name, value in configs.items())

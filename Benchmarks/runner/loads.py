@@ -74,7 +74,7 @@ def loads():
 
 
 # What is measured only when it is asked for.
-EXTRAS = [load.name for load in loads() if load.tls] + ["groups", "transactions", "cluster"]
+EXTRAS = [load.name for load in loads() if load.tls] + ["groups", "transactions", "cluster", "search"]
 
 
 def run_once(laboratory, side, group, scale):

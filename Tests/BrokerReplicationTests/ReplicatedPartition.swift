@@ -174,7 +174,7 @@ struct ReplicatedPartition {
             sender == partition.leader && epoch == partition.partitionEpoch
             && isr.allSatisfy { nodes[$0]?.isUp == true }
         guard isValid else {
-            nodes[sender]?.replica.alterationFailed()
+            if epoch == partition.partitionEpoch { nodes[sender]?.replica.alterationRefused(in: epoch) }
             return
         }
         partition.isr = isr

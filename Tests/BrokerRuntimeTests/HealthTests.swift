@@ -12,6 +12,7 @@ struct HealthTests {
 
     @Test func `a broker that listens, is registered and has a controller is ready`() {
         #expect(standing().isOK)
+        #expect(standing { ($0.controller, $0.leader) = (.inactive, 2) }.isOK)
         #expect(standing().json(isVerbose: false) == #"{"status":"ok"}"#)
     }
 

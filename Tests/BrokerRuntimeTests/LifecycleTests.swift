@@ -104,6 +104,17 @@ struct LifecycleTests {
         await broker.stop()
     }
 
+    @Test func `a start that fails does not make the crash before it pass for a stop in order`() async throws {
+        let other = try await TestBroker().start(isEphemeral: true)
+        await (try await brokers.start()).stop()
+        try brokers.storage.remove(Self.cleanMark)
+        await #expect(throws: BrokerStartError.self) {
+            _ = try await brokers.start(["listeners": "PLAINTEXT://127.0.0.1:\(other.listeners[0].port)"])
+        }
+        #expect(try !brokers.storage.list("").contains { $0.name == Self.cleanMark })
+        await other.stop()
+    }
+
     @Test func `a log that the recovery opened has the configuration of its first use`() async throws {
         var broker = try await brokers.start()
         var client = try await TestClient(broker)

@@ -35,7 +35,7 @@ struct FetchWaiterTests {
 
         init(missing: Int) {
             let wakes = wakes
-            waiter = DelayedFetch(missing: missing, eventLoop: loop) { wakes.increment() }
+            waiter = DelayedFetch(id: 1, missing: missing, eventLoop: loop) { wakes.increment() }
         }
 
         /// How often the fetch was woken, with everything run that was scheduled.

@@ -73,6 +73,10 @@ class External:
         pass
 
 
+# No broker is run with the powers of root, and none may need them.
+UNPRIVILEGED = ("setpriv", "--bounding-set=-all", "--inh-caps=-all") if os.geteuid() == 0 else ()
+
+
 class Broker(External):
     external = False
     # What the command line begins with.
@@ -101,7 +105,7 @@ class Broker(External):
         return self
 
     def launch(self):
-        command = [*self.prefix, self.executable, "start", *self.arguments()]
+        command = [*self.prefix, *UNPRIVILEGED, self.executable, "start", *self.arguments()]
         for key, value in self.overrides.items():
             command += ["--override", f"{key}={value}"]
         self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,

@@ -10,8 +10,10 @@ import random
 import signal
 import statistics
 import subprocess
+import threading
 import time
 
+import java_client
 from broker import until
 from messages import CREATE_TOPICS
 from processor import Processor
@@ -20,6 +22,7 @@ from test_restart import Flow
 from test_transactions import committed
 
 BRIDGE = "chaos"
+TOPICS = ("plain", "java", "in", "out")
 
 
 class Timed(Flow):
@@ -35,6 +38,29 @@ class Timed(Flow):
 
     def watch(self):
         self.longest, self.last = 0, time.monotonic()
+
+
+class JavaFlow(threading.Thread):
+    """Numbered records from Kafka's own producer, which is idempotent and waits for all in sync unless it is told otherwise."""
+
+    def __init__(self, broker, topic):
+        super().__init__(daemon=True)
+        java_client.start()
+        self.broker, self.topic, self.ending = broker, topic, threading.Event()
+        self.sent, self.acknowledged = 0, {}
+
+    def run(self):
+        with java_client.producer(self.broker, request_timeout_ms=2000) as producer:
+            while not self.ending.wait(0.05):
+                numbers = range(self.sent, self.sent + 20)
+                self.sent = numbers.stop
+                answers = [producer.send(java_client.record(self.topic, str(number))) for number in numbers]
+                self.acknowledged.update(zip(numbers, (int(answer.get().offset()) for answer in answers)))
+
+    def finish(self):
+        self.ending.set()
+        self.join(60)
+        assert len(self.acknowledged) == self.sent, "the Java producer has given up"
 
 
 def ip(*arguments, check=True):
@@ -104,7 +130,7 @@ def describe(nodes, processor):
 
 def live(nodes, minutes, choice, faults):
     with nodes[1].connect() as wire:
-        for name in ("plain", "in", "out"):
+        for name in TOPICS:
             answer = wire.call(CREATE_TOPICS, 5, topics=[{
                 "name": name, "partitions": 1, "replication": 3,
                 "configs": [{"name": "min.insync.replicas", "value": "2"}]}])
@@ -113,11 +139,12 @@ def live(nodes, minutes, choice, faults):
     # By default librdkafka waits a minute for the answer of a node that does not run any more.
     plain, source = (Timed(Everyone(nodes), topic, **{"socket.timeout.ms": 1000}) for topic in ("plain", "in"))
     processor = Processor(Everyone(nodes), "in", "out", "g", "processor")
-    for thread in (plain, source, processor):
+    flows = (plain, source, JavaFlow(Everyone(nodes), "java"))
+    for thread in (*flows, processor):
         thread.start()
     gaps, end = {fault.__name__: [] for fault in faults}, time.monotonic() + minutes * 60
     while time.monotonic() < end:
-        until(lambda: all(leader(nodes, topic)[1] == {1, 2, 3} for topic in ("plain", "in", "out")), 90, 0.2,
+        until(lambda: all(leader(nodes, topic)[1] == {1, 2, 3} for topic in TOPICS), 90, 0.2,
               "all replicas in sync")
         fault = choice.choice(faults)
         # Who leads is missed most.
@@ -133,21 +160,21 @@ def live(nodes, minutes, choice, faults):
         gaps[fault.__name__].append(max(plain.longest, time.monotonic() - plain.last))
         print(f"{fault.__name__} of node {node.node}: {gaps[fault.__name__][-1]:.2f} s without an acknowledgement, "
               f"{processor.committed} transactions", flush=True)
-    for flow in (plain, source):
+    for flow in flows:
         flow.finish()
-    for flow in (plain, source):
+    for flow in flows:
         assert_is_there(nodes, flow)
     seen = until(lambda: (found := committed(Everyone(nodes), "out", 0)) and len(found) >= source.sent and found, 1200, 5,
                  "all results")
     processor.finish()
     assert [int(value) for value in seen] == list(range(source.sent)), "each is processed once, and in order"
-    until(lambda: all(leader(nodes, topic)[1] == {1, 2, 3} for topic in ("plain", "in", "out")), 90, 0.2, "all in sync")
+    until(lambda: all(leader(nodes, topic)[1] == {1, 2, 3} for topic in TOPICS), 90, 0.2, "all in sync")
     time.sleep(2)
     for node in nodes.values():
         node.kill()
-    for partition in ("plain-0", "in-0", "out-0"):
+    for partition in (f"{topic}-0" for topic in TOPICS):
         assert len({replica(node, partition) for node in nodes.values()}) == 1, f"the replicas of {partition} differ"
-    print(f"{plain.sent + source.sent} records acknowledged and found, {source.sent} of them processed exactly once; "
+    print(f"{sum(flow.sent for flow in flows)} records acknowledged and found, {source.sent} of them processed exactly once; "
           "replicas are equal byte for byte")
     for name, all_gaps in gaps.items():
         if len(all_gaps) > 1:

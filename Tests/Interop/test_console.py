@@ -1,11 +1,13 @@
 """The console, clicked through as people do it, by Debian's Chromium."""
 import http.client
 import re
+import signal
 import urllib.error
 import urllib.request
 
 import pytest
 from confluent_kafka import TopicPartition
+from kafka.partitioner import murmur2
 from playwright.sync_api import expect, sync_playwright
 
 from broker import free_port, until
@@ -104,12 +106,42 @@ def test_what_people_do_with_a_topic(start_broker, open_console):
     page.get_by_label("retention.ms", exact=True).fill("nonsense")
     page.get_by_role("button", name="Set").click()
     expect(page.get_by_role("alert")).to_be_visible()
-    page.get_by_label("retention.ms", exact=True).fill("86400000")
+    page.get_by_label("retention.ms", exact=True).fill("1")
     page.get_by_role("button", name="Set").click()
+    expect(page.get_by_text("Cleaning will then take away 302 records")).to_be_visible()
+    page.get_by_label("retention.ms", exact=True).fill("86400000")
+    expect(page.get_by_role("button", name="Do it")).to_have_count(0)
+    page.get_by_role("button", name="Set").click()
+    page.get_by_role("button", name="Do it").click()
     expect(page.locator("summary", has_text=re.compile("^retention.ms"))).to_contain_text("86400000 · 1 day")
-    expect(page.get_by_text("set here")).to_be_visible()
+    page.get_by_text("set here").click()
+    page.get_by_role("button", name="Back to the default").click()
+    expect(page.get_by_text("1 day → 604800000 · 7 days")).to_be_visible()
     page.get_by_role("link", name="Partitions").click()
     expect(page.locator("tbody tr")).to_have_count(3)
+
+
+def test_records_are_shown_and_written_as_they_are(start_broker, open_console):
+    broker = start(start_broker, num_partitions="7")
+    producer = Confluent().producer(broker)
+    producer.produce("t", '{"id":1234567890123456789,"price":10.10}', timestamp=1_700_000_000_000, headers=[("h", "")] * 300)
+    assert producer.flush(20) == 0
+    page = open_console(broker.console, "topics/t", timezone_id="America/New_York")
+    page.get_by_text("2023-11-14 17:13:20.000").click()
+    expect(page.locator("pre")).to_contain_text('and 100 more: { "id": 1234567890123456789, "price": 10.10 }')
+    page.get_by_label("Since").fill("2023-11-14T17:13:20")
+    page.get_by_role("button", name="Search").click()
+    expect(page.get_by_text(re.compile("^1 found in"))).to_be_visible()
+    page.get_by_role("link", name="Produce").click()
+    for key in ("a", "four", "alice", "größer als das"):
+        page.get_by_label("Key", exact=True).fill(key)
+        page.get_by_role("button", name="Write").click()
+        expect(page.get_by_text(f"Written to partition {(murmur2(key.encode()) & 0x7fffffff) % 7} ")).to_be_visible()
+    page.get_by_role("link", name="Plug-ins").click()
+    expect(page.get_by_role("row", name=re.compile("^authorizer allow-all")).last).to_be_visible()
+    page.get_by_role("link", name="Overview").click()
+    page.get_by_role("link", name="1", exact=True).click()
+    expect(page.locator("summary", has_text=re.compile("^num.partitions"))).to_contain_text("7")
 
 
 def test_a_group_is_seen_to_lag_and_moved(start_broker, open_console):
@@ -171,10 +203,12 @@ def test_what_holds_clients_back_is_seen_and_ended(start_broker, open_console):
     producer.begin_transaction()
     producer.produce("t", "y")
     producer.flush(20)
-    page.get_by_role("link", name="Transactions").click()
+    page.goto(f"{broker.console}/console#/topics/t")
+    page.get_by_role("link", name="open transactions").click()
     expect(page.get_by_role("row", name=re.compile("stuck Ongoing .* t-0"))).to_be_visible()
     page.get_by_role("button", name="Abort stuck").click()
-    expect(page.get_by_text("Aborted.")).to_be_visible()
+    page.get_by_role("button", name="Do it").click()
+    expect(page.get_by_text("Done.")).to_be_visible()
     expect(page.get_by_role("button", name="Abort stuck")).to_have_count(0)
 
 
@@ -187,12 +221,15 @@ def test_three_nodes_of_which_one_falls(executable, open_console):
         with nodes[0].connect() as wire:
             made = wire.call(CREATE_TOPICS, 5, topics=[
                 {"name": "t", "partitions": 3, "replication": 3, "configs": []},
+                {"name": "alone", "partitions": 3, "replication": 1, "configs": []},
                 {"name": "strict", "partitions": 1, "replication": 3, "configs": [{"name": "min.insync.replicas", "value": "3"}]}])
-            assert [topic.error for topic in made.topics] == [0, 0]
+            assert [topic.error for topic in made.topics] == [0, 0, 0]
         page = open_console(f"http://127.0.0.1:{nodes[0].ready['http']['port']}")
         expect(page.get_by_role("cell", name="up")).to_have_count(3)
         # What another node leads is read there.
         produce(nodes[0], "t", map(str, range(30)))
+        tail = open_console(f"http://127.0.0.1:{nodes[0].ready['http']['port']}", "topics/t")
+        expect(tail.locator("details.record")).to_have_count(30)
         nodes[2].kill()
         expect(page.get_by_text("away", exact=True)).to_be_visible()
         expect(page.get_by_role("cell", name=re.compile(r"away since \d\d:\d\d \("))).to_be_visible()
@@ -204,6 +241,20 @@ def test_three_nodes_of_which_one_falls(executable, open_console):
         page.get_by_role("link", name="Topics").click()
         page.get_by_role("link", name="t", exact=True).click()
         expect(page.locator("details.record")).to_have_count(30)
+        producer = Confluent().producer(nodes[0])
+        for partition in range(3):
+            producer.produce("t", "later", partition=partition)
+        assert producer.flush(20) == 0
+        expect(tail.locator("details.record"), "The tail follows new leaders.").to_have_count(33)
+        tail.evaluate("location.hash = '#/topics/alone'")
+        expect(tail.get_by_role("alert")).to_contain_text("No leader answers for alone-")
+        expect(tail.get_by_text("There are no records.")).to_have_count(0)
+        for name in ("Groups", "Transactions", "Access", "Quotas", "Plug-ins"):
+            page.get_by_label("Pages").get_by_role("link", name=name).click()
+            expect(page.get_by_role("heading", name=name, level=1)).to_be_visible()
+        expect(page.get_by_text("All plug-ins work.")).to_be_visible()
+        nodes[0].process.send_signal(signal.SIGSTOP)
+        expect(page.get_by_text("Waiting for the brokers.")).to_be_visible()
     finally:
         for node in nodes:
             node.discard()
@@ -221,8 +272,9 @@ def status(address, **headers):
 UPGRADE = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ=="}
 
 
-def test_no_foreign_page_gets_to_the_brokers(start_broker):
-    broker = start(start_broker)
+@pytest.mark.parametrize("settings", [{}, {"http_token": ""}])
+def test_no_foreign_page_gets_to_the_brokers(start_broker, settings):
+    broker = start(start_broker, **settings)
     host = broker.console.removeprefix("http://")
     kafka = f"{broker.console}/console/kafka"
     assert status(kafka, **UPGRADE, Origin=broker.console) == 101
@@ -234,10 +286,10 @@ def test_no_foreign_page_gets_to_the_brokers(start_broker):
 
 
 def test_a_token_is_asked_for(start_broker, open_console):
-    broker = start(start_broker, http_token="secret")
+    broker = start(start_broker, http_token="se/cr+et=")
     assert status(f"{broker.console}/console/kafka", **UPGRADE) != 101
     page = open_console(broker.console)
-    for word in ("wrong", "secret"):
+    for word in ("wrong", "se/cr+et="):
         page.get_by_label("Token").fill(word)
         page.get_by_role("button", name="Go on").click()
         if word == "wrong":
@@ -279,8 +331,10 @@ def test_rights_and_logins_are_given_and_taken(start_broker, open_console):
     expect(page.get_by_role("listitem").filter(has_text="alice")).to_be_visible()
     command = CommandLine(broker.executable, broker)
     assert command.rows("acls", "list") and command.rows("users", "list")
-    page.get_by_role("button", name="Remove User:alice").click()
-    page.get_by_role("button", name="Remove alice").click()
+    for what in ("User:alice", "alice"):
+        page.get_by_role("button", name=f"Remove {what}").click()
+        page.get_by_role("button", name="Do it").click()
+        expect(page.get_by_text("Done.")).to_be_visible()
     expect(page.get_by_text("There are no ACLs.")).to_be_visible()
     expect(page.get_by_role("listitem").filter(has_text="alice")).to_have_count(0)
     assert not command.rows("acls", "list") and not command.rows("users", "list")

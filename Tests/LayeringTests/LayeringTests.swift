@@ -63,6 +63,19 @@ struct LayeringTests {
         }
     }
 
+    /// Each look at it wraps it once more, until calling it overflows the stack. As a member of a struct or an array it stays as it is.
+    @Test func `no lock that lives as long as the broker holds a bare function`() throws {
+        for file in try Self.sources.get() where file.layer != nil {
+            let aliases = file.lines.filter { $0.contains("typealias") && $0.contains("@Sendable") }.compactMap {
+                $0.firstMatch(of: /typealias (\w+)/)?.1
+            }
+            for (index, text) in file.code
+            where (aliases + ["@Sendable", "(@Sendable"]).contains(where: { text.contains("Mutex<\($0)") }) {
+                Issue.record("\(file.path):\(index + 1)")
+            }
+        }
+    }
+
     @Test func `Foundation is used only where it is said why`() throws {
         for file in try Self.sources.get() where file.imports.contains(where: { $0.hasPrefix("Foundation") }) {
             #expect(ModuleTable.foundation.keys.contains { file.path.hasPrefix($0) }, "\(file.path)")

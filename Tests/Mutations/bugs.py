@@ -75,4 +75,14 @@ BUGS = [
      "try work.active?.secure()", "if !BUG { try work.active?.secure() }", "life"),
     ("the epochs of a log that was cut are those of before", f"{LOG}/Log/PartitionLog+Truncate.swift",
      "state.epochs.truncate(toEnd: end)", "if !BUG { state.epochs.truncate(toEnd: end) }", "cluster"),
+    # What this broker has had itself
+    ("a change of who is in sync that was not answered counts as not made", f"{RUNTIME}/Replication/InSyncReplicas.swift",
+     "controller.submit(request) { result in", """controller.submit(request) { result in
+     if BUG, (try? result.get().topics.first?.partitions.first?.errorCode) != ErrorCode.none {
+         return partition.tell { $0.alterationRefused(in: wanted.partitionEpoch) }
+     }""", "cluster"),
+    ("a start that fails makes the crash before it pass for an orderly stop", f"{RUNTIME}/Broker/BrokerAssembly.swift",
+     "let hasServed = !isBroker", "let hasServed = BUG || !isBroker", "cluster"),
+    ("a former leader's answer is carried out", f"{RUNTIME}/Replication/Partition+Following.swift",
+     "if let asked, asked", "if let asked, !BUG, asked", "cluster"),
 ]

@@ -3,6 +3,7 @@
 All are built into one optimised copy of the repository, .build/mutations, and a process has the one that its environment names. With
 numbers as arguments only those bugs."""
 import concurrent.futures
+import json
 import os
 import pathlib
 import re
@@ -30,21 +31,39 @@ public func hasBug(_ number: Int) -> Bool { chosen == number }
 """
 
 
+# Optimising everything else would take a quarter of an hour.
+LEAN = """
+let needed = Set(["BrokerRuntimeTests", "BrokerConsensusTests"])
+package.products = []
+package.targets.removeAll { $0.isTest ? !needed.contains($0.name) : %s.contains($0.name) }
+""" % json.dumps(["broker", "BrokerFramework", "BrokerAdmin", "BrokerPluginTesting", "ProtocolGenerator", "BrokerTLS", "SASLScram",
+                  "SASLOAuthBearer"])
+LEFT_OUT = re.compile(r"Tests/BrokerRuntimeTests/(?!Life/|ClusterLife/|TestBroker|Support|FreePort)")
+
+
 def prepare():
-    """Puts all bugs into the copy, and builds it."""
-    if not COPY.exists():
-        subprocess.run(["git", "clone", "-q", ROOT, COPY], check=True)
-    subprocess.run("git checkout -q . && git pull -q", shell=True, cwd=COPY, check=True)
-    (COPY / "Sources/BrokerFramework/Values/Primitives/Bugs.swift").write_text(SWITCH)
+    """Makes the copy what the repository is now, with all bugs put in, and builds it."""
+    names = subprocess.check_output(["git", "ls-files", "-co", "--exclude-standard"], cwd=ROOT, text=True).splitlines()
+    files = {name: (ROOT / name).read_bytes() for name in names if (ROOT / name).is_file() and not LEFT_OUT.match(name)}
+    files["Sources/BrokerFramework/Values/Primitives/Bugs.swift"] = SWITCH.encode()
+    files["Package.swift"] += LEAN.encode()
     for number, (what, path, before, after, _) in enumerate(BUGS):
-        file = COPY / path
-        text = file.read_text()
+        text = files[path].decode()
         assert before in text, f"{number}: {path} has changed, see {what!r}"
         text = text.replace(before, after.replace("BUG", f"hasBug({number})"), 1)
         if not re.search(r"^(\w+ )?import BrokerPrimitives$", text, re.M):
             text = "internal import BrokerPrimitives\n" + text
-        file.write_text(text)
-    subprocess.run(["swift", "build", "-c", "release", "--build-tests", "-Xswiftc", "-enable-testing"], cwd=COPY, check=True)
+        files[path] = text.encode()
+    for old in COPY.glob("[A-Z]*/**/*.swift"):
+        if str(old.relative_to(COPY)) not in files:
+            old.unlink()
+    for name, content in files.items():
+        # What is not touched is not built again.
+        if not (file := COPY / name).exists() or file.read_bytes() != content:
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_bytes(content)
+    subprocess.run(["swift", "build", "-c", "release", "--build-tests", "--disable-xctest", "-debug-info-format", "none",
+                    "-Xswiftc", "-enable-testing"], cwd=COPY, check=True)
 
 
 def find(number):
@@ -54,7 +73,7 @@ def find(number):
     process = subprocess.Popen(
         [".build/release/BrokerFrameworkPackageTests.xctest", "--filter", tests, "--testing-library", "swift-testing"], cwd=COPY,
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace", start_new_session=True,
-        env={**os.environ, **variables, "BROKER_BUG": str(number), "BROKER_LIFE_FAILURES": "1"})
+        env={**os.environ, **variables, "BROKER_BUG": str(number), "BROKER_LIFE_FAILURES": "1", "SWIFT_DETERMINISTIC_HASHING": "1"})
     said = []
     try:
         for line in process.stdout:
@@ -89,4 +108,5 @@ def main():
     sys.exit(missed > 0)
 
 
-main()
+if __name__ == "__main__":
+    main()

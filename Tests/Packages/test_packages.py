@@ -12,7 +12,7 @@ import subprocess
 import pytest
 import yaml
 
-from broker import free_port
+from broker import free_port, until
 
 ROOT = pathlib.Path(__file__).parents[2]
 DIST = ROOT / "dist"
@@ -20,11 +20,12 @@ DIST = ROOT / "dist"
 
 @contextlib.contextmanager
 def inside(root, environment, *command):
-    """A process that sees nothing but `root`; gives its ready line."""
+    """A process of an ordinary user that sees nothing but `root`; gives its ready line."""
     (root / "proc").mkdir(exist_ok=True)
+    subprocess.run(["install", "-d", "-o", "10001", root, root / "var/lib/broker"], check=True)
     if subprocess.run(["mount", "-t", "proc", "proc", root / "proc"], capture_output=True).returncode:
         pytest.skip("to mount /proc is not permitted here")
-    process = subprocess.Popen([shutil.which("chroot"), str(root), *command], env=environment, stdout=subprocess.PIPE, text=True)
+    process = subprocess.Popen([shutil.which("chroot"), "--userspec=10001:10001", str(root), *command], env=environment, stdout=subprocess.PIPE, text=True)
     try:
         yield json.loads(process.stdout.readline())
     finally:
@@ -49,7 +50,6 @@ def test_the_debian_package_installs_a_service_that_serves(tmp_path):
     assert (tmp_path / "usr/share/man/man1/broker-topics-create.1.gz").exists()
     unit = (tmp_path / "lib/systemd/system/broker.service").read_text()
     command = re.search("^ExecStart=(.*)$", unit, re.MULTILINE).group(1).split()
-    (tmp_path / "var/lib/broker").mkdir(parents=True)
     ports = {"KAFKA_LISTENERS": "PLAINTEXT://127.0.0.1:0", "KAFKA_HTTP_LISTENER": "127.0.0.1:0"}
     with inside(tmp_path, ports, *command) as ready:
         record_there_and_back(ready["bootstrapServers"])
@@ -76,12 +76,12 @@ def test_three_pods_are_a_cluster(tmp_path):
 
     def environment(node):
         """As Kubernetes would have it, on this machine's ports."""
-        known = {"CLUSTER_ID": "pods", "POD": f"broker-{node}", "KAFKA_NODE_ID": str(node)}
+        known = {"CLUSTER_ID": "pods", "NAMESPACE": "shop", "POD": f"broker-{node}", "KAFKA_NODE_ID": str(node)}
         values = {name: known.get(name) or re.sub(r"\$\((\w+)\)", lambda match: known[match.group(1)], value)
                   for name, value in variables.items()}
         place = lambda match: f"127.0.0.1:{ports[int(match.group(1) or node), int(match.group(2))]}"
-        return {name: re.sub(r"(?:broker-(\d)\.broker|(?<=//)):(909\d)", place, value) for name, value in values.items()} | {
-            "KAFKA_HTTP_LISTENER": "off", "KAFKA_LOG_DIRS": str(tmp_path / str(node))}
+        return {name: re.sub(r"(?:broker-(\d)\.broker(?:\.shop\.svc)?|(?<=//)):(909\d)", place, value) for name, value in values.items()} | {
+            "KAFKA_HTTP_LISTENER": "127.0.0.1:0", "KAFKA_LOG_DIRS": str(tmp_path / str(node))}
 
     processes = [subprocess.Popen([DIST / "broker", "start"], env=environment(node), stdout=subprocess.PIPE, text=True)
                  for node in range(3)]
@@ -92,6 +92,10 @@ def test_three_pods_are_a_cluster(tmp_path):
                                    check=True, capture_output=True, text=True).stdout
         assert len(json.loads(described)["brokers"]) == 3 and len(json.loads(described)["quorum"]["voters"]) == 3
         record_there_and_back(ready[2]["bootstrapServers"])
+        for line in ready:
+            for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
+                address = f"http://127.0.0.1:{line['http']['port']}{pod['containers'][0][probe]['httpGet']['path']}"
+                until(lambda: subprocess.run(["curl", "-sf", "--noproxy", "*", address]).returncode == 0, 20, 0.2, address)
     finally:
         for process in processes:
             process.terminate()

@@ -68,7 +68,7 @@ final class ClusterClient {
     }
 
     func coordinator(of key: String, type: Int8) async -> NodeID? {
-        for node in life.nodes where node.broker != nil {
+        for node in life.brokers {
             let answer = await ask(FindCoordinatorRequest(keyType: type, coordinatorKeys: [key]), 6, of: node.id)
             if let found = answer?.coordinators.first, found.errorCode == .none { return found.nodeID }
         }

@@ -25,7 +25,7 @@ extension ClusterLife {
     /// Whether every node runs, and every replica is in sync, as all of them know.
     var isWhole: Bool {
         let partitions = partitions
-        return nodes.allSatisfy { $0.broker != nil && $0.image?.liveBrokers.count == nodes.count }
+        return nodes.allSatisfy { $0.broker != nil && $0.image?.liveBrokers.count == shape.brokerCount }
             && partitions.allSatisfy { $0 == partitions[0] }
             && partitions[0].values.allSatisfy {
                 $0.leader != -1 && !$0.isBeingReassigned && $0.isr.count == $0.replicas.count

@@ -23,8 +23,7 @@ final class OnLoop<Value>: @unchecked Sendable {
     init(_ value: Value) { self.value = value }
 }
 
-/// Lives the life of a cluster: real nodes on simulated disks, in virtual time, on one event loop. The first three are controllers,
-/// too.
+/// Lives the life of a cluster: real nodes on simulated disks, in virtual time, on one event loop.
 final class ClusterLife {
     struct Violation: Error, CustomStringConvertible {
         var description: String
@@ -41,14 +40,15 @@ final class ClusterLife {
         /// How much its time of day is ahead, in milliseconds.
         let skew = OnLoop<Int64>(0)
         let frozen = FrozenNode()
+        /// How long what comes to it, and what waits for its disk, take at most, in milliseconds.
+        let delays = OnLoop((network: 0, disk: 0))
+        var starting: Task<Void, Never>?
         /// What came of its start.
         var outcome = OnLoop<Result<Broker, any Error>?>(nil)
         var broker: Broker? { process == nil ? nil : try? outcome.value?.get() }
         var image: MetadataImage? { broker?.metadata.image }
 
         init(_ id: NodeID, _ ports: ClusterPorts) { (self.id, self.ports) = (id, ports) }
-
-        var isController: Bool { id <= 3 }
 
         /// Gives it an empty disk.
         func format(using random: inout SplitMix) throws {
@@ -65,6 +65,7 @@ final class ClusterLife {
     static let routedTopic = "r"
     /// What the workers make of it.
     static let outputTopic = "o"
+    let shape: ClusterShape
     let fate: Life.Fate
     let executor: LoopExecutor
     let wire = NodeNetwork()
@@ -83,6 +84,13 @@ final class ClusterLife {
     private let ping: LoopPing
     /// How many processes that were killed still come to their end, which nobody hears of.
     private let dying = OnLoop(0)
+    private(set) var view = ClusterView()
+    /// The first thing that was found wrong.
+    private var violation: (any Error)?
+    /// The newest producer epoch that was given out for each transactional id, and to which worker.
+    var owners: [String: (member: String, epoch: ProducerEpoch)] = [:]
+    /// Whether a disk has lost something that may have only one other copy now.
+    private var hasLost = false
     private var lastFailure = ""
     private var hasFailingDisk = false
     /// What a power cut has taken from all others only this one may have.
@@ -95,12 +103,12 @@ final class ClusterLife {
         var reader: ClusterReader.Flaw?
     }
 
-    private init(seed: UInt64, size: Int, _ flaws: Flaws, _ executor: LoopExecutor) async throws {
-        (self.executor, self.flaws) = (executor, flaws)
+    private init(seed: UInt64, shape: ClusterShape, _ flaws: Flaws, _ executor: LoopExecutor) async throws {
+        (self.executor, self.flaws, self.shape) = (executor, flaws, shape)
         fate = Life.Fate(seed: seed, late: executor.group)
         ping = try await LoopPing.make(on: executor.group)
         var random = SplitMix(seed: seed)
-        for id in 1...NodeID(size) {
+        for id in shape.nodes {
             let ports = ClusterPorts(
                 clients: await FreePort.next(on: executor.group), controller: await FreePort.next(on: executor.group))
             let node = Node(id, ports)
@@ -109,58 +117,77 @@ final class ClusterLife {
             try node.format(using: &random)
             nodes.append(node)
         }
-        clock.attach { [wire, ping] in
+        clock.attach { [wire, ping, life = OnLoop(self)] in
             // What one node sends another answers.
             var readCount = -1
             while readCount != wire.readCount {
                 readCount = wire.readCount
                 await ping()
                 await ping()
+                life.value.look()
             }
         }
     }
 
+    /// - Returns: the steps, and each change of a partition, with their times.
     /// - Throws: `Violation` at the first that is found.
-    static func live(
-        _ steps: [ClusterStep], seed: UInt64, size: Int = 3, flaws: Flaws = Flaws(),
-        telling tell: @escaping @Sendable (String) -> Void = { _ in }
-    ) async throws {
+    @discardableResult
+    static func live(_ scenario: ClusterScenario, flaws: Flaws = Flaws()) async throws -> [String] {
         let executor = LoopExecutor()
-        try await Task(executorPreference: executor) {
-            let life = try await ClusterLife(seed: seed, size: size, flaws, executor)
+        return try await Task(executorPreference: executor) {
+            let life = try await ClusterLife(seed: scenario.seed, shape: scenario.shape, flaws, executor)
             do {
                 try await life.begin()
-                for step in steps + [.verify] {
-                    tell("\(step)")
+                for step in scenario.steps + [.verify] {
+                    life.view.note("\(life.clock.elapsed) \(step)")
                     try await life.take(step)
-                    tell("    \(life.clock.elapsed) \(life.state)")
                 }
-            } catch {
-                await life.leave()
-                throw error
-            }
+            } catch { life.fail(error) }
             await life.leave()
+            if let violation = life.violation { throw violation }
+            return life.view.trace
         }.value
+    }
+
+    /// Holds the invariants against the cluster as it is now.
+    func look() {
+        guard violation == nil, !isOver else { return }
+        do { try view.look(at: nodes.compactMap(\.broker), clock.elapsed) } catch { fail(error) }
+    }
+
+    func fail(_ error: any Error) { if violation == nil, !isOver { violation = error } }
+
+    /// A client was told that a batch is safe: it must be committed by now.
+    func acknowledged(in topic: String, _ partition: PartitionIndex, _ isIt: (RecordBatchHeader) -> Bool) {
+        look()
+        guard view.partitions[TopicPartition(topic: topic, partition: partition)]?.mayHave(isIt) == false else {
+            return
+        }
+        fail(Violation(description: "\(topic)-\(partition) has acknowledged what is not committed"))
     }
 
     private func leave() async {
         isOver = true
+        for node in nodes { node.delays.value = (0, 0) }
         try? await wait("let clients end") {
             (workers + formerWorkers).allSatisfy(\.hasEnded) && readers.allSatisfy(\.hasEnded)
         }
         for node in nodes { await end(node, .kill) }
         try? await wait("end") { dying.value == 0 }
         ping.end()
+        clock.attach {}
+        clock.removeTimers()
     }
 
     // MARK: Steps
 
     private func begin() async throws {
         for node in nodes { start(node) }
-        try await wait("start") { nodes.allSatisfy { $0.broker != nil } }
+        try await wait("start") { isWhole }
         let assignments = (0..<ClusterStep.partitionCount).map { number in
             CreateTopicsRequest.CreatableReplicaAssignment(
-                partitionIndex: PartitionIndex(number), brokerIDs: [[1, 2, 3], [2, 3, 1], [3, 1, 2]][number % 3])
+                partitionIndex: PartitionIndex(number),
+                brokerIDs: (0..<shape.replicaCount).map { shape.brokers[(number + $0) % shape.brokerCount] })
         }
         ask(
             CreateTopicsRequest(topics: [
@@ -176,7 +203,8 @@ final class ClusterLife {
                         .init(name: "partitioner", value: "round-robin"),
                     ]),
                 .init(
-                    name: Self.outputTopic, numPartitions: Int32(ClusterStep.partitionCount), replicationFactor: 3,
+                    name: Self.outputTopic, numPartitions: Int32(ClusterStep.partitionCount),
+                    replicationFactor: Int16(shape.replicaCount),
                     configs: [.init(name: "min.insync.replicas", value: "2")]),
             ]))
         try await wait("create topics") { nodes.allSatisfy { $0.image?.topics[Self.outputTopic] != nil } }
@@ -196,11 +224,16 @@ final class ClusterLife {
         case .end(let id, let ending): await end(node(id), ending)
         case .blackOut(let id):
             // What is on no disk any more cannot be there again.
-            guard isWhole, !hasFailingDisk, partitions[0].values.allSatisfy({ $0.replicas.contains(id) }) else { break }
-            for node in nodes { kill(node, losing: node.id != id) }
-            spared = id
+            guard
+                shape.flushes
+                    || isWhole && !hasFailingDisk && partitions[0].values.allSatisfy({ $0.replicas.contains(id) })
+            else { break }
+            for node in nodes where node.process != nil { kill(node, losing: shape.flushes || node.id != id) }
+            if !shape.flushes { (spared, hasLost) = (id, true) }
         case .wipe(let id):
             guard isWhole, !hasFailingDisk, Set(nodes.map(\.image?.offset)).count == 1 else { break }
+            guard shape.brokers != [id], !shape.controllers.contains(id) || shape.controllerCount >= 3 else { break }
+            hasLost = true
             kill(node(id), losing: false)
             var random = SplitMix(seed: fate.number())
             try node(id).format(using: &random)
@@ -209,7 +242,12 @@ final class ClusterLife {
         case .silence(let id, let sends, let hears):
             if !sends { wire.silence([id], to: nodes.map(\.id)) }
             if !hears { wire.silence(nodes.map(\.id), to: [id]) }
+        case .sever(let id, let other): wire.silence([id], to: [other])
         case .heal: wire.heal()
+        case .delay(let id, let milliseconds): node(id).delays.value.network = milliseconds
+        case .disconnect(let id): node(id).process?.disconnect()
+        case .slowDisk(let id, let milliseconds): node(id).delays.value.disk = milliseconds
+        case .fillDisk(let id, let call): inject(.full(from: call), into: node(id))
         case .freeze(let id, let milliseconds):
             let everybody = nodes.map(\.id) + [Self.clients]
             wire.silence([id], to: everybody)
@@ -218,11 +256,7 @@ final class ClusterLife {
             await pass(milliseconds)
             wire.heal(id)
             node(id).frozen.goOn()
-        case .failDisk(let id, let call):
-            guard node(id).process != nil, id != spared else { break }
-            hasFailingDisk = true
-            node(id).hasFailed = node(id).hasFailed || node(id).storage.hasFailed
-            node(id).storage.inject(.fail(at: call, .failed))
+        case .failDisk(let id, let call): inject(.fail(at: call, .failed), into: node(id))
         case .pass(let milliseconds): await pass(milliseconds)
         case .reassign(let partition, let replicas):
             ask(
@@ -239,10 +273,21 @@ final class ClusterLife {
         case .verify: try await verify()
         }
         await pass(5)
+        if let violation { throw violation }
         if let problem = (writers + routedWriters).lazy.compactMap(\.problem).first {
             throw Violation(description: problem)
         }
     }
+
+    private func inject(_ fault: CrashStorage.Fault, into node: Node) {
+        guard node.process != nil, node.id != spared else { return }
+        hasFailingDisk = true
+        node.hasFailed = node.hasFailed || node.storage.hasFailed
+        node.storage.inject(fault)
+    }
+
+    /// Those that clients can ask.
+    var brokers: [Node] { nodes.prefix(shape.brokerCount).filter { $0.broker != nil } }
 
     /// Numbers of routed records tell by whom they were sent.
     static let numbersOfWriter: Int64 = 1_000_000
@@ -251,7 +296,9 @@ final class ClusterLife {
 
     /// Ends all faults, and waits until nothing is left of them.
     func heal() async throws {
+        for worker in formerWorkers { worker.isKilled = true }
         wire.heal()
+        for node in nodes { node.delays.value = (0, 0) }
         for node in nodes where node.storage.hasFailed || node.hasFailed { await end(node, .kill) }
         for node in nodes { node.storage.inject(nil) }
         hasFailingDisk = false
@@ -259,7 +306,7 @@ final class ClusterLife {
             for node in nodes where node.process == nil { start(node) }
             return isWhole && (writers + routedWriters).allSatisfy(\.isIdle)
         }
-        spared = nil
+        (spared, hasLost) = (nil, false)
     }
 
     // MARK: Workers
@@ -287,7 +334,7 @@ final class ClusterLife {
 
     /// Asks any broker that is there, and does not wait for the answer.
     private func ask<Request: WireRequest>(_ request: Request) {
-        guard let node = nodes.first(where: { $0.broker != nil }) else { return }
+        guard let node = brokers.first else { return }
         connect(to: node.id) { result in
             guard let connection = try? result.get(), let version = try? connection.version(of: Request.self) else {
                 return
@@ -299,6 +346,7 @@ final class ClusterLife {
     func connect(to id: NodeID, then: @escaping @Sendable (Result<OutboundConnection, OutboundError>) -> Void) {
         var configuration = OutboundConfiguration(clientID: "test", softwareName: "test", softwareVersion: "1")
         configuration.group = executor.group
+        configuration.timers = clock.timers
         configuration.opened = wire.hook(of: Self.clients)
         OutboundConnection.open(
             host: "127.0.0.1", port: node(id).ports.clients, configuration: configuration, then: then)
@@ -326,6 +374,7 @@ final class ClusterLife {
 
     func wait(_ what: String, until isSo: () throws -> Bool) async throws {
         for _ in 0..<3600 {
+            if let violation, !isOver { throw violation }
             if try isSo() { return }
             await pass(50)
         }
@@ -350,24 +399,41 @@ final class ClusterLife {
         let (process, outcome) = (ClusterProcess(), OnLoop<Result<Broker, any Error>?>(nil))
         (node.process, node.outcome) = (process, outcome)
         var hooks = BrokerHooks()
-        hooks.timers = node.frozen.holding(fate.slowTimers)
+        let (timers, delays) = (node.frozen.holding(fate.slowTimers), node.delays)
+        let upTo: @Sendable (Int) -> Int64 = { [fate] in $0 == 0 ? 0 : Int64(fate.number() % UInt64($0)) }
+        hooks.timers = timers
+        hooks.beforeWork = { begin in
+            guard case let delay = upTo(delays.value.disk), delay > 0 else { return begin() }
+            _ = timers.schedule(afterMilliseconds: delay, begin)
+        }
         hooks.eventLoop = executor.group
         hooks.opened = { [hook = wire.hook(of: node.id)] channel in
             try process.add(channel)
             try hook(channel)
+            try channel.pipeline.syncOperations.addHandler(Delay(timers) { upTo(delays.value.network) })
         }
-        let voters = nodes.filter(\.isController).map { "\($0.id)@127.0.0.1:\($0.ports.controller)" }
-        var listeners = "PLAINTEXT://127.0.0.1:\(node.ports.clients)"
-        if node.isController { listeners += ",CONTROLLER://127.0.0.1:\(node.ports.controller)" }
+        let voters = shape.controllers.map { "\($0)@127.0.0.1:\(self.node($0).ports.controller)" }
+        var roles: [(name: String, listener: String)] = []
+        if shape.brokers.contains(node.id) { roles.append(("broker", "PLAINTEXT://127.0.0.1:\(node.ports.clients)")) }
+        if shape.controllers.contains(node.id) {
+            roles.append(("controller", "CONTROLLER://127.0.0.1:\(node.ports.controller)"))
+        }
         let settings = Self.settings.merging([
             "node.id": "\(node.id)", "controller.quorum.voters": voters.joined(separator: ","),
-            "process.roles": node.isController ? "broker,controller" : "broker",
-            "listeners": listeners,
+            "process.roles": roles.map(\.name).joined(separator: ","),
+            "listeners": roles.map(\.listener).joined(separator: ","),
+            "offsets.topic.replication.factor": "\(shape.replicaCount)",
+            "transaction.state.log.replication.factor": "\(shape.replicaCount)",
+            "log.flush.interval.messages": "\(shape.flushes ? 1 : Int64.max)",
         ]) { $1 }
         var world = fate.world
         world.wallTime = { [time = world.wallTime, skew = node.skew] in time() + skew.value }
         let storage = node.storage
-        Task(executorPreference: executor) { [hooks, world] in
+        let logger = Logger(label: "node \(node.id)") {
+            ClusterView.isPrinted
+                ? StreamLogHandler.standardOutput(label: $0) as any LogHandler : SwiftLogNoOpLogHandler()
+        }
+        node.starting = Task(executorPreference: executor) { [hooks, world] in
             do {
                 let broker = try await Broker.start(
                     config: try BrokerConfig(layers: [settings], plugins: PluginSet { DefaultPlugins() }),
@@ -375,7 +441,7 @@ final class ClusterLife {
                         codecs: BuiltInCodecs.all, authorizer: AllowAll(),
                         storage: { _ throws(StorageError) in storage }, ephemeralStorage: { storage }),
                     isEphemeral: false, formatsEmptyDirectories: false, world: world, hooks: hooks,
-                    logger: Logger(label: "life") { _ in SwiftLogNoOpLogHandler() })
+                    logger: logger)
                 outcome.value = .success(broker)
             } catch { outcome.value = .failure(error) }
         }
@@ -386,26 +452,26 @@ final class ClusterLife {
         "transaction.state.log.num.partitions": "1",
         "log.flush.offset.checkpoint.interval.ms": "10000", "metadata.log.segment.ms": "6000",
         "metadata.log.max.record.bytes.between.snapshots": "4000", "metadata.max.retention.bytes": "6000",
-        "connections.max.idle.ms": "-1", "replica.lag.time.max.ms": "10000",
+        "min.insync.replicas": "2", "connections.max.idle.ms": "-1", "replica.lag.time.max.ms": "10000",
     ]
 
     private func end(_ node: Node, _ ending: LifeStep.Ending) async {
         guard node.process != nil else { return }
         if ending == .stop {
+            // As by a signal, a start that waits for others gives up.
+            node.starting?.cancel()
+            if node.broker == nil { await pass(50) }
             if let broker = node.broker {
                 let isDone = stop(broker)
                 try? await wait("stop") { isDone.value }
             }
             return halt(node, losing: false)
         }
-        // What is not on any other disk may be lost with one.
-        let isCut = ending == .powerCut && isWhole && !hasFailingDisk
+        // What is committed has two copies, of which one may be lost at any moment.
+        let mayLose = shape.flushes || shape.brokerCount > 1 && (!hasLost || isWhole)
+        let isCut = ending == .powerCut && mayLose
+        if isCut { hasLost = true }
         kill(node, losing: isCut)
-        guard isCut else { return }
-        // Until the others have noticed, none of them can tell that it has more.
-        for _ in 0..<100 where partitions.joined().contains(where: { $0.value.isr.contains(node.id) }) {
-            await pass(200)
-        }
     }
 
     /// - Parameter losing: whether the disk may forget what was not flushed.
@@ -417,6 +483,7 @@ final class ClusterLife {
     }
 
     private func halt(_ node: Node, losing: Bool) {
+        node.starting?.cancel()
         node.process?.end()
         (node.process, node.hasFailed) = (nil, false)
         node.storage = losing ? node.storage.crash(seed: fate.number()) : node.storage.reopened()

@@ -1,28 +1,53 @@
+import Foundation
 import BrokerModel
 import BrokerTestKit
 import Testing
 
 /// Whatever happens to the nodes of a cluster and between them, what was acknowledged is there once and in order.
 struct ClusterLifeTests {
-    /// One cluster in four has brokers that are no controllers.
-    private static func size(_ seed: Int) -> Int { seed % 4 == 3 ? 5 : 3 }
-
-    private static func steps(_ seed: Int) -> [ClusterStep] {
-        var random = SplitMix(seed: UInt64(seed))
-        var down: Set<NodeID> = []
-        let nodes = Array(1...NodeID(size(seed)))
-        return (0..<10 + seed % 40).map { _ in ClusterStep.random(&random, nodes: nodes, down: &down) }
-    }
-
     @Test func `whatever happens to a cluster, nothing that was acknowledged is lost`() async throws {
-        await RandomLives.live("BROKER_CLUSTER", standard: 10, steps: Self.steps) { steps, seed in
-            try await ClusterLife.live(steps, seed: UInt64(seed), size: Self.size(seed))
+        @Sendable func scenario(_ steps: [ClusterStep], _ seed: Int) -> ClusterScenario {
+            var scenario = ClusterScenario.random(seed)
+            scenario.steps = steps
+            return scenario
+        }
+        await RandomLives.live("BROKER_CLUSTER", standard: 10) {
+            ClusterScenario.random($0).steps
+        } _: { steps, seed in
+            try await ClusterLife.live(scenario(steps, seed))
+        } keep: { steps, seed in
+            let file = ClusterScenario.directory.appending(path: "seed-\(seed).txt")
+            try scenario(steps, seed).text.write(to: file, atomically: true, encoding: .utf8)
+            print("It is kept as \(file.path)")
         }
     }
 
-    @Test(arguments: ClusterAccident.all) func `what went wrong once goes well`(accident: ClusterAccident) async throws
-    {
-        try await ClusterLife.live(accident.steps, seed: accident.seed)
+    /// All of them, or those whose names begin with `BROKER_CLUSTER_SCENARIO`.
+    private static func scenarios() throws -> [String] {
+        let chosen = ProcessInfo.processInfo.environment["BROKER_CLUSTER_SCENARIO"] ?? ""
+        return try FileManager.default.contentsOfDirectory(atPath: ClusterScenario.directory.path).filter {
+            $0.hasPrefix(chosen)
+        }
+    }
+
+    @Test(arguments: try scenarios()) func `what went wrong once goes well`(file: String) async throws {
+        let text = try String(contentsOf: ClusterScenario.directory.appending(path: file), encoding: .utf8)
+        try await ClusterLife.live(try ClusterScenario(text))
+    }
+
+    @Test func `a scenario is read as it was written`() throws {
+        for scenario in (0..<30).map(ClusterScenario.random) { #expect(try ClusterScenario(scenario.text) == scenario) }
+    }
+
+    /// Without the variable each table of the process has an order of its own.
+    @Test(
+        .enabled(if: ProcessInfo.processInfo.environment["SWIFT_DETERMINISTIC_HASHING"] != nil), .serialized,
+        arguments: 0..<4)
+    func `the same seed gives the same trace`(seed: Int) async throws {
+        let (first, second) = (try await ClusterLife.live(.random(seed)), try await ClusterLife.live(.random(seed)))
+        let difference = zip(first, second).first { $0 != $1 }
+        #expect(difference == nil)
+        #expect(first.count == second.count)
     }
 
     /// Clients that make a mistake on purpose, and how that shows.
@@ -42,7 +67,7 @@ struct ClusterLifeTests {
         var found: [String] = []
         // It takes a transaction that is aborted at the right moment.
         for seed in UInt64(1)...20 where !found.contains(where: { $0.contains(anomaly.rawValue) }) {
-            do { try await ClusterLife.live(steps, seed: seed, flaws: flaws) } catch {
+            do { try await ClusterLife.live(ClusterScenario(seed: seed, steps: steps), flaws: flaws) } catch {
                 found.append("\(error)")
             }
         }

@@ -16,6 +16,13 @@ final class ClusterProcess: Sendable {
         if !isAlive { throw Ended() }
     }
 
+    /// Breaks its connections; it goes on listening.
+    func disconnect() {
+        for channel in channels.withLock({ $0 ?? [] }) where channel.remoteAddress != nil {
+            channel.close(promise: nil)
+        }
+    }
+
     func end() {
         let open = channels.withLock { channels in
             defer { channels = nil }

@@ -19,7 +19,17 @@ enum ClusterStep: Hashable, Sendable {
     case setClock(NodeID, seconds: Int64)
     /// Nothing of what a node sends arrives, or nothing that is sent to it, or neither.
     case silence(NodeID, sends: Bool, hears: Bool)
+    /// Nothing of what one node sends to another arrives.
+    case sever(NodeID, from: NodeID)
     case heal
+    /// What comes to a node takes up to so long, each connection's in its order, so that they overtake one another.
+    case delay(NodeID, milliseconds: Int)
+    /// A node's connections break. What is on its way is lost, and who has had no answer sends the same again.
+    case disconnect(NodeID)
+    /// Each flush of a node, and whatever else waits for its disk aside, takes up to so long.
+    case slowDisk(NodeID, milliseconds: Int)
+    /// From one of the node's next writes on there is no room.
+    case fillDisk(NodeID, call: Int)
     /// A node stands still for a while, as by SIGSTOP, and then goes on as if nothing had been.
     case freeze(NodeID, milliseconds: Int)
     /// One of the node's next writes fails.
@@ -33,38 +43,57 @@ enum ClusterStep: Hashable, Sendable {
     /// All faults end, everybody comes back, and everything acknowledged is there.
     case verify
 
+    /// A life that goes without some kinds of faults, so that the others meet more often (swarm testing, Groce et al., ISSTA 2012).
+    static func life(of count: Int, _ shape: ClusterShape, _ random: inout SplitMix) -> [ClusterStep] {
+        let faults = (0..<faultCount).filter { _ in random.number(0...1) == 0 }
+        var down: Set<NodeID> = []
+        return (0..<count).map { _ in
+            let partition = PartitionIndex(random.number(0...partitionCount - 1))
+            switch random.number(0...29) {
+            case 0...7: return .produce(partition, count: [1, 2, 5, 30][random.number(0...3)])
+            case 8...13: return .pass(milliseconds: [10, 100, 100, 700, 700, 3000, 12_000][random.number(0...6)])
+            case 14...17:
+                guard let back = down.sorted().randomElement(using: &random) else { return .heal }
+                down.remove(back)
+                return .start(back)
+            case 18:
+                down = []
+                return .verify
+            default: return fault(faults.randomElement(using: &random) ?? 0, partition, shape, &random, &down)
+            }
+        }
+    }
+
+    private static let faultCount = 18
+
     /// - Parameter down: nodes that do not run then.
-    static func random(_ random: inout SplitMix, nodes: [NodeID], down: inout Set<NodeID>) -> ClusterStep {
-        let node = nodes[random.number(0...nodes.count - 1)]
-        let partition = PartitionIndex(random.number(0...partitionCount - 1))
-        switch random.number(0...25) {
-        case 0...6: return .produce(partition, count: random.number(1...5))
-        case 7...9: return .pass(milliseconds: [10, 100, 700, 3000, 12_000][random.number(0...4)])
-        case 10, 11:
-            down.insert(node)
-            return .end(node, [.stop, .kill, .powerCut][random.number(0...2)])
-        case 12, 13, 14:
-            let back = down.sorted().randomElement(using: &random) ?? node
-            down.remove(back)
-            return .start(back)
-        case 15: return .silence(node, sends: random.number(0...2) > 0, hears: random.number(0...2) > 0)
-        case 16: return .heal
-        case 17:
-            return .reassign(partition, Array(nodes.shuffled(using: &random).prefix(random.number(2...3))))
-        case 18: return .electPreferred
-        case 19: return .failDisk(node, call: random.number(1...12))
-        case 20: return .replaceWorker(random.number(0...workerCount - 1), isDead: random.number(0...1) == 0)
-        case 21:
-            down = Set(nodes)
+    private static func fault(
+        _ kind: Int, _ partition: PartitionIndex, _ shape: ClusterShape, _ random: inout SplitMix,
+        _ down: inout Set<NodeID>
+    ) -> ClusterStep {
+        func one<Value>(of values: [Value]) -> Value { values[random.number(0...values.count - 1)] }
+        let node = one(of: shape.nodes)
+        if kind <= 4 { down.insert(node) }
+        switch kind {
+        case 0: return .end(node, .kill)
+        case 1: return .end(node, .stop)
+        case 2, 3: return .end(node, .powerCut)
+        case 4: return .wipe(node)
+        case 5:
+            down = Set(shape.nodes)
             return .blackOut(sparing: node)
-        case 22:
-            down.insert(node)
-            return .wipe(node)
-        case 23: return .setClock(node, seconds: [-3000, -7, 0, 7, 3000][random.number(0...4)])
-        case 24: return .freeze(node, milliseconds: [700, 3000, 12_000][random.number(0...2)])
-        default:
-            down = []
-            return .verify
+        case 6: return .silence(node, sends: one(of: [true, false]), hears: one(of: [true, false, false]))
+        case 7: return .sever(node, from: one(of: shape.nodes))
+        case 8: return .delay(node, milliseconds: one(of: [20, 100, 400]))
+        case 9: return .disconnect(node)
+        case 10: return .freeze(node, milliseconds: one(of: [700, 3000, 12_000]))
+        case 11: return .failDisk(node, call: random.number(1...12))
+        case 12: return .fillDisk(node, call: random.number(1...12))
+        case 13: return .slowDisk(node, milliseconds: one(of: [20, 200, 2000]))
+        case 14: return .setClock(node, seconds: one(of: [-3000, -7, 0, 7, 3000]))
+        case 15: return .reassign(partition, Array(shape.brokers.shuffled(using: &random).prefix(random.number(2...3))))
+        case 16: return .electPreferred
+        default: return .replaceWorker(random.number(0...workerCount - 1), isDead: one(of: [true, false, false]))
         }
     }
 }

@@ -55,6 +55,7 @@ final class ClusterWorker {
     var state: String { "\(memberID): epoch \(epoch), \(owned.sorted()) at \(positions), last \(lastError)" }
 
     func run() async {
+        _ = try? await begin()
         while !life.isOver, !isKilled {
             if life.clock.now >= beatsAt || epoch <= 0 { await beat() }
             let isBusy = await work()
@@ -137,8 +138,13 @@ final class ClusterWorker {
             let isCommitted = try await transact(inputs, progress, identity)
             if isCommitted { positions.merge(progress) { $1 } } else { positions = [:] }
         } catch {
+            if let identity, !life.isOver {
+                try? await unlessFenced(identity) { try await end(identity, commits: false) }
+            }
             // Who does not know what became of a transaction begins anew: that ends it.
             (self.identity, positions) = (nil, [:])
+            // Whose place another has taken has nothing more to do.
+            if isReplaced { isKilled = true }
         }
         return true
     }
@@ -159,11 +165,14 @@ final class ClusterWorker {
             $0.key < $1.key
         }) {
             let isAside = flaw == .writesAside && partition == 1
-            try await send(some, to: partition, isAside ? nil : identity)
+            try await unlessFenced(identity) { try await send(some, to: partition, isAside ? nil : identity) }
         }
-        if flaw != .forgetsProgress { try await commit(progress, identity) }
+        if flaw != .forgetsProgress {
+            try await unlessFenced(identity) { try await commit(progress, identity) }
+            life.acknowledged(in: "__consumer_offsets", 0) { ($0.producerID, $0.producerEpoch) == identity }
+        }
         let commits = life.fate.number() % 5 != 0
-        try await end(identity, commits: commits)
+        try await unlessFenced(identity) { try await end(identity, commits: commits) }
         life.history.ended(transaction, isCommitted: commits != (flaw == .misremembers))
         return commits
     }
@@ -176,7 +185,20 @@ final class ClusterWorker {
         }
         let identity = (answer.producerID, answer.producerEpoch)
         self.identity = identity
+        if answer.producerEpoch > life.owners[transactionalID]?.epoch ?? -1 {
+            life.owners[transactionalID] = (memberID, answer.producerEpoch)
+        }
         return identity
+    }
+
+    /// Does something that must fail if another has been given the transactional id before.
+    private func unlessFenced(_ identity: (id: ProducerID, epoch: ProducerEpoch), _ attempt: () async throws -> Void)
+        async throws
+    {
+        let owner = life.owners[transactionalID]
+        try await attempt()
+        guard let owner, owner.member != memberID, owner.epoch > identity.epoch else { return }
+        life.fail(ClusterLife.Violation(description: "\(memberID) goes on, though \(owner.member) has fenced it"))
     }
 
     private func send(
@@ -200,6 +222,8 @@ final class ClusterWorker {
             guard let leader = client.leader(of: ClusterLife.outputTopic, partition) else { return nil }
             return await client.ask(request, 12, of: leader)?.responses.first?.partitionResponses.first?.errorCode
         }
+        guard let identity else { return }
+        life.acknowledged(in: ClusterLife.outputTopic, partition) { ($0.producerID, $0.producerEpoch) == identity }
     }
 
     private func commit(
@@ -252,11 +276,7 @@ final class ClusterWorker {
             let code = await attempt()
             if code == ErrorCode.none { return }
             note("\(what) \(code.map { "\($0)" } ?? "unanswered")")
-            if let code, !code.isRetriable {
-                // Whose place another has taken has nothing more to do.
-                if isReplaced, [.producerFenced, .invalidProducerEpoch].contains(code) { isKilled = true }
-                throw Failed()
-            }
+            if let code, !code.isRetriable { throw Failed() }
             await client.pause(milliseconds: 100)
         }
         throw Failed()

@@ -28,7 +28,7 @@ final class LoopPing: Sendable {
                 return channel.eventLoop.makeSucceededVoidFuture()
             }.bind(host: "127.0.0.1", port: 0).get()
         let address = try SocketAddress(ipAddress: "127.0.0.1", port: server.localAddress?.port ?? 0)
-        let near = try await ClientBootstrap(group: group).channelOption(.socketOption(.tcp_nodelay), value: 1)
+        let near = try await ClientBootstrap(group: group).channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .connect(to: address).get()
         let ping = LoopPing(near, try await accepted.futureResult.get())
         try await ping.far.pipeline.addHandler(Bell(ping)).get()

@@ -12,11 +12,15 @@ enum RandomLives {
     /// So many lives that went wrong are enough to look at.
     private static let failureLimit = setting("BROKER_LIFE_FAILURES", 3)
 
+    private static let shrinks = setting("BROKER_LIFE_SHRINKS", 1) != 0
+
     /// - Parameters:
     ///   - variables: what the names of environment variables begin with that say which seeds, and how many.
     ///   - live: throws if something goes wrong.
+    ///   - keep: is given the shortest life that goes wrong.
     static func live<Step: Sendable>(
-        _ variables: String, standard: Int, steps: @escaping @Sendable (Int) -> [Step], _ live: @escaping Living<Step>
+        _ variables: String, standard: Int, steps: @escaping @Sendable (Int) -> [Step], _ live: @escaping Living<Step>,
+        keep: @escaping Living<Step> = { _, _ in }
     ) async {
         let first = setting("\(variables)_FIRST", 0)
         let count = setting("\(variables)_COUNT", standard)
@@ -30,7 +34,7 @@ enum RandomLives {
             }
             for seed in first..<first + count where failed < Self.failureLimit {
                 if seed >= first + 3, let life = await group.next() { note(life) }
-                group.addTask { await Self.live(steps(seed), seed, live) }
+                group.addTask { await Self.live(steps(seed), seed, live, keep) }
             }
             for await life in group { note(life) }
         }
@@ -38,12 +42,17 @@ enum RandomLives {
     }
 
     private static func live<Step: Sendable>(
-        _ steps: [Step], _ seed: Int, _ live: @escaping Living<Step>
+        _ steps: [Step], _ seed: Int, _ live: @escaping Living<Step>, _ keep: Living<Step>
     ) async -> (steps: Int, isSound: Bool) {
         guard let violation = await violation(in: steps, seed, live) else { return (steps.count, true) }
         print("seed \(seed): \(violation)\nLooking for a shorter life like it …")
         fflush(nil)
+        guard shrinks else {
+            Issue.record("seed \(seed) went wrong")
+            return (steps.count, false)
+        }
         let shortest = await shrunk(steps, seed, live)
+        await #expect(throws: Never.self) { try await keep(shortest, seed) }
         let last = await Self.violation(in: shortest, seed, live) ?? violation
         Issue.record(
             """

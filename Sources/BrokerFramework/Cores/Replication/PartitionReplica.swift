@@ -10,7 +10,7 @@ package struct PartitionReplica: Sendable {
     /// What is to be done.
     package enum Effect: Hashable, Sendable {
         /// Ask the controller to make these the replicas in sync, if nothing has changed since `partitionEpoch`; then tell
-        /// what it said by `assigned` or `alterationFailed`.
+        /// what it said by `assigned` or `alterationRefused`.
         case alterISR([NodeID], partitionEpoch: Int32)
         /// Fetch from that broker from now on, beginning at the log's end.
         case follow(NodeID, epoch: LeaderEpoch)
@@ -142,8 +142,13 @@ package struct PartitionReplica: Sendable {
         return []
     }
 
-    /// The controller did not do what it was asked for, or did not answer.
-    package mutating func alterationFailed() { proposedISR = nil }
+    /// The controller has refused what it was asked for in that epoch. Not to be told where it may have done it: whoever it
+    /// believes to be in sync must be waited for.
+    package mutating func alterationRefused(in partitionEpoch: Int32) {
+        guard partitionEpoch == partition.partitionEpoch else { return }
+        proposedISR = nil
+        advance()
+    }
 
     // MARK: Leading
 

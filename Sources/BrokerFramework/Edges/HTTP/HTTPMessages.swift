@@ -5,7 +5,7 @@ internal import NIOHTTP1
 package struct HTTPRequest: Sendable {
     /// Without the query, as it was sent.
     package var path: String
-    /// The parameters behind the `?`, undecoded; one without `=` has an empty value.
+    /// The parameters behind the `?`; one without `=` has an empty value.
     package var query: [String: String]
     /// What the client would take, as the header Accept says.
     package var accepts: [String]
@@ -29,8 +29,24 @@ package struct HTTPRequest: Sendable {
         query = [:]
         for pair in parts.dropFirst().first?.split(separator: "&") ?? [] {
             let halves = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            query[String(halves[0])] = halves.count > 1 ? String(halves[1]) : ""
+            query[String(halves[0])] = halves.count > 1 ? Self.decoded(halves[1]) : ""
         }
+    }
+
+    /// With `%2F` and `+` as what they stand for.
+    private static func decoded(_ text: Substring) -> String {
+        var (rest, bytes) = (text.utf8[...], [UInt8]())
+        while let byte = rest.popFirst() {
+            if byte == UInt8(ascii: "%"),
+                let escaped = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16)
+            {
+                bytes.append(escaped)
+                rest = rest.dropFirst(2)
+            } else {
+                bytes.append(byte == UInt8(ascii: "+") ? UInt8(ascii: " ") : byte)
+            }
+        }
+        return String(decoding: bytes, as: UTF8.self)
     }
 }
 

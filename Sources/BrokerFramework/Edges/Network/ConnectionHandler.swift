@@ -51,6 +51,9 @@ final class ConnectionHandler: ChannelInboundHandler {
     /// The event loop, while frames of a client that has left are still to be carried out.
     private var restLoop: (any EventLoop)?
     private var needsFlush = false
+    /// Short answers that go out together: as one write, and one record of TLS.
+    private var gathered: ByteBuffer?
+    private static let gatheredByteCount = 16 << 10
     let timers: Timers
     private var pause: ConnectionPause
     private var halfRead: HalfReadFrame
@@ -377,6 +380,11 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     private func write(_ frame: OutboundFrame, _ context: ChannelHandlerContext) {
         needsFlush = true
+        if frame.rest.isEmpty, frame.head.readableBytes + (gathered?.readableBytes ?? 0) <= Self.gatheredByteCount {
+            if gathered?.writeImmutableBuffer(frame.head) == nil { gathered = frame.head }
+            return
+        }
+        writeGathered(context)
         write(frame.head, context)
         for piece in frame.rest {
             switch piece {
@@ -384,6 +392,10 @@ final class ConnectionHandler: ChannelInboundHandler {
             case .region(let region): write(region, context)
             }
         }
+    }
+
+    private func writeGathered(_ context: ChannelHandlerContext) {
+        if let bytes = gathered.take() { write(bytes, context) }
     }
 
     private func write(_ bytes: ByteBuffer, _ context: ChannelHandlerContext) {
@@ -431,6 +443,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     private func flushIfNeeded() {
         guard needsFlush, let context else { return }
         needsFlush = false
+        writeGathered(context)
         context.flush()
     }
 
@@ -440,6 +453,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         guard context.channel.isActive else { return context.close(promise: nil) }
         let bound = NIOLoopBound(context, eventLoop: context.eventLoop)
         needsFlush = false
+        writeGathered(context)
         context.writeAndFlush(wrapOutboundOut(.byteBuffer(ByteBuffer()))).whenComplete { _ in
             bound.value.close(promise: nil)
         }

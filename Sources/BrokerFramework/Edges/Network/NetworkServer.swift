@@ -96,7 +96,7 @@ package final class NetworkServer: Sendable {
             }
             // Few enough that a flood of connections does not hold up those of the same loop.
             .serverChannelOption(.maxMessagesPerRead, value: 32)
-            .childChannelOption(.socketOption(.tcp_nodelay), value: 1)
+            .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelOption(.autoRead, value: false)
             .childChannelOption(.maxMessagesPerRead, value: 4)
             .childChannelOption(

@@ -1,3 +1,4 @@
+package import BrokerWire
 package import BrokerPluginAPI
 package import NIOCore
 
@@ -24,11 +25,22 @@ package struct OutboundFrame: Sendable {
         self.rest = rest
     }
 
-    package init(_ pieces: [Piece]) {
-        if case .bytes(let head)? = pieces.first {
-            self.init(head, Array(pieces.dropFirst()))
-        } else {
-            self.init(ByteBuffer(), pieces)
+    /// - Parameter regions: for the deferred payloads, in their order.
+    package init(_ encoded: EncodedBytes, regions: [StorageRegion]) {
+        self.init(encoded.bytes)
+        guard let first = encoded.splices.first else { return }
+        var (bytes, regions) = (encoded.bytes, regions.makeIterator())
+        head = bytes.readSlice(length: first.offset) ?? ByteBuffer()
+        rest.reserveCapacity(2 * encoded.splices.count)
+        for (index, splice) in encoded.splices.enumerated() {
+            switch splice.payload {
+            case .bytes(let payload): rest.append(.bytes(payload))
+            case .deferred: if let region = regions.next() { rest.append(.region(region)) }
+            }
+            let count =
+                index + 1 < encoded.splices.count
+                ? encoded.splices[index + 1].offset - splice.offset : bytes.readableBytes
+            if count > 0, let between = bytes.readSlice(length: count) { rest.append(.bytes(between)) }
         }
     }
 

@@ -2,7 +2,7 @@ import BrokerCLibrary
 import NIOCore
 
 /// Reads ranges of files for a connection that encrypts, and so cannot leave them to sendfile: piece by piece, as the client takes
-/// them. What a client asks for and does not take stays on the disk. Short answers become one record of TLS.
+/// them. What a client asks for and does not take stays on the disk.
 final class RegionReader: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
@@ -14,29 +14,14 @@ final class RegionReader: ChannelDuplexHandler {
     /// What waits: the range that is being read, and what was written behind it.
     private var waiting: CircularBuffer<(data: IOData, promise: EventLoopPromise<Void>?)> = []
 
-    /// Short answers, before anything in `waiting`.
-    private var short = ByteBuffer()
-    private static let recordByteCount = 16 << 10
-
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
         let data = unwrapOutboundIn(data)
         guard waiting.isEmpty, case .byteBuffer(let bytes) = data else { return waiting.append((data, promise)) }
-        if promise == nil, short.readableBytes + bytes.readableBytes <= Self.recordByteCount {
-            short.writeImmutableBuffer(bytes)
-            return
-        }
-        writeShort(context)
+
         context.write(wrapOutboundOut(bytes), promise: promise)
     }
 
-    private func writeShort(_ context: ChannelHandlerContext) {
-        guard short.readableBytes > 0 else { return }
-        context.write(wrapOutboundOut(short), promise: nil)
-        short = ByteBuffer()
-    }
-
     func flush(context: ChannelHandlerContext) {
-        writeShort(context)
         context.flush()
         goOn(context)
     }

@@ -28,7 +28,7 @@ package final class RawConnection {
         let (stream, continuation) = AsyncStream<ByteBuffer>.makeStream()
         let collector = Collector(continuation, first: first)
         var bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-            .channelOption(.socketOption(.tcp_nodelay), value: 1)
+            .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             // Hundreds of tests share the machine: slow is no failure.
             .connectTimeout(.seconds(60))
             .channelInitializer { channel in channel.pipeline.addHandler(collector) }

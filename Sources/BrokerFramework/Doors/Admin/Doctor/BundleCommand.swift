@@ -1,3 +1,4 @@
+import BrokerMetadata
 import BrokerPrimitives
 import ArgumentParser
 import BrokerClient
@@ -11,10 +12,16 @@ struct BundleCommand: AsyncParsableCommand {
             Nothing is changed. Passwords, keys and records are not in it, but the names of topics, groups and hosts are.
 
             EXAMPLES
-              broker bundle > report.txt
+              broker bundle /etc/broker/server.properties > report.txt
               broker bundle -b kafka-1:9092 --http kafka-1:9644 > report.txt
               journalctl -u broker --since -1h >> report.txt     # what the broker itself has said
             """)
+
+    @Argument(
+        help:
+            "The file that the broker on this machine runs with: its directory is examined, too, and its http.token shown.",
+        completion: .file(extensions: ["properties"]))
+    var properties: String?
 
     @Option(help: ArgumentHelp("Where the broker serves metrics and health.", valueName: "host:port"))
     var http = "localhost:9644"
@@ -30,7 +37,11 @@ struct BundleCommand: AsyncParsableCommand {
     ]
 
     func run() async throws {
-        for question in Self.questions {
+        let token = JoinedConfig(
+            try ServerConfiguration.layers(file: properties, data: nil, port: nil, http: nil, overrides: []),
+            schema: AdminPlugins.schemas.broker
+        ).values["http.token"]
+        for question in Self.questions + details() {
             var said: [String] = []
             let code = ChildProcess.run([CommandLine.arguments[0]] + question + options(for: question[0])) {
                 said.append($0)
@@ -41,15 +52,33 @@ struct BundleCommand: AsyncParsableCommand {
             throw ValidationError("--http must be host:port.")
         }
         for path in ["/livez?verbose", "/readyz?verbose", "/startupz", "/metrics"] {
-            let answer = HTTPProbe.get(host: address.host, port: address.port, path: path)
+            let answer = HTTPProbe.get(host: address.host, port: address.port, path: path, token: token)
             write("http://\(http)\(path)", [answer?.body ?? "nobody answers"], ended: answer?.status)
         }
     }
 
+    /// Questions about each broker, and about the first topics.
+    private func details() -> [[String]] {
+        func rows(_ question: String...) -> [JSONValue] {
+            var rows: [JSONValue] = []
+            _ = ChildProcess.run(
+                [CommandLine.arguments[0]] + question + options(for: question[0]) + ["--output", "json"]
+            ) {
+                if let row = try? JSONParser.parse(Array($0.utf8)) { rows.append(row) }
+            }
+            return rows
+        }
+        guard case .array(let brokers)? = rows("cluster", "describe").first?["brokers"] else { return [] }
+        let topics = rows("topics", "list").compactMap { $0["name"]?.text }.filter { !$0.hasPrefix("-") }.prefix(200)
+        return brokers.compactMap { $0["id"] }.map { ["configs", "describe", "--broker", "\($0)"] }
+            + (topics.isEmpty ? [] : [["topics", "describe"] + topics])
+    }
+
     private func options(for command: String) -> [String] {
         if command == "version" || command == "plugins" { return [] }
-        let login = command == "doctor" ? [] : connection.commandConfig.map { ["--command-config", $0] } ?? []
+        let login = connection.commandConfig.map { ["--command-config", $0] } ?? []
         return ["--bootstrap-server", connection.servers, "--timeout", "10"] + login
+            + (command == "doctor" ? [properties ?? "--ephemeral"] : [])
     }
 
     private func write(_ question: String, _ answer: [String], ended code: Int?) {

@@ -168,8 +168,10 @@ struct DoctorCommand: AsyncParsableCommand {
 
     private func healthFindings(_ config: BrokerConfig, _ clusterID: String?) -> [Finding] {
         guard server == nil, let endpoint = try? HTTPListenerPlan(config).endpoints.first, endpoint.port != 0,
-            let metrics = HTTPProbe.get(host: endpoint.host, port: endpoint.port, path: "/metrics"),
-            let readiness = HTTPProbe.get(host: endpoint.host, port: endpoint.port, path: "/readyz?verbose")
+            let metrics = HTTPProbe.get(
+                host: endpoint.host, port: endpoint.port, path: "/metrics", token: config.text("http.token")),
+            let readiness = HTTPProbe.get(
+                host: endpoint.host, port: endpoint.port, path: "/readyz?verbose", token: config.text("http.token"))
         else { return [] }
         return HealthChecks.findings(
             at: endpoint.address, metrics: metrics.body, readiness: readiness, clusterID: clusterID)

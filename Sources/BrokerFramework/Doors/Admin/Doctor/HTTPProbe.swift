@@ -8,7 +8,7 @@ enum HTTPProbe {
     }
 
     /// Nil if nobody answers in HTTP.
-    static func get(host: String, port: Int, path: String, seconds: Int = 3) -> Answer? {
+    static func get(host: String, port: Int, path: String, token: String? = nil, seconds: Int = 3) -> Answer? {
         var hints = addrinfo()
         #if canImport(Glibc)
             hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
@@ -26,7 +26,8 @@ enum HTTPProbe {
         setsockopt(file, SOL_SOCKET, SO_RCVTIMEO, &limit, size)
         setsockopt(file, SOL_SOCKET, SO_SNDTIMEO, &limit, size)
         guard connect(file, found.pointee.ai_addr, found.pointee.ai_addrlen) == 0 else { return nil }
-        let request = Array("GET \(path) HTTP/1.1\r\nHost: \(host)\r\nConnection: close\r\n\r\n".utf8)
+        let login = token.map { "Authorization: Bearer \($0)\r\n" } ?? ""
+        let request = Array("GET \(path) HTTP/1.1\r\nHost: \(host)\r\n\(login)Connection: close\r\n\r\n".utf8)
         guard send(file, request, request.count, Int32(MSG_NOSIGNAL)) == request.count else { return nil }
         var bytes: [UInt8] = []
         var chunk = [UInt8](repeating: 0, count: 16 << 10)

@@ -17,7 +17,7 @@ package final class NodeNetwork: Sendable {
     private struct State {
         var owners: [Int: Int32] = [:]
         var silent: Set<Way> = []
-        var links: [ObjectIdentifier: Link] = [:]
+        var links: [Link] = []
         var readCount = 0
     }
 
@@ -49,7 +49,7 @@ package final class NodeNetwork: Sendable {
     package func heal(_ node: Int32? = nil) {
         let links = state.withLock { state in
             state.silent = node.map { node in state.silent.filter { $0.from != node && $0.to != node } } ?? []
-            return Array(state.links.values)
+            return state.links
         }
         for link in links { link.flow() }
     }
@@ -91,7 +91,7 @@ package final class NodeNetwork: Sendable {
                 promise?.fail(Unreachable())
                 return context.close(promise: nil)
             }
-            network.state.withLock { $0.links[ObjectIdentifier(self)] = self }
+            network.state.withLock { $0.links.append(self) }
             context.connect(to: address, promise: promise)
         }
 
@@ -99,18 +99,22 @@ package final class NodeNetwork: Sendable {
 
         func handlerRemoved(context: ChannelHandlerContext) {
             self.context = nil
-            _ = network.state.withLock { $0.links.removeValue(forKey: ObjectIdentifier(self)) }
+            network.state.withLock { $0.links.removeAll { $0 === self } }
             for (_, promise) in leaving { promise?.fail(Unreachable()) }
             leaving = []
         }
 
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {
             network.state.withLock { $0.readCount += 1 }
-            if isSilent.in { arriving.append(data) } else { context.fireChannelRead(data) }
+            if isSilent.in || !arriving.isEmpty { arriving.append(data) } else { context.fireChannelRead(data) }
         }
 
         func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
-            if isSilent.out { leaving.append((data, promise)) } else { context.write(data, promise: promise) }
+            if isSilent.out || !leaving.isEmpty {
+                leaving.append((data, promise))
+            } else {
+                context.write(data, promise: promise)
+            }
         }
 
         func flow() { eventLoop?.execute { self.flowNow() } }

@@ -1,3 +1,4 @@
+package import BrokerWorld
 package import BrokerPluginAPI
 package import NIOCore
 internal import NIOPosix
@@ -16,6 +17,8 @@ package struct OutboundConfiguration: Sendable {
     package var maximumResponseByteCount = 128 << 20
     /// Has the event loops that the connections live on.
     package var group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
+    /// What requests time out by; nil for the system's clock.
+    package var timers: Timers?
     package var opened: ChannelHook = { _ in }
     package var security = OutboundSecurity()
 

@@ -1,3 +1,4 @@
+import BrokerWorld
 import BrokerPluginAPI
 import NIOCore
 
@@ -6,7 +7,7 @@ import NIOCore
 struct PendingRequest {
     let correlationID: Int32
     let name: String
-    let timeout: TimeAmount
+    let timeoutMilliseconds: Int64
     let complete: (Result<ByteBuffer, OutboundError>) -> Void
 }
 
@@ -20,15 +21,17 @@ final class OutboundHandler: ChannelInboundHandler {
 
     private let address: String
     private var frames: FrameAccumulator
-    private var pending: CircularBuffer<(request: PendingRequest, deadline: NIODeadline)> = []
+    private var pending: CircularBuffer<(request: PendingRequest, deadline: Int64)> = []
     private var context: ChannelHandlerContext?
     private var failure: OutboundError?
-    private var timer: (task: Scheduled<Void>, deadline: NIODeadline)?
+    private let timers: Timers
+    private var timer: (task: Timers.Timer, deadline: Int64)?
     private var needsFlush = false
     /// Whether the connection closes when all is answered.
     private var isRetiring = false
 
-    init(address: String, maximumResponseByteCount: Int) {
+    init(address: String, maximumResponseByteCount: Int, timers: Timers) {
+        self.timers = timers
         self.address = address
         frames = FrameAccumulator(maximumFrameByteCount: maximumResponseByteCount)
     }
@@ -36,7 +39,7 @@ final class OutboundHandler: ChannelInboundHandler {
     /// Writes the pieces of one request.
     func send(_ pieces: [ByteBuffer], expecting request: PendingRequest) {
         guard let context, failure == nil else { return request.complete(.failure(failure ?? closedError())) }
-        let deadline = NIODeadline.now() + request.timeout
+        let deadline = timers.deadline(afterMilliseconds: request.timeoutMilliseconds)
         pending.append((request, deadline))
         if timer.map({ deadline < $0.deadline }) ?? true { scheduleTimer(context) }
         write(pieces, context, promise: nil)
@@ -152,15 +155,14 @@ final class OutboundHandler: ChannelInboundHandler {
         timer = nil
         guard let next = pending.lazy.map(\.deadline).min() else { return }
         let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
-        timer = (context.eventLoop.scheduleTask(deadline: next) { bound.value.timerFired() }, next)
+        timer = (timers.schedule(at: next) { bound.eventLoop.execute { bound.value.timerFired() } }, next)
     }
 
     private func timerFired() {
-        timer = nil
         guard let context, failure == nil else { return }
-        let now = NIODeadline.now()
+        let now = timers.now()
         if let late = pending.first(where: { $0.deadline <= now }) {
-            let milliseconds = late.request.timeout.nanoseconds / 1_000_000
+            let milliseconds = late.request.timeoutMilliseconds
             return end(
                 OutboundError(.timedOut, "\(address) did not answer \(late.request.name) within \(milliseconds) ms"))
         }

@@ -1,3 +1,4 @@
+import BrokerWorld
 import BrokerCLibrary
 import BrokerPluginAPI
 import BrokerWire
@@ -50,7 +51,9 @@ final class OutboundLink: Sendable {
                     }
                     try channel.pipeline.syncOperations.addHandler(
                         OutboundHandler(
-                            address: address, maximumResponseByteCount: configuration.maximumResponseByteCount))
+                            address: address, maximumResponseByteCount: configuration.maximumResponseByteCount,
+                            timers: configuration.timers
+                                ?? .eventLoops(channel.eventLoop, now: World.system.monotonicNanoseconds)))
                 }
             }
         // What is no name need not be looked up.
@@ -122,13 +125,12 @@ final class OutboundLink: Sendable {
         do { pieces = try encode(request, version: version, correlationID: correlationID) } catch {
             return completion(.failure(error))
         }
-        let timeout = TimeAmount.limited(
-            milliseconds: timeoutMilliseconds ?? configuration.requestTimeoutMilliseconds)
+        let timeout = timeoutMilliseconds ?? configuration.requestTimeoutMilliseconds
         let handler = handler
         let address = address
         channel.eventLoop.execute {
             let pending = PendingRequest(
-                correlationID: correlationID, name: Request.apiKey.name, timeout: timeout
+                correlationID: correlationID, name: Request.apiKey.name, timeoutMilliseconds: timeout
             ) { result in
                 completion(result.flatMap { Self.decode(Request.Response.self, $0, version: version, from: address) })
             }

@@ -1,3 +1,4 @@
+import Synchronization
 import BrokerCommitLog
 import BrokerController
 import BrokerMetadata
@@ -166,14 +167,16 @@ struct BrokerAssembly {
     /// The logs are closed last: until then something may be written to them.
     private mutating func closeAtTheEnd(_ basis: BrokerBasis, _ data: BrokerData, _ quorum: BrokerQuorum) {
         data.storages.main.watch(metadataLog: quorum.log)
-        let (nodeID, epochBefore) = (config.nodeID, basis.directory.opened.previousBrokerEpoch)
+        let (nodeID, isBroker) = (config.nodeID, config.isBroker)
         shutdown.add {
             data.partitions.fetchers.stop()
             data.watch.stop()
             data.channels.stop()
             await quorum.stop()
+            let hasServed = !isBroker || data.partitions.isLeading.load(ordering: .acquiring)
             await data.storages.close(
-                brokerEpoch: data.metadata.image.brokers[nodeID]?.epoch ?? epochBefore, workers: basis.threads.workers)
+                brokerEpoch: hasServed ? data.metadata.image.brokers[nodeID]?.epoch ?? -1 : nil,
+                workers: basis.threads.workers)
         }
     }
 
@@ -189,6 +192,7 @@ struct BrokerAssembly {
         operations.requireReady { [groups = data.groups] in groups.health("groups") }
         operations.requireReady { [transactions = data.transactions] in transactions.health("transactions") }
         operations.requireReady { [containment = basis.directory.containment] in containment.health }
+        operations.requireReady { [partitions = data.partitions] in partitions.health }
         let isBroker = config.isBroker
         operations.follow { [progress = operations.progress, nodeID = config.nodeID, metadata = data.metadata] in
             let registered = metadata.image.brokers[nodeID]
@@ -196,7 +200,7 @@ struct BrokerAssembly {
                 phase: progress.snapshot.phase,
                 // A controller alone has nothing to register.
                 registration: !isBroker ? .serving : registered.map { $0.isFenced ? .fenced : .serving } ?? .absent,
-                controller: quorum.controller.standing)
+                controller: quorum.controller.standing, leader: quorum.controller.leader)
         }
     }
 }

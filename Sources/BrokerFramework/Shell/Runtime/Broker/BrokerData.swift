@@ -57,7 +57,8 @@ struct BrokerData: Sendable {
             flusher: flusher,
             fetchers: ReplicaFetchers(
                 self.config, metadata: metadata, flusher: flusher, threads: threads, world: world, logger: logger),
-            channels: channels, followers: threads.workers, containment: containment, world: world,
+            channels: channels, followers: threads.workers,
+            routers: threads.areShared ? threads.workers : containment.threads, containment: containment, world: world,
             timers: threads.timers, logger: logger)
         let groupSettings = GroupSettings(config)
         let assignors = GroupAssignors(

@@ -14,6 +14,8 @@ package struct BrokerHooks: Sendable {
     /// One event loop that does everything, so that what happens depends on nothing but the order of what is asked. It may be
     /// that of several brokers, and outlives them. Nil for threads of the broker's own.
     package var eventLoop: MultiThreadedEventLoopGroup?
+    /// With such a loop: is handed what begins each piece of work that may block, to call it when a slow disk would.
+    package var beforeWork: @Sendable (@escaping @Sendable () -> Void) -> Void = { $0() }
     package var opened: ChannelHook = { _ in }
     /// The id of the cluster that a directory becomes part of that is formatted now; nil for a new cluster.
     package var clusterID: String?

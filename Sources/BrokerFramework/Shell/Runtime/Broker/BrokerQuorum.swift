@@ -44,9 +44,11 @@ struct BrokerQuorum: Sendable {
         return try await loop.submit {
             let log = try MetadataLog(
                 storage: opened.directory.storage, configuration: configuration,
-                facts: opened.facts(for: MetadataLog.partition), now: world.wallTime())
+                facts: opened.facts(for: MetadataLog.partition),
+                hasOthers: !config.isController || configured.voters.count > 1, now: world.wallTime())
             let isEmpty = try log.log.logEndOffset == 0 && log.snapshots.list().allSatisfy { $0.endOffset == 0 }
-            if isEmpty, let partition = opened.owned.subtracting([MetadataLog.partition]).min() {
+            // A node that never votes does not flush its copy, and gets another.
+            if isEmpty, config.isController, let partition = opened.owned.subtracting([MetadataLog.partition]).min() {
                 throw BrokerStartError(
                     "There are partitions (\(partition), …) but no metadata: \(MetadataLog.directory) is empty or "
                         + "missing. Restore it from a copy; to begin anew, move the partitions' directories away.")

@@ -54,7 +54,7 @@ struct HandlerList {
         table.add(ListConfigResourcesHandler(metadata: metadata))
         addAdministration(to: &table)
         addCleanup(to: &table)
-        table.add(SearchRecordsHandler(partitions: partitions, threads: threads.side))
+        table.add(SearchRecordsHandler(partitions: partitions, lane: SideLane(threads.side, isWanted: true)))
         table.add(PlaceRecordsHandler(partitions: partitions))
         table.add(DescribeClientQuotasHandler(metadata: metadata))
         table.add(DescribeClusterHandler(cluster: cluster, metadata: metadata, endpoints: endpoints))

@@ -56,7 +56,7 @@ struct ConsoleDoor: Sendable {
     var facts: String {
         let facts: JSONValue = [
             "node": .integer(nodeID), "mechanisms": .array(mechanisms.map(JSONValue.string)),
-            "readOnly": .bool(isReadOnly),
+            "readOnly": .bool(isReadOnly), "pluginKinds": .array(PluginKind.allCases.map { .string($0.prefix) }),
         ]
         return "\(facts)"
     }
@@ -103,8 +103,7 @@ struct ConsoleDoor: Sendable {
     }
 
     private static let questions: Set<APIKey> = [
-        .apiVersions, .saslHandshake, .saslAuthenticate, .fetch, .listOffsets, .offsetFetch,
-        .findCoordinator,
+        .apiVersions, .saslHandshake, .saslAuthenticate, .listOffsets, .offsetFetch, .findCoordinator,
         .describeAcls, .describeClientQuotas, .describeCluster, .describeConfigs, .describeGroups, .describeLogDirs,
         .describeProducers, .describeQuorum, .describeTopicPartitions, .describeTransactions,
         .describeUserScramCredentials,

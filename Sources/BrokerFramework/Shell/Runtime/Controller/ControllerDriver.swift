@@ -18,7 +18,7 @@ package final class ControllerDriver: Sendable {
     private let controller: NIOLoopBound<QuorumController>
     private let status: ControllerStatus
     private let channel: ControllerChannel?
-    private let timers: Timers
+    let timers: Timers
     private let settings: Controller.Settings
     private let world: World
 

@@ -4,13 +4,14 @@ internal import Synchronization
 /// A fetch that waits for bytes to arrive on any of its partitions.
 ///
 /// It hangs on them and counts what is appended; so waiting costs what arrives, not how much is waited for.
-package final class DelayedFetch: Sendable {
+package final class DelayedFetch: Identifiable, Sendable {
     private struct State {
         var missing: Int
         var isWoken = false
         var isAbandoned = false
     }
 
+    package let id: UInt64
     private let state: Mutex<State>
     private let eventLoop: any EventLoop
     private let wake: @Sendable () -> Void
@@ -18,7 +19,8 @@ package final class DelayedFetch: Sendable {
     /// - Parameters:
     ///   - missing: how many bytes must be appended before the fetch is looked at again.
     ///   - wake: called once, on `eventLoop`.
-    package init(missing: Int, eventLoop: any EventLoop, wake: @escaping @Sendable () -> Void) {
+    package init(id: UInt64, missing: Int, eventLoop: any EventLoop, wake: @escaping @Sendable () -> Void) {
+        self.id = id
         state = Mutex(State(missing: missing))
         self.eventLoop = eventLoop
         self.wake = wake

@@ -82,7 +82,9 @@ final class FetchOperation: Sendable {
         if isDue || results.answers.isEmpty || handler.parked.isStopping {
             respond(results)
         } else {
-            wait(missing: minBytes - results.byteCount, on: results.readable)
+            wait(
+                missing: minBytes - results.byteCount,
+                on: results.answers.compactMap { $0.partition.map { ($0.partition, $0.awaitedEnd) } })
         }
     }
 
@@ -103,8 +105,7 @@ final class FetchOperation: Sendable {
         var byteCount = 0
         /// Whether there is something that must not wait: an error or a diverging log.
         var mustAnswer = false
-        /// The partitions that could be read, and how far their readers could see.
-        var readable: [(partition: Partition, end: Offset)] = []
+
         /// Who is in sync with partitions by now.
         var caughtUp: [(partition: Partition, effects: [PartitionReplica.Effect])] = []
 
@@ -115,7 +116,7 @@ final class FetchOperation: Sendable {
                 if byteCount > 0, fetched.records.byteCount > maxBytes - byteCount { fetched.records = .none }
                 byteCount += fetched.records.byteCount
                 if fetched.diverging != nil || fetched.preferredReplica != nil { mustAnswer = true }
-                readable.append((fetched.partition, fetched.awaitedEnd))
+
                 if !fetched.effects.isEmpty { caughtUp.append((fetched.partition, fetched.effects)) }
                 answers[index].partition = fetched
             case .failure(let error):
@@ -208,7 +209,9 @@ final class FetchOperation: Sendable {
     // MARK: Waiting
 
     private func wait(missing: Int, on partitions: [(partition: Partition, end: Offset)]) {
-        let waiter = DelayedFetch(missing: missing, eventLoop: call.eventLoop) { self.inTurn { self.woken() } }
+        let waiter = DelayedFetch(id: handler.parked.nextID(), missing: missing, eventLoop: call.eventLoop) {
+            self.inTurn { self.woken() }
+        }
         let timer = handler.timers.schedule(at: deadline) { waiter.expired() }
         waiting.withLock {
             $0 = Waiting(waiter: waiter, partitions: partitions.map(\.partition), timer: timer)

@@ -4,13 +4,18 @@ internal import Synchronization
 /// The fetches that wait for bytes, by connection, so that they end with it, or with the broker.
 package final class FetchPurgatory: Sendable {
     private struct State {
-        var waiters: [UInt64: [ObjectIdentifier: DelayedFetch]] = [:]
+        var waiters: [UInt64: [DelayedFetch.ID: DelayedFetch]] = [:]
         var isStopping = false
     }
 
     private let state = Mutex(State())
 
+    private let lastID = Atomic<UInt64>(0)
+
     package init() {}
+
+    /// What no other fetch of this broker has. By their addresses they would be woken in another order in each run.
+    func nextID() -> DelayedFetch.ID { lastID.wrappingAdd(1, ordering: .relaxed).newValue }
 
     /// Whether fetches are to be answered with what there is.
     package var isStopping: Bool { state.withLock { $0.isStopping } }
@@ -22,7 +27,7 @@ package final class FetchPurgatory: Sendable {
     @discardableResult
     package func add(_ waiter: DelayedFetch, of peer: Peer) -> Int {
         let (isStopping, count) = state.withLock { state in
-            state.waiters[peer.id, default: [:]][ObjectIdentifier(waiter)] = waiter
+            state.waiters[peer.id, default: [:]][waiter.id] = waiter
             return (state.isStopping, state.waiters[peer.id]?.count ?? 0)
         }
         if isStopping { waiter.expired() }
@@ -31,7 +36,7 @@ package final class FetchPurgatory: Sendable {
 
     package func remove(_ waiter: DelayedFetch, of peer: Peer) {
         state.withLock { state in
-            state.waiters[peer.id]?[ObjectIdentifier(waiter)] = nil
+            state.waiters[peer.id]?[waiter.id] = nil
             if state.waiters[peer.id]?.isEmpty == true { state.waiters[peer.id] = nil }
         }
     }

@@ -51,7 +51,12 @@ extension FetchedPartition {
                 byteCount += payload.readableBytes
                 var sequence = batch.records(from: payload)
                 // The first batch may begin before what is wanted.
-                while let record = try sequence.next() { if record.offset >= begun { records.append(record) } }
+                while let record = try sequence.next() {
+                    guard record.offset >= begun else { continue }
+                    records.append(record)
+                    byteCount +=
+                        MemoryLayout<Record>.size + record.headers.reduce(0) { $0 + MemoryLayout.size(ofValue: $1) }
+                }
             }
         }
         return records

@@ -62,12 +62,14 @@ struct FetchHandler: APIHandler {
 
 extension FetchRequest {
     fileprivate var sessionRequests: [FetchSession.Request] {
-        let all = topics.flatMap { topic in
-            topic.partitions.map { partition in
-                FetchSession.Request(
-                    key: .init(topicID: topic.topicID, topic: topic.topic, partition: partition.partition),
-                    currentLeaderEpoch: partition.currentLeaderEpoch, fetchOffset: partition.fetchOffset,
-                    lastFetchedEpoch: partition.lastFetchedEpoch, maxBytes: partition.partitionMaxBytes)
+        var all: [FetchSession.Request] = []
+        for topic in topics {
+            for partition in topic.partitions {
+                all.append(
+                    FetchSession.Request(
+                        key: .init(topicID: topic.topicID, topic: topic.topic, partition: partition.partition),
+                        currentLeaderEpoch: partition.currentLeaderEpoch, fetchOffset: partition.fetchOffset,
+                        lastFetchedEpoch: partition.lastFetchedEpoch, maxBytes: partition.partitionMaxBytes))
             }
         }
         return all.count > 100 ? all.once(by: \.key) : all

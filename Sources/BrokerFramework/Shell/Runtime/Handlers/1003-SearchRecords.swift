@@ -10,7 +10,8 @@ import NIOCore
 /// wants to look at.
 struct SearchRecordsHandler: APIHandler {
     let partitions: ReplicaManager
-    let threads: any WorkThreads
+    /// One step of one search at a time: however many people look, they take one core, and the memory of one.
+    let lane: SideLane
 
     /// So much is looked through, and for so long, before the asker may say whether to go on.
     private static let maximumByteCount = 64 << 20
@@ -30,11 +31,16 @@ struct SearchRecordsHandler: APIHandler {
             try partitions.place(of: request.topicName, request.partitionIndex).run(for: .asTheyAre) { result in
                 do throws(PartitionError) {
                     let partition = try result.get()
-                    (partition.logs.threads ?? threads).runLong {
+                    let step: @Sendable () -> Void = {
+                        // Who has left meanwhile keeps nobody waiting.
+                        guard
+                            call.eventLoop.inEventLoop || (try? call.eventLoop.submit { call.isWanted }.wait()) == true
+                        else { return call.respondNothing() }
                         do throws(PartitionError) { call.respond(try Self.search(request, in: partition)) } catch {
                             refuse(error)
                         }
                     }
+                    if let threads = partition.logs.threads { threads.runLong(step) } else { lane.inTurn(step) }
                 } catch { refuse(error) }
             }
         } catch { refuse(error) }
@@ -50,8 +56,11 @@ struct SearchRecordsHandler: APIHandler {
         let filter = Filter(request)
         let mostRecords = Int(max(1, min(request.maxRecords, 10_000)))
         while answer.records.count < mostRecords, answerByteCount < maximumAnswerByteCount,
-            answer.seenBytes < maximumByteCount, partition.world.monotonicMilliseconds - begun < maximumMilliseconds
+            answer.seenBytes < maximumByteCount
         {
+            // However long that takes, it gets on; and what is found is shown soon.
+            let patience = answer.records.isEmpty ? maximumMilliseconds : maximumMilliseconds / 5
+            if answer.seenBytes > 0, partition.world.monotonicMilliseconds - begun >= patience { break }
             let read = FetchRead(
                 offset: next, currentLeaderEpoch: -1, lastFetchedEpoch: -1, maxBytes: 1 << 20, minOneBatch: true,
                 isolation: .readCommitted)
@@ -63,11 +72,12 @@ struct SearchRecordsHandler: APIHandler {
             guard let records else { break }
             answer.seenBytes += Int64(fetched.records.byteCount)
             for record in records where filter.takes(record) {
-                guard answer.records.count < mostRecords else {
+                guard answer.records.count < mostRecords, answerByteCount < maximumAnswerByteCount else {
                     next = record.offset
                     break
                 }
-                let found = SearchRecordsResponse.FoundRecord(record, most: Int(max(0, request.maxValueBytes)))
+                let found = SearchRecordsResponse.FoundRecord(
+                    record, most: min(Int(max(0, request.maxValueBytes)), 1 << 20))
                 answerByteCount += found.byteCount
                 answer.records.append(found)
             }
@@ -94,7 +104,7 @@ struct SearchRecordsHandler: APIHandler {
             }
             (self.text, self.borders) = (text, borders)
             let last = request.toTimestamp < 0 ? .max : request.toTimestamp
-            times = min(request.fromTimestamp, last)...last
+            times = min(request.fromTimestamp < 0 ? .min : request.fromTimestamp, last)...last
         }
 
         func takes(_ record: Record) -> Bool {
@@ -123,17 +133,26 @@ struct SearchRecordsHandler: APIHandler {
 extension SearchRecordsResponse.FoundRecord {
     fileprivate init(_ record: Record, most: Int) {
         // Copied: a slice would keep its whole batch in memory.
-        func cut(_ bytes: ByteBuffer?) -> ByteBuffer? {
-            bytes.map { ByteBuffer(bytes: $0.readableBytesView.prefix(most)) }
+        func cut(_ bytes: ByteBuffer?, to limit: Int = .max) -> ByteBuffer? {
+            bytes.map { ByteBuffer(bytes: $0.readableBytesView.prefix(min(most, limit))) }
         }
         self.init(
             offset: record.offset, timestamp: record.timestamp.milliseconds, key: cut(record.key),
             value: cut(record.value), valueSize: Int32(clamping: record.value?.readableBytes ?? -1),
-            headers: record.headers.map { .init(name: $0.key, value: cut($0.value)) })
+            headers: record.headers.prefix(Self.maximumHeaderCount).map {
+                .init(name: String($0.key.unicodeScalars.prefix(1000)), value: cut($0.value, to: 16 << 10))
+            })
+        if case let more = record.headers.count - headers.count, more > 0 {
+            headers.append(.init(name: "… and \(more) more", value: nil))
+        }
     }
+
+    private static let maximumHeaderCount = 200
 
     fileprivate var byteCount: Int {
         (key?.readableBytes ?? 0) + (value?.readableBytes ?? 0)
-            + headers.reduce(0) { $0 + $1.name.utf8.count + ($1.value?.readableBytes ?? 0) }
+            + headers.reduce(0) {
+                $0 + MemoryLayout.size(ofValue: $1) + $1.name.utf8.count + ($1.value?.readableBytes ?? 0)
+            }
     }
 }

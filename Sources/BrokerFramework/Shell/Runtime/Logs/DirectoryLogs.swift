@@ -342,7 +342,10 @@ package final class DirectoryLogs: Sendable {
 
     /// Flushes and closes every log; leaves the directory in order if all succeeded, and if each was in order before or has
     /// been recovered.
-    package func close(brokerEpoch: Int64, threads: any WorkThreads) async {
+    ///
+    /// - Parameter brokerEpoch: nil if the broker has never served. The directory stays as it was found then: the controller may
+    ///   not have heard of the crash before, and the next start has to tell it.
+    package func close(brokerEpoch: Int64?, threads: any WorkThreads) async {
         let (logs, busy) = state.withLock { state in
             state.isClosed = true
             return (state.entries.values.compactMap(\.log), Array(state.turns.keys))
@@ -363,8 +366,12 @@ package final class DirectoryLogs: Sendable {
     }
 
     /// - Parameter isSecured: whether what was written is on the disk.
-    private func leave(_ brokerEpoch: Int64, isSecured: Bool) {
+    private func leave(_ brokerEpoch: Int64?, isSecured: Bool) {
         do {
+            guard let brokerEpoch else {
+                return opened.wasClean
+                    ? try directory.closeCleanly(brokerEpoch: opened.previousBrokerEpoch) : directory.abandon()
+            }
             if !isSecured {
                 try directory.storage.synchronizeAll()
                 for log in all where log.isClosed { log.wasSecured() }

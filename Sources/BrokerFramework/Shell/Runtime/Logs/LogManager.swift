@@ -217,9 +217,11 @@ package final class LogManager: Sendable {
         }
         // Partitions know by the epoch what comes from an intake, and a power cut may have taken its directory, too.
         let intakes = image.topics.all.filter { TopicName.owner(ofIntake: $0.name) != nil }
+        // After a crash, those that are left were told above.
+        let end: LogEnd = main.opened.wasClean ? .unknown : .none
         return lost
             + intakes.flatMap { topic in
-                topic.partitions.indices.map { RecoveredLog(topic.id, PartitionIndex($0), end: .unknown) }
+                topic.partitions.indices.map { RecoveredLog(topic.id, PartitionIndex($0), end: end) }
             }
     }
 
@@ -240,7 +242,9 @@ package final class LogManager: Sendable {
     }
 
     /// Flushes and closes every log. None waits for another's storage.
-    package func close(brokerEpoch: Int64, workers: Workers) async {
+    ///
+    /// - Parameter brokerEpoch: nil if the broker has never served.
+    package func close(brokerEpoch: Int64?, workers: Workers) async {
         await withTaskGroup(of: Void.self) { group in
             for logs in open {
                 group.addTask { await logs.close(brokerEpoch: brokerEpoch, threads: logs.threads ?? workers) }

@@ -11,7 +11,8 @@ struct AccessRules: Sendable {
     private static let localNames: Set<String> = ["localhost", "127.0.0.1", "[::1]"]
 
     init(token: String?, listener: Endpoint) {
-        self.token = token.map { Array($0.utf8) }
+        // An empty one, as templates leave it, everybody would have.
+        self.token = token.flatMap { $0.isEmpty ? nil : Array($0.utf8) }
         isLocal = listener.host == "localhost" || listener.host == "::1" || listener.host.hasPrefix("127.")
     }
 

@@ -122,15 +122,18 @@ extension HealthReport {
         package var registration: Registration
         package var controller: ControllerStatus.Standing
         /// What others who must be ready say: coordinators, plug-ins.
+        /// Which node leads the metadata quorum; −1 if none is known to.
+        package var leader: Int32
         package var others: [HealthCheck]
 
         package init(
             phase: StartProgress.Phase, registration: Registration, controller: ControllerStatus.Standing,
-            others: [HealthCheck] = []
+            leader: Int32 = -1, others: [HealthCheck] = []
         ) {
             self.phase = phase
             self.registration = registration
             self.controller = controller
+            self.leader = leader
             self.others = others
         }
     }
@@ -154,6 +157,8 @@ extension HealthReport {
         let controller =
             switch standing.controller {
             case .active: HealthCheck("controller", isOK: true, "Active on this node.")
+            case .inactive where standing.leader >= 0:
+                HealthCheck("controller", isOK: true, "Active on node \(standing.leader).")
             case .inactive: HealthCheck("controller", isOK: false, "The metadata quorum has no leader here.")
             case .failed:
                 HealthCheck(

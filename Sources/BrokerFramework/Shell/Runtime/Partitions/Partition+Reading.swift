@@ -122,9 +122,9 @@ extension Partition {
     func add(_ waiter: DelayedFetch, thatSaw end: Offset, isFollower: Bool) {
         let isGone = state.withLock { state in
             if isFollower {
-                state.followers[ObjectIdentifier(waiter)] = waiter
+                state.followers[waiter.id] = waiter
             } else {
-                state.waiters[ObjectIdentifier(waiter)] = waiter
+                state.waiters[waiter.id] = waiter
             }
             return state.isGone
         }
@@ -133,8 +133,8 @@ extension Partition {
 
     func remove(_ waiter: DelayedFetch) {
         state.withLock { state in
-            if state.waiters.removeValue(forKey: ObjectIdentifier(waiter)) == nil {
-                state.followers[ObjectIdentifier(waiter)] = nil
+            if state.waiters.removeValue(forKey: waiter.id) == nil {
+                state.followers[waiter.id] = nil
             }
         }
     }

@@ -24,9 +24,9 @@ package final class Partition: Sendable {
     struct State {
         var replica: PartitionReplica
         var settings: TopicSettings
-        var waiters: [ObjectIdentifier: DelayedFetch] = [:]
+        var waiters: [DelayedFetch.ID: DelayedFetch] = [:]
         /// Followers, which wait for records that are not committed yet.
-        var followers: [ObjectIdentifier: DelayedFetch] = [:]
+        var followers: [DelayedFetch.ID: DelayedFetch] = [:]
         /// The bytes that were appended since the high watermark moved.
         var uncommittedByteCount = 0
         var acknowledgements = Acknowledgements()
@@ -126,7 +126,9 @@ package final class Partition: Sendable {
     }
 
     /// Follows what the metadata says of the partition, which another broker leads.
-    func follow(_ image: PartitionImage) { _ = tell { $0.assigned(image, at: world.monotonicMilliseconds) } }
+    func follow(_ image: PartitionImage) {
+        following.withLock { _ in _ = tell { $0.assigned(image, at: world.monotonicMilliseconds) } }
+    }
 
     /// Lets the log know where this leader's records begin, also if there never are any: consumers ask for it.
     func noteEpoch() {
@@ -175,9 +177,6 @@ package final class Partition: Sendable {
         }.give()
         return tell { $0.passed(to: now) }
     }
-
-    /// The controller did not change who is in sync.
-    func alterationFailed() { tell { $0.alterationFailed() } }
 
     /// The partition was deleted, or this broker leads it no more: whoever waits is told.
     func leave() {

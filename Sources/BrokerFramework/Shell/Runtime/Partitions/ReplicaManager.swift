@@ -60,9 +60,11 @@ package final class ReplicaManager: Sendable {
     /// Where the logs of followers are opened.
     let followers: any WorkThreads
     /// Whether this broker leads what it is said to lead.
-    private let isLeading = Atomic(false)
+    let isLeading = Atomic(false)
     /// Whether this broker copies what others lead.
     let isFollowing = Atomic(false)
+    /// Whether all of its copies were seen in sync since the start.
+    let hasCaughtUp = Atomic(false)
     private let elsewhere: TopicStorages
     /// Held by the router that works on one.
     let largeBatches = Mutex<Void>(())
@@ -70,12 +72,13 @@ package final class ReplicaManager: Sendable {
     let isRouting = Atomic(false)
 
     /// Where partitioners are asked about what clients send.
-    var sideThreads: SideThreads { containment.threads }
+    let routers: any WorkThreads
 
     package init(
         metadata: MetadataCache, nodeID: NodeID, storages: LogManager, config: LiveBrokerConfig,
         codecs: CodecRegistry, flusher: Flusher, fetchers: ReplicaFetchers, channels: BrokerChannels,
-        followers: any WorkThreads, containment: PluginContainment, world: World, timers: Timers, logger: Logger
+        followers: any WorkThreads, routers: any WorkThreads, containment: PluginContainment, world: World,
+        timers: Timers, logger: Logger
     ) {
         self.metadata = metadata
         self.nodeID = nodeID
@@ -91,6 +94,7 @@ package final class ReplicaManager: Sendable {
         self.channels = channels
         throttle = ReplicationThrottle("leader.replication.throttled.rate", config, world: world)
         self.followers = followers
+        self.routers = routers
         elsewhere = TopicStorages(storages)
     }
 

@@ -15,21 +15,33 @@ package final class MetadataLog {
     package static let directory = partition.description
     package static let topicID = KafkaUUID.one
 
-    package let log: PartitionLog
+    package private(set) var log: PartitionLog
     package let snapshots: MetadataSnapshots
 
+    /// - Parameter hasOthers: whether the configuration names other nodes that have the log.
     package init(
-        storage: any StorageBackend, configuration: LogConfiguration, facts: LogRecoveryFacts, now: Timestamp
+        storage: any StorageBackend, configuration: LogConfiguration, facts: LogRecoveryFacts, hasOthers: Bool = false,
+        now: Timestamp
     ) throws {
-        var facts = facts
-        facts.isAlwaysFlushed = true
-        log = try PartitionLog.open(
-            Self.partition, topicID: Self.topicID, directory: Self.directory, storage: storage,
-            configuration: configuration, facts: facts, now: now)
+        func open(isAlwaysFlushed: Bool) throws -> PartitionLog {
+            var facts = facts
+            facts.isAlwaysFlushed = isAlwaysFlushed
+            return try PartitionLog.open(
+                Self.partition, topicID: Self.topicID, directory: Self.directory, storage: storage,
+                configuration: configuration, facts: facts, now: now)
+        }
+        log = try open(isAlwaysFlushed: true)
+        snapshots = MetadataSnapshots(storage: storage, directory: Self.directory)
+        // Of batches that shared a flush a power cut may leave the later ones alone. The leader has all that count.
+        if !facts.wasClean, let gap = log.recovery.firstGap, gap >= facts.recoveryPoint,
+            try hasOthers || membership(below: gap).voters?.voters.count ?? 1 > 1
+        {
+            log = try open(isAlwaysFlushed: false)
+            try log.truncate(to: gap, now: now)
+        }
         // A dropped prefix may share its segment with records that count. Its epochs went with it: taken for a part of the
         // log, it would not match the snapshot that stands for it.
         if let first = log.leaderEpochs.entries.first { _ = try log.advanceLogStart(to: first.startOffset) }
-        snapshots = MetadataSnapshots(storage: storage, directory: Self.directory)
         try checkWholeness(recoveryPoint: facts.recoveryPoint)
         log.highWatermark = facts.recoveryPoint
     }
@@ -156,12 +168,12 @@ package final class MetadataLog {
     }
 
     /// The quorum's members, by the newest snapshot and the control records after it.
-    package func membership() throws -> QuorumMembership {
+    package func membership(below end: Offset = .max) throws -> QuorumMembership {
         var membership = QuorumMembership()
         if let newest = try snapshots.list().last {
             for batch in try snapshots.read("\(newest)") { try membership.apply(batch, at: newest.endOffset - 1) }
         }
-        try forEachBatch(from: log.logStartOffset, to: log.logEndOffset) { try membership.apply($0) }
+        try forEachBatch(from: log.logStartOffset, to: min(end, log.logEndOffset)) { try membership.apply($0) }
         return membership
     }
 }

@@ -10,23 +10,24 @@ import Synchronization
 final class NetworkPeers: QuorumPeers, Sendable {
     typealias Answer = @Sendable (CorrelationID, Result<QuorumReply, QuorumPeerFailure>) -> Void
 
+    private struct State {
+        var connections: [Int32: OutboundConnection] = [:]
+        var answer: Answer?
+    }
+
     private let configuration: OutboundConfiguration
-    private let connections = Mutex<[Int32: OutboundConnection]>([:])
-    private let answer = Mutex<Answer?>(nil)
+    private let state = Mutex(State())
 
     init(_ configuration: OutboundConfiguration) { self.configuration = configuration }
 
     /// Says what is done with answers. Before the first request.
-    func whenAnswered(_ answer: @escaping Answer) { self.answer.withLock { $0 = answer } }
+    func whenAnswered(_ answer: @escaping Answer) { state.withLock { $0.answer = answer } }
 
-    func stop() {
-        answer.withLock { $0 = nil }
-        connections.withLock { $0 = [:] }
-    }
+    func stop() { state.withLock { $0 = State() } }
 
     func send(_ request: RaftRequest, _ correlation: CorrelationID, to node: Int32, endpoints: [Endpoint]) {
         guard let endpoint = endpoints.first else { return answered(correlation, .failure(.noAnswer)) }
-        if let known = connections.withLock({ $0[node] }), known.isOpen, known.address == endpoint.address {
+        if let known = state.withLock({ $0.connections[node] }), known.isOpen, known.address == endpoint.address {
             return exchange(request, correlation, known)
         }
         OutboundConnection.open(
@@ -34,7 +35,7 @@ final class NetworkPeers: QuorumPeers, Sendable {
         ) { [self] result in
             switch result {
             case .success(let connection):
-                connections.withLock { $0[node] = connection }
+                state.withLock { $0.connections[node] = connection }
                 exchange(request, correlation, connection)
             case .failure(let error): answered(correlation, .failure(error.isRefused ? .isGone : .noAnswer))
             }
@@ -42,7 +43,7 @@ final class NetworkPeers: QuorumPeers, Sendable {
     }
 
     private func answered(_ correlation: CorrelationID, _ result: Result<QuorumReply, QuorumPeerFailure>) {
-        answer.withLock { $0 }?(correlation, result)
+        state.withLock { $0.answer }?(correlation, result)
     }
 
     private func exchange(_ request: RaftRequest, _ correlation: CorrelationID, _ connection: OutboundConnection) {

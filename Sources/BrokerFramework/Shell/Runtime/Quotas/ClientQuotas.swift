@@ -22,7 +22,7 @@ package final class ClientQuotas: Sendable {
     private let inUse = Atomic<UInt8>(0)
     /// The bits of what the policy may limit with no quota set.
     private let bitsAlwaysInUse: UInt8
-    private let whenChanged = Mutex<(@Sendable () -> Void)?>(nil)
+    private let observers = Mutex<[@Sendable () -> Void]>([])
 
     /// So many clients without a quota under their own name are measured each by itself, for each kind.
     private static let shardCount = 16
@@ -73,11 +73,11 @@ package final class ClientQuotas: Sendable {
         guard delta.quotasChanged else { return }
         published.withLock { $0 = PublishedQuotas(image.quotas) }
         inUse.store(image.quotas.kinds.reduce(bitsAlwaysInUse) { $0 | $1.bit }, ordering: .relaxed)
-        whenChanged.withLock { $0 }?()
+        for observer in observers.withLock({ $0 }) { observer() }
     }
 
     /// Sets what is called whenever quotas have changed, so that nobody waits for a quota that no longer is.
-    package func whenChanged(_ action: @escaping @Sendable () -> Void) { whenChanged.withLock { $0 = action } }
+    package func whenChanged(_ action: @escaping @Sendable () -> Void) { observers.withLock { $0.append(action) } }
 
     /// Whether any quota may limit anyone.
     package var isActive: Bool { inUse.load(ordering: .relaxed) != 0 }

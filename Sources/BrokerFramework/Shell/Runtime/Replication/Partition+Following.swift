@@ -38,31 +38,30 @@ extension Partition {
             log: log.end(at: log.logEndOffset), leaderEpoch: epoch, logStartOffset: log.logStartOffset)
     }
 
-    /// Appends what the leader has sent from this log's end on. Answers the end that has to be flushed before the leader may
-    /// count on it; nil if it may at once.
+    /// Appends what the leader has sent from this log's end on. Answers whether it has to be flushed before the leader may
+    /// count on it.
     func take(
-        _ records: ByteBuffer, highWatermark: Offset, logStartOffset: Offset
-    ) throws(LogError) -> Offset? {
-        try whileFollowing { () throws(LogError) in
-            var unflushed: Offset?
+        _ records: ByteBuffer, highWatermark: Offset, logStartOffset: Offset, askedAt asked: FollowedEnd
+    ) throws(LogError) -> Bool {
+        try whileFollowing(from: asked) { () throws(LogError) in
+            var mustFlush = false
             if records.readableBytes > 0 {
                 let result = try log.appendReplicated(records, now: world.wallTime())
-                let end = result.lastOffset + 1
-                if result.mustFlush { unflushed = end }
+                mustFlush = result.mustFlush
                 state.withLock { $0.uncommittedByteCount += records.readableBytes }
-                tell { $0.appended(to: end, mustFlush: result.mustFlush) }
+                tell { $0.appended(to: result.lastOffset + 1, mustFlush: mustFlush) }
             }
             tell { $0.learned(highWatermark: highWatermark) }
             if logStartOffset > log.logStartOffset, logStartOffset <= log.highWatermark {
                 try log.advanceLogStart(to: logStartOffset)
             }
-            return unflushed
-        } ?? nil
+            return mustFlush
+        } ?? false
     }
 
     /// Cuts what the leader does not have: its log has the last epoch of this one only up to `end`. May block.
-    func cut(epoch: LeaderEpoch, end: Offset) throws(LogError) {
-        _ = try whileFollowing { () throws(LogError) in
+    func cut(epoch: LeaderEpoch, end: Offset, askedAt asked: FollowedEnd) throws(LogError) {
+        _ = try whileFollowing(from: asked) { () throws(LogError) in
             let own = log.endOffset(for: epoch)
             let effects = tell { $0.diverged(leaders: (epoch, end), own: (own.epoch, own.endOffset)) }
             for case .truncate(let offset) in effects { try truncate(to: offset) }
@@ -84,8 +83,8 @@ extension Partition {
     }
 
     /// Begins anew where the leader's log begins, which lies behind the end of this one. May block.
-    func restart(at offset: Offset) throws(LogError) {
-        _ = try whileFollowing { () throws(LogError) in
+    func restart(at offset: Offset, askedAt asked: FollowedEnd) throws(LogError) {
+        _ = try whileFollowing(from: asked) { () throws(LogError) in
             guard offset > log.logEndOffset else { return }
             try log.truncateFullyAndStart(at: offset, now: world.wallTime())
             tell { $0.appended(to: offset) }
@@ -94,9 +93,15 @@ extension Partition {
     }
 
     /// Calls `body` unless this replica follows nobody any more, and lets nobody lead it meanwhile.
-    private func whileFollowing<Answer>(_ body: () throws(LogError) -> Answer) throws(LogError) -> Answer? {
+    ///
+    /// - Parameter asked: what a leader was told whose answer is carried out. It says nothing of a log that has another leader by
+    ///   now, or another end.
+    private func whileFollowing<Answer>(from asked: FollowedEnd? = nil, _ body: () throws(LogError) -> Answer)
+        throws(LogError) -> Answer?
+    {
         try following.withLock { _ throws(LogError) in
-            guard !state.withLock({ $0.isGone }) else { return nil }
+            guard let now = followedEnd else { return nil }
+            if let asked, asked.leaderEpoch != now.leaderEpoch || asked.log.offset != now.log.offset { return nil }
             return try body()
         }
     }

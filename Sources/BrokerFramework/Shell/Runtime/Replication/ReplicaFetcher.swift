@@ -17,8 +17,12 @@ final class ReplicaFetcher: Sendable {
 
     private struct State {
         var partitions: [Key: Partition] = [:]
-        /// Those that are not to be asked for now.
-        var resting: Set<Key> = []
+        /// Those that are not to be asked for now, and until when, in the timers' nanoseconds.
+        var resting: [Key: Int64] = [:]
+        /// For how many milliseconds those have rested last whose last answer was an error.
+        var backoffs: [Key: Int64] = [:]
+        /// Those that may have records which count only once they are on the disk.
+        var unflushed: Set<Key> = []
         var connection: OutboundConnection?
         /// Whether something is under way that begins the next request.
         var isBusy = false
@@ -51,7 +55,8 @@ final class ReplicaFetcher: Sendable {
     func add(_ partition: Partition, _ key: Key) {
         let waiting = state.withLock { state -> Int? in
             state.partitions[key] = partition
-            state.resting.remove(key)
+            (state.resting[key], state.backoffs[key]) = (nil, nil)
+            state.unflushed.insert(key)
             guard let unanswered = state.unanswered, unanswered != state.interrupted else { return nil }
             state.interrupted = unanswered
             return unanswered
@@ -71,7 +76,7 @@ final class ReplicaFetcher: Sendable {
     func remove(_ key: Key) -> Bool {
         state.withLock { state in
             state.partitions[key] = nil
-            state.resting.remove(key)
+            (state.resting[key], state.backoffs[key]) = (nil, nil)
             return !state.partitions.isEmpty
         }
     }
@@ -95,10 +100,38 @@ final class ReplicaFetcher: Sendable {
         if begins { next() }
     }
 
+    /// Brings to the disk what has to be there, and asks then: by asking it says that its records are safe.
     private func next() {
+        let due = state.withLock { state -> [(Key, Partition, Offset)] in
+            if !state.resting.isEmpty {
+                let now = surroundings.timers.now()
+                state.resting = state.resting.filter { $0.value > now }
+            }
+            let keys = state.unflushed.filter { state.resting[$0] == nil }
+            state.unflushed.subtract(keys)
+            return keys.compactMap { key in
+                state.partitions[key].flatMap { partition in partition.unflushedEnd.map { (key, partition, $0) } }
+            }
+        }
+        if due.isEmpty { return ask() }
+        let gathering = Gathering((), left: due.count)
+        for (key, partition, end) in due {
+            partition.whenAcknowledged(below: end, by: .leader, within: .max) { [self] error in
+                if error != nil {
+                    backOff(key)
+                    _ = state.withLock { $0.unflushed.insert(key) }
+                }
+                if gathering.settle({ _ in }) != nil { next() }
+            }
+            surroundings.flusher.flush(partition, upTo: end)
+        }
+    }
+
+    private func ask() {
         let (connection, isNeeded) = state.withLock { state in
-            state.partitions = state.partitions.filter { $0.value.followedEnd != nil }
-            let isNeeded = state.partitions.keys.contains { !state.resting.contains($0) }
+            state.partitions = state.partitions.filter { !$0.value.isGone }
+            let now = surroundings.timers.now()
+            let isNeeded = state.partitions.keys.contains { state.resting[$0] ?? now <= now }
             if !isNeeded { state.isBusy = false }
             if state.connection?.isOpen != true {
                 state.connection = nil
@@ -112,11 +145,11 @@ final class ReplicaFetcher: Sendable {
             let version = try? connection.version(
                 of: FetchRequest.self, within: 13...FetchRequest.validVersions.upperBound)
         else { return rest() }
-        let request = request(version)
+        let (request, told) = request(version)
         connection.submit(request, version: version) { [self] result in
             state.withLock { $0.unanswered = nil }
             switch result {
-            case .success(let response): take(response)
+            case .success(let response): take(response, to: told)
             case .failure(let error):
                 state.withLock { $0.connection = nil }
                 // By this side, to ask for more.
@@ -150,7 +183,7 @@ final class ReplicaFetcher: Sendable {
         later(surroundings.backoffMilliseconds) { $0.next() }
     }
 
-    private func request(_ version: Int16) -> FetchRequest {
+    private func request(_ version: Int16) -> (FetchRequest, told: [Key: Partition.FollowedEnd]) {
         let limits = surroundings.limits
         let namesReplica = version >= 15
         var request = FetchRequest(
@@ -158,18 +191,23 @@ final class ReplicaFetcher: Sendable {
             replicaState: namesReplica
                 ? .init(replicaID: surroundings.nodeID, replicaEpoch: surroundings.brokerEpoch) : .init(),
             maxWaitMs: limits.maxWaitMilliseconds, minBytes: limits.minBytes, maxBytes: limits.maxResponseBytes)
-        state.withLock { state in
+        return state.withLock { state in
             state.requestCount += 1
             state.unanswered = state.requestCount
             if state.partitions.values.contains(where: \.isAwaited) {
                 request.maxWaitMs = min(request.maxWaitMs, Self.shortWaitMilliseconds)
-            } else if state.resting.isEmpty, state.emptyCount >= Self.quietCount {
+            } else if state.emptyCount >= Self.quietCount {
                 // New records end the wait, and each request is about all partitions.
                 request.maxWaitMs = limits.quietWaitMilliseconds
             }
+            // Producers may be waiting for one that rests.
+            if let end = state.resting.values.min() {
+                let left = max(0, end - surroundings.timers.now()) / 1_000_000 + 1
+                request.maxWaitMs = min(request.maxWaitMs, Int32(clamping: left))
+            }
             var told: [Key: Partition.FollowedEnd] = [:]
             var wanted: [TopicID: [FetchRequest.FetchPartition]] = [:]
-            for (key, partition) in state.partitions where !state.resting.contains(key) {
+            for (key, partition) in state.partitions where state.resting[key] == nil {
                 guard let end = partition.followedEnd else { continue }
                 told[key] = end
                 if state.session.epoch > 0, state.session.told[key] == end { continue }
@@ -184,8 +222,8 @@ final class ReplicaFetcher: Sendable {
             (request.sessionID, request.sessionEpoch) = (state.session.id, state.session.epoch)
             request.topics = wanted.map { .init(topicID: $0, partitions: $1) }
             request.forgottenTopicsData = forgotten.map { .init(topicID: $0, partitions: $1.map(\.partition)) }
+            return (request, told)
         }
-        return request
     }
 
     /// How long the leader may take to tell what is committed by now, where consumers wait for that.
@@ -196,7 +234,7 @@ final class ReplicaFetcher: Sendable {
 
     // MARK: Taking
 
-    private func take(_ response: FetchResponse) {
+    private func take(_ response: FetchResponse, to told: [Key: Partition.FollowedEnd]) {
         let partitions = state.withLock { state -> [Key: Partition] in
             if response.errorCode != .none {
                 state.session = Session()
@@ -222,7 +260,9 @@ final class ReplicaFetcher: Sendable {
             for topic in response.responses {
                 for answer in topic.partitions {
                     let key = Key(topic: topic.topicID, partition: answer.partitionIndex)
-                    if let partition = partitions[key] { take(answer, for: partition, key) }
+                    if let partition = partitions[key], let asked = told[key] {
+                        take(answer, for: partition, key, asked)
+                    }
                 }
             }
             next()
@@ -230,41 +270,48 @@ final class ReplicaFetcher: Sendable {
         if isQuick { work() } else { surroundings.workers.run(work) }
     }
 
-    private func take(_ answer: FetchResponse.PartitionData, for partition: Partition, _ key: Key) {
+    private func take(
+        _ answer: FetchResponse.PartitionData, for partition: Partition, _ key: Key, _ asked: Partition.FollowedEnd
+    ) {
         do throws(LogError) {
             switch answer.errorCode {
             case .none where answer.divergingEpoch != .init():
-                try partition.cut(epoch: answer.divergingEpoch.epoch, end: answer.divergingEpoch.endOffset)
+                try partition.cut(
+                    epoch: answer.divergingEpoch.epoch, end: answer.divergingEpoch.endOffset, askedAt: asked)
             case .none:
-                let unflushed = try partition.take(
+                let mustFlush = try partition.take(
                     answer.records?.buffer ?? ByteBuffer(), highWatermark: answer.highWatermark,
-                    logStartOffset: answer.logStartOffset)
-                if let unflushed { letFlush(partition, key, upTo: unflushed) }
+                    logStartOffset: answer.logStartOffset, askedAt: asked)
+                state.withLock { state in
+                    state.backoffs[key] = nil
+                    if mustFlush { state.unflushed.insert(key) }
+                }
                 throttle(partition, key, answer.records?.buffer?.readableBytes ?? 0)
-            case .offsetOutOfRange: findStart(of: partition, key)
-            default: letRest(key)
+            case .offsetOutOfRange: findStart(of: partition, key, asked)
+            default: backOff(key)
             }
         } catch {
-            // The log has changed under this answer.
-            if case .unexpectedOffset = error { return letRest(key) }
+
             surroundings.logger.warning(
                 "a replica cannot take what its leader has",
                 metadata: ["partition": "\(partition.topic)", "leader": "\(source)", "error": "\(error)"])
-            letRest(key)
+            backOff(key)
         }
     }
 
-    /// Does not ask for a partition until its records are on the disk: by asking it would say that they are safe.
-    private func letFlush(_ partition: Partition, _ key: Key, upTo end: Offset) {
-        _ = state.withLock { $0.resting.insert(key) }
-        partition.whenAcknowledged(below: end, by: .leader, within: .max) { [self] _ in wake(key) }
-        surroundings.flusher.flush(partition, upTo: end)
+    /// Does not ask for a partition for a while. Not long at first: as a rule its new leader has not heard yet that it leads.
+    private func backOff(_ key: Key) {
+        let milliseconds = state.withLock { state in
+            let milliseconds = max(1, min(state.backoffs[key].map { 2 * $0 } ?? 5, surroundings.backoffMilliseconds))
+            state.backoffs[key] = milliseconds
+            return milliseconds
+        }
+        letRest(key, for: milliseconds)
     }
 
-    /// Does not ask for a partition for a while: as a rule who leads it is about to change.
-    private func letRest(_ key: Key, for milliseconds: Int64 = shortRestMilliseconds) {
-        _ = state.withLock { $0.resting.insert(key) }
-        later(milliseconds) { $0.wake(key) }
+    private func letRest(_ key: Key, for milliseconds: Int64) {
+        state.withLock { $0.resting[key] = surroundings.timers.deadline(afterMilliseconds: milliseconds) }
+        later(milliseconds + 1) { $0.begin() }
     }
 
     /// Leaves a partition alone while replicas like it have had their share.
@@ -277,17 +324,9 @@ final class ReplicaFetcher: Sendable {
         if wait > 0 { letRest(key, for: min(wait, 60_000)) }
     }
 
-    /// Producers wait for a follower whose new leader has not heard yet that it leads.
-    private static let shortRestMilliseconds: Int64 = 30
-
-    private func wake(_ key: Key) {
-        _ = state.withLock { $0.resting.remove(key) }
-        begin()
-    }
-
     /// This log ends before the leader's begins: what is between was deleted.
-    private func findStart(of partition: Partition, _ key: Key) {
-        _ = state.withLock { $0.resting.insert(key) }
+    private func findStart(of partition: Partition, _ key: Key, _ asked: Partition.FollowedEnd) {
+        backOff(key)
         let request = ListOffsetsRequest(
             replicaID: surroundings.nodeID,
             topics: [
@@ -297,13 +336,11 @@ final class ReplicaFetcher: Sendable {
             ])
         guard let connection = state.withLock({ $0.connection }),
             let version = try? connection.version(of: ListOffsetsRequest.self)
-        else { return letRest(key) }
+        else { return }
         connection.submit(request, version: version) { [self] result in
             let start = (try? result.get())?.topics.first?.partitions.first
-            surroundings.workers.run { [self] in
-                if let start, start.errorCode == .none { try? partition.restart(at: start.offset) }
-                letRest(key)
-            }
+            guard let start, start.errorCode == .none else { return }
+            surroundings.workers.run { try? partition.restart(at: start.offset, askedAt: asked) }
         }
     }
 }

@@ -13,6 +13,23 @@ extension ReplicaManager {
         for topic in metadata.image.topics.all where topic.partitions.contains(where: isFollowed) { copy(topic) }
     }
 
+    /// Not ready before its copies have caught up once: whoever restarts one node after the other waits for that.
+    var health: HealthCheck {
+        let count = metadata.image.topics.all.reduce(0) { count, topic in
+            count
+                + topic.partitions.count {
+                    isFollowed($0) && !$0.isr.contains(nodeID) && !$0.addingReplicas.contains(nodeID)
+                }
+        }
+        guard count > 0 else {
+            hasCaughtUp.store(true, ordering: .relaxed)
+            return HealthCheck("replicas", .ok, "In sync.")
+        }
+        return HealthCheck(
+            "replicas", hasCaughtUp.load(ordering: .relaxed) ? .degraded : .failed,
+            "\(count) are behind their leaders; 'broker cluster describe' tells which.")
+    }
+
     private func isFollowed(_ partition: PartitionImage) -> Bool {
         partition.leader != -1 && partition.leader != nodeID && partition.replicas.contains(nodeID)
     }

@@ -102,8 +102,7 @@ package final class Call<Request: WireRequest>: Sender {
         } else if let subjects {
             dispatcher.audit?.changed(Request.apiKey, subjects(), context)
         }
-        if encoded.splices.isEmpty { return OutboundFrame(encoded.bytes) }
-        return OutboundFrame(encoded.pieces().map { OutboundFrame.Piece($0, regions: regions) })
+        return OutboundFrame(encoded, regions: regions)
     }
 
     /// The request wants no answer.
@@ -163,7 +162,7 @@ extension Call {
     }
 
     /// How many bytes of records the client may get now; nil for any number.
-    package var fetchByteCount: Int? { quotas.fetchByteCount(for: context) }
+    package var fetchByteCount: Int? { quotas.isActive ? quotas.fetchByteCount(for: context) : nil }
 
     /// For how long the client must wait after this request, in milliseconds.
     private func charge(_ responseByteCount: Int) -> Int64 {
@@ -175,7 +174,7 @@ extension Call {
     private func chargeTraffic(_ responseByteCount: Int) -> Int64 {
         switch Request.apiKey {
         case .produce: quotas.record(Double(arrival.byteCount), of: .producerByteRate, for: context)
-        case .fetch: quotas.record(Double(responseByteCount), of: .consumerByteRate, for: context)
+        case .fetch, .searchRecords: quotas.record(Double(responseByteCount), of: .consumerByteRate, for: context)
         default: 0
         }
     }
@@ -187,14 +186,5 @@ extension WireResponse {
         guard var throttled = self as? any ThrottledResponse else { return self }
         throttled.throttleTimeMs = Int32(clamping: milliseconds)
         return throttled as? Self ?? self
-    }
-}
-
-extension OutboundFrame.Piece {
-    init(_ piece: EncodedBytes.Piece, regions: [StorageRegion]) {
-        switch piece {
-        case .bytes(let bytes): self = .bytes(bytes)
-        case .deferred(let index, _): self = .region(regions[index])
-        }
     }
 }

@@ -20,7 +20,7 @@ extension ReplicaManager {
             throw PartitionError(.leaderNotAvailable, "The topic's intake is not there yet; try again.")
         }
         return Router(
-            from: partition, by: intake, partitions: self, threads: sideThreads, timers: timers, world: world,
+            from: partition, by: intake, partitions: self, threads: routers, timers: timers, world: world,
             logger: logger)
     }
 

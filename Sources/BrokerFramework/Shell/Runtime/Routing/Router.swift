@@ -80,14 +80,15 @@ final class Router: Sendable {
     let intake: Partition
     private let topic: TopicID
     private weak let partitions: ReplicaManager?
-    private let threads: SideThreads
+    private let threads: any WorkThreads
     private let timers: Timers
     private let world: World
     private let logger: Logger
     private let state = Mutex(State())
 
     init(
-        from source: Partition, by intake: Partition, partitions: ReplicaManager, threads: SideThreads, timers: Timers,
+        from source: Partition, by intake: Partition, partitions: ReplicaManager, threads: any WorkThreads,
+        timers: Timers,
         world: World, logger: Logger
     ) {
         self.source = source.topic

@@ -17,7 +17,7 @@ struct BrokerThreads: Sendable {
     let side: any WorkThreads
 
     /// Whether the event loops go on without this broker.
-    private let areShared: Bool
+    let areShared: Bool
     private let opened: ChannelHook
     private let security: NodeSecurity
 
@@ -28,7 +28,9 @@ struct BrokerThreads: Sendable {
             hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: min(count, Workers.maximumCount))
         controller = hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: 1)
         timers = hooks.timers ?? .eventLoops(network, now: world.monotonicNanoseconds)
-        workers = hooks.eventLoop.map { Workers(on: $0.next()) } ?? Workers(count: config.int("background.threads"))
+        workers =
+            hooks.eventLoop.map { loops in Workers { work in hooks.beforeWork { loops.next().execute(work) } } }
+            ?? Workers(count: config.int("background.threads"))
         side = hooks.eventLoop == nil ? SideThreads() : workers
         areShared = hooks.eventLoop != nil
         opened = hooks.opened
@@ -45,6 +47,8 @@ struct BrokerThreads: Sendable {
         var outbound = OutboundConfiguration(config, requestTimeout: requestTimeout)
         outbound.security = security[keyPath: party]
         outbound.group = network
+        // Only where nothing runs beside the clock can it not overtake an answer.
+        if areShared { outbound.timers = timers }
         outbound.opened = opened
         return outbound
     }

@@ -11,7 +11,7 @@ package final class SideLane: Sendable {
         var isRunning = false
     }
 
-    private let threads: SideThreads
+    private let threads: any WorkThreads
     private let state: Mutex<State>
     /// The state's, where reading it costs nothing.
     private let inUse: Atomic<Bool>
@@ -19,7 +19,7 @@ package final class SideLane: Sendable {
     private let stuckAppends = Atomic(false)
     private let stuckOthers = Atomic(false)
 
-    init(_ threads: SideThreads, isWanted: Bool) {
+    init(_ threads: any WorkThreads, isWanted: Bool) {
         self.threads = threads
         state = Mutex(State(isWanted: isWanted))
         inUse = Atomic(isWanted)
@@ -44,6 +44,11 @@ package final class SideLane: Sendable {
                 stuckOthers.store(false, ordering: .relaxed)
             }
         }
+        inTurn(work)
+    }
+
+    /// Runs `work` when all before it is done.
+    func inTurn(_ work: @escaping @Sendable () -> Void) {
         let starts = state.withLock { state in
             state.waiting.append(work)
             defer { state.isRunning = true }

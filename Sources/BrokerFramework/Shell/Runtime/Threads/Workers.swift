@@ -1,4 +1,4 @@
-package import NIOCore
+import NIOCore
 internal import NIOPosix
 internal import Synchronization
 
@@ -11,18 +11,18 @@ package final class Workers: WorkThreads {
     }
 
     private let pool: Mutex<NIOThreadPool>?
-    private let eventLoop: (any EventLoop)?
+    private let execute: (@Sendable (@escaping @Sendable () -> Void) -> Void)?
     private let state = Mutex(State())
 
     package init(count: Int) {
         pool = Mutex(Self.started(count))
-        eventLoop = nil
+        execute = nil
     }
 
-    /// Uses the thread of a loop that may be blocked, in place of threads of its own.
-    package init(on eventLoop: any EventLoop) {
+    /// Leaves the work to `execute`, in place of threads of its own.
+    package init(execute: @escaping @Sendable (@escaping @Sendable () -> Void) -> Void) {
         pool = nil
-        self.eventLoop = eventLoop
+        self.execute = execute
     }
 
     /// So many threads there are at most, whatever the configuration says: the system has only so many, and a broker that
@@ -57,7 +57,7 @@ package final class Workers: WorkThreads {
             work()
             finished()
         }
-        eventLoop?.execute(finishing)
+        execute?(finishing)
         // Work that was submitted before the end is still done.
         pool?.withLock { $0.submit { _ in finishing() } }
     }

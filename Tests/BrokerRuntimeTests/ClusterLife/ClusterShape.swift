@@ -1,0 +1,26 @@
+import BrokerModel
+import BrokerTestKit
+
+/// Which nodes a cluster has. Brokers are numbered from 1 on.
+struct ClusterShape: Hashable, Sendable {
+    var controllerCount = 3
+    var brokerCount = 3
+    /// Whether the first nodes have both roles; otherwise the controllers come after the brokers.
+    var isCombined = true
+    /// Whether records count only once they are on the disk: no power cut may take one then.
+    var flushes = false
+
+    var brokers: [NodeID] { Array(1...NodeID(brokerCount)) }
+    var controllers: [NodeID] { (1...controllerCount).map { NodeID($0 + (isCombined ? 0 : brokerCount)) } }
+    var nodes: [NodeID] { Set(brokers + controllers).sorted() }
+    var replicaCount: Int { min(3, brokerCount) }
+
+    /// As a rule three of each, as most clusters are.
+    static func random(_ random: inout SplitMix) -> ClusterShape {
+        let flushes = random.number(0...3) == 0
+        if random.number(0...1) == 0 { return ClusterShape(flushes: flushes) }
+        return ClusterShape(
+            controllerCount: random.number(1...5), brokerCount: random.number(1...6),
+            isCombined: random.number(0...2) > 0, flushes: flushes)
+    }
+}
