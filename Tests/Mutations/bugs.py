@@ -82,7 +82,8 @@ BUGS = [
          return partition.tell { $0.alterationRefused(in: wanted.partitionEpoch) }
      }""", "cluster"),
     ("a start that fails makes the crash before it pass for an orderly stop", f"{RUNTIME}/Broker/BrokerAssembly.swift",
-     "let hasServed = !isBroker", "let hasServed = BUG || !isBroker", "cluster"),
+     "hasServed ? life.brokerEpoch : nil",
+     "BUG ? data.metadata.image.brokers[basis.config.nodeID]?.epoch : hasServed ? life.brokerEpoch : nil", "cluster"),
     ("a former leader's answer is carried out", f"{RUNTIME}/Replication/Partition+Following.swift",
      "if let asked, asked", "if let asked, !BUG, asked", "cluster"),
 ]

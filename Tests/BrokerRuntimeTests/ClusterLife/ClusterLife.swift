@@ -119,8 +119,12 @@ final class ClusterLife {
         }
         clock.attach { [wire, ping, life = OnLoop(self)] in
             // What one node sends another answers.
-            var readCount = -1
+            var (readCount, roundCount) = (-1, 0)
             while readCount != wire.readCount {
+                roundCount += 1
+                guard roundCount < 10_000, life.value.violation == nil || roundCount < 20 else {
+                    return life.value.fail(Violation(description: "the nodes talk without end, and no time passes"))
+                }
                 readCount = wire.readCount
                 await ping()
                 await ping()

@@ -26,6 +26,10 @@ package struct RaftConfiguration: Hashable, Sendable {
     /// The most records above the high watermark; a proposal beyond is refused.
     package var maxUncommittedRecords: Int64 = 1_000_000
 
+    /// Whether a voter with an empty log leaves elections in a cluster that has a past to the others: where voters are known by
+    /// their ids alone, nobody else can tell that it has lost what it once acknowledged.
+    package var abstainsWhileEmpty = false
+
     package init() {}
 
     var checkQuorumTimeoutMilliseconds: Int64 { fetchTimeoutMilliseconds + fetchTimeoutMilliseconds / 2 }

@@ -100,11 +100,14 @@ extension Controller {
     }
 
     /// Why a broker may not register; nil if it may.
-    fileprivate func refusal(of request: BrokerRegistrationRequest) -> ErrorCode? {
+    ///
+    /// - Parameter isLocal: whether it is the broker of this controller's own node.
+    fileprivate func refusal(of request: BrokerRegistrationRequest, isLocal: Bool) -> ErrorCode? {
         if let own = settings.clusterID, request.clusterID != own { return .inconsistentClusterId }
         if let known = image.brokers[request.brokerID], !known.isFenced, known.incarnation != request.incarnationID,
-            // A directory is locked by its process: another one that has it knows that the older is gone.
+            // Who has the older one's directory and address knows that it is gone. A directory alone may be a copy.
             Set(known.logDirectories).isDisjoint(with: request.logDirs)
+                || !isLocal && known.endpoints != BrokerImage(request).endpoints
         {
             return .duplicateBrokerRegistration
         }
@@ -126,14 +129,14 @@ extension Controller {
                     end: LogEnd(epoch: $0.leaderEpoch, offset: $0.endOffset))
             }
         }
-        guard let known = image.brokers[request.brokerID], known.epoch != request.previousBrokerEpoch else {
+        guard image.brokers[request.brokerID]?.epoch != request.previousBrokerEpoch else {
             return told
         }
-        // After a crash a broker of ours tells of every log that is left.
-        let untold: LogEnd = request.recovered != nil && request.previousBrokerEpoch == -1 ? .none : .unknown
+        // Then a broker of ours tells of every log that is left.
+        let untold: LogEnd = request.recovered != nil ? .none : .unknown
         return told
             + image.topics.all.flatMap { topic in
-                topic.partitions.indices.filter { topic.partitions[$0].replicas.contains(known.id) }
+                topic.partitions.indices.filter { topic.partitions[$0].replicas.contains(request.brokerID) }
                     .map { RecoveredLog(topic.id, PartitionIndex($0), end: untold) }
             }
     }
@@ -146,7 +149,7 @@ extension BrokerRegistrationRequest: ControllerCommand {
             // Asked for again, since the answer did not arrive.
             return Decision(reply: BrokerRegistrationResponse(brokerEpoch: known.epoch))
         }
-        if let refusal = input.controller.refusal(of: self) {
+        if let refusal = input.controller.refusal(of: self, isLocal: input.context.isLocal) {
             return Decision(reply: BrokerRegistrationResponse(errorCode: refusal))
         }
         let registration = input.controller.register(

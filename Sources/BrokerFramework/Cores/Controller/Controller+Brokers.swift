@@ -21,7 +21,11 @@ extension Controller {
         }
         let planner = PartitionPlanner(self)
         decision.records = partitionChanges { topic, number, partition in
-            partition.isr.contains(broker.id) ? planner.withdrawal(of: broker.id, from: number, of: topic) : nil
+            // Nobody waits for it any more.
+            if partition.eligibleLeaderReplicas.contains(broker.id) {
+                return planner.change(number, of: topic, fallen: FallenReplica(broker.id, logEnd: .none))
+            }
+            return partition.isr.contains(broker.id) ? planner.withdrawal(of: broker.id, from: number, of: topic) : nil
         }
         var record = UnregisterBrokerRecord()
         record.brokerID = broker.id

@@ -142,9 +142,14 @@ struct PartitionPlanner {
         of next: PartitionImage, _ before: PartitionImage, _ topic: TopicImage, _ election: Election
     ) -> NodeID? {
         if usesEligibleLeaders, next.isr.isEmpty, next.eligibleLeaderReplicas.isEmpty,
-            let last = lastKnown(of: next, before), live.contains(last)
+            let last = lastKnown(of: next, before)
         {
-            return last
+            // However far behind they are, those that have not lost anything have more than an empty disk.
+            let isEmpty = next.fallenReplicas.contains { $0.id == last && $0.logEnd == .none }
+            let whole = next.replicas.filter { id in
+                image.brokers[id] != nil && !next.fallenReplicas.contains { $0.id == id }
+            }
+            if let leader = (isEmpty && !whole.isEmpty ? whole : [last]).first(where: live.contains) { return leader }
         }
         guard election == .unclean || config("unclean.leader.election.enable", of: topic) == "true" else { return nil }
         return next.replicas.first(where: live.contains)

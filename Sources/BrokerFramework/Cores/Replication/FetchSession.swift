@@ -25,16 +25,19 @@ package struct FetchSession: Sendable {
         package var fetchOffset: Offset
         package var lastFetchedEpoch: LeaderEpoch
         package var maxBytes: Int32
+        /// Where the copy of a follower begins.
+        package var logStartOffset: Offset
 
         package init(
             key: Key, currentLeaderEpoch: LeaderEpoch, fetchOffset: Offset, lastFetchedEpoch: LeaderEpoch,
-            maxBytes: Int32
+            maxBytes: Int32, logStartOffset: Offset = -1
         ) {
             self.key = key
             self.currentLeaderEpoch = currentLeaderEpoch
             self.fetchOffset = fetchOffset
             self.lastFetchedEpoch = lastFetchedEpoch
             self.maxBytes = maxBytes
+            self.logStartOffset = logStartOffset
         }
     }
 

@@ -5,6 +5,8 @@ struct FollowerProgress: Sendable {
     let id: NodeID
     /// It has everything below; −1 until it has fetched.
     private(set) var end: Offset = -1
+    /// It has deleted everything below.
+    var start: Offset = 0
     /// When it last had all that there was.
     private var caughtUpAt: Int64
     private var lastFetch: (at: Int64, logEnd: Offset)?
@@ -14,7 +16,7 @@ struct FollowerProgress: Sendable {
     /// Whether its broker is alive, as far as the cluster knows. A fetch may have been on its way when that went.
     var isThere = true { didSet { if !isThere { isNear = false } } }
 
-    /// A follower that may have everything: it is given time to show it.
+    /// - Parameter caughtUpAt: now for one that may have everything: it is given time to show it.
     init(id: NodeID, caughtUpAt: Int64) {
         self.id = id
         self.caughtUpAt = caughtUpAt

@@ -136,7 +136,8 @@ package struct PartitionReplica: Sendable {
         role = .leader
         let known = followers
         followers = partition.replicas.filter { $0 != id }.map { replica in
-            known.first { $0.id == replica } ?? FollowerProgress(id: replica, caughtUpAt: now)
+            known.first { $0.id == replica }
+                ?? FollowerProgress(id: replica, caughtUpAt: partition.isr.contains(replica) ? now : .min / 2)
         }
         advance()
         return []
@@ -156,9 +157,10 @@ package struct PartitionReplica: Sendable {
     ///
     /// - Parameter isEligible: whether its broker is alive and not about to stop, as far as this one knows.
     package mutating func fetched(
-        by follower: NodeID, from offset: Offset, isEligible: Bool = true, at now: Int64
+        by follower: NodeID, from offset: Offset, logStart: Offset = 0, isEligible: Bool = true, at now: Int64
     ) -> [Effect] {
         guard role == .leader, let index = followers.firstIndex(where: { $0.id == follower }) else { return [] }
+        followers[index].start = logStart
         followers[index].fetched(
             from: offset, logEnd: logEnd, at: now, isEligible: isEligible, maximumLag: maximumLag)
         advance()
@@ -166,6 +168,11 @@ package struct PartitionReplica: Sendable {
             offset >= max(highWatermark, epochStart)
         else { return [] }
         return propose(partition.isr + [follower])
+    }
+
+    /// Whether no follower that is in sync, or about to be, could bring back what is below `offset` by taking over (KIP-107).
+    package func followersHaveDeleted(below offset: Offset) -> Bool {
+        followers.allSatisfy { $0.start >= offset || !$0.isNear && !partition.isr.contains($0.id) }
     }
 
     /// The replicas in sync that have everything below `offset`, and where their logs end, the leader first; empty unless this

@@ -31,7 +31,11 @@ extension RaftReplica {
         guard isMeantForUs(voterID: request.voterID, directoryID: request.voterDirectoryID) else {
             return (.invalidVoterKey, false)
         }
-        let isUpToDate = request.logEnd >= log.end
+        // A log with more than the beginnings of its epochs was on a majority once, perhaps on this voter's former disk.
+        let mayHaveForgotten =
+            configuration.abstainsWhileEmpty && log.endOffset == 0
+            && request.logEnd.offset > Int64(request.logEnd.epoch)
+        let isUpToDate = request.logEnd >= log.end && !mayHaveForgotten
         guard !request.isPreVote else { return (.none, isUpToDate && wouldVote) }
         return (.none, castVote(for: request.candidate, isUpToDate: isUpToDate))
     }

@@ -38,6 +38,13 @@ struct FormatCommand<Composition: BrokerComposition>: AsyncParsableCommand {
     var noInitialControllers = false
 
     @Option(
+        name: [.long, .customShort("I")],
+        help: ArgumentHelp(
+            "All controllers of a new cluster, the same on each of them. Not for a disk that takes the place of a lost one.",
+            valueName: "id@host:port:directory,…"))
+    var initialControllers: String?
+
+    @Option(
         help: ArgumentHelp(
             "A first user of a new cluster; may be repeated. There can also be iterations=, and salt= with saltedpassword= in base64 in place of the password.",
             valueName: "SCRAM-SHA-512=[name=…,password=…]"))
@@ -50,9 +57,10 @@ struct FormatCommand<Composition: BrokerComposition>: AsyncParsableCommand {
     var output = OutputFormat.text
 
     func validate() throws {
-        if standalone, noInitialControllers {
+        if [standalone, noInitialControllers, initialControllers != nil].count(where: \.self) > 1 {
             throw ValidationError(
-                "A node is the first of its cluster, or joins one: --standalone or --no-initial-controllers.")
+                "A node is the first of its cluster, one of the first, or joins one: --standalone, --initial-controllers or --no-initial-controllers."
+            )
         }
     }
 
@@ -65,7 +73,7 @@ struct FormatCommand<Composition: BrokerComposition>: AsyncParsableCommand {
                 clusterID: clusterID ?? ServerConfiguration.clusterID,
                 ignoresFormatted: ignoreFormatted,
                 isFirst: standalone ? true : noInitialControllers ? false : nil,
-                users: try addScram.map { try FirstUser($0).user })
+                initialControllers: initialControllers, users: try addScram.map { try FirstUser($0).user })
             var answer = Output()
             switch output {
             case .text:

@@ -130,24 +130,20 @@ private struct BrokerService: Service, CustomStringConvertible {
             return logger.notice("told to end during the start, which has only waited for others")
         }
         ReadyLine(broker).print()
-        let isLost = await withTaskGroup(of: Bool.self) { group in
+        let whyLost = await withTaskGroup(of: String?.self) { group in
             group.addTask {
                 try? await gracefulShutdown()
-                return false
+                return nil
             }
             group.addTask {
                 while !broker.isLost, !Task.isCancelled { try? await Task.sleep(for: .seconds(1)) }
-                return broker.isLost
+                return broker.whyLost
             }
             defer { group.cancelAll() }
-            return await group.next() ?? false
+            return await group.next() ?? nil
         }
         await broker.stop()
-        if isLost {
-            throw CommandFailure(
-                "The metadata log of this node has failed, and the cluster goes on without it. See to its disk, and start it again."
-            )
-        }
+        if let whyLost { throw CommandFailure(whyLost) }
     }
 
     /// A start that may be given up.

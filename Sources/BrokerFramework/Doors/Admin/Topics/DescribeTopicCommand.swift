@@ -34,7 +34,11 @@ struct DescribeTopicCommand: AsyncParsableCommand {
                 let reachable = topic.available.map { TopicPartition(topic: name, partition: $0) }
                 let specs = { (spec: OffsetSpec) in Dictionary(uniqueKeysWithValues: reachable.map { ($0, spec) }) }
                 let starts = try await admin.listOffsets(specs(.earliest))
-                let ends = try await admin.listOffsets(specs(.latest))
+                // A leader that has too few in sync may not know its end, and then the rest is wanted most.
+                var ends: [TopicPartition: ListedOffset] = [:]
+                do { ends = try await admin.listOffsets(specs(.latest)) } catch {
+                    Output.note("The ends are not known: \(error)")
+                }
                 let entries = try await admin.describeConfigs(.topic(name))
                 let shown = entries.filter { configs || $0.isOverridden }
                 switch output {

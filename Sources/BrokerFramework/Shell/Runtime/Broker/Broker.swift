@@ -37,6 +37,7 @@ public final class Broker: Sendable {
         let threads: BrokerThreads
         let data: BrokerData
         let controller: ControllerDriver
+        let life: BrokerLifecycle
         let clients: ClientNetwork
         let periodicTasks: PeriodicTasks
         let world: World
@@ -109,9 +110,20 @@ public final class Broker: Sendable {
         return try await assembly.start(isEphemeral: isEphemeral, formatsEmptyDirectories: formatsEmptyDirectories)
     }
 
-    /// Whether its copy of the cluster's metadata has failed, and the other nodes go on without it: it hears of nothing any more, and
-    /// is to be ended and started again.
-    public var isLost: Bool { parts.controller.standing == .failed && parts.data.metadata.image.brokers.count > 1 }
+    /// Whether the cluster goes on without it, so that it is to be ended: its copy of the metadata has failed, or another process has
+    /// registered with its id.
+    public var isLost: Bool { whyLost != nil }
+
+    /// What has happened then, and what to do.
+    package var whyLost: String? {
+        if parts.life.isSuperseded {
+            return
+                "Another process has taken over node.id=\(nodeID) in this cluster. Give each its own id, and an empty directory."
+        }
+        guard parts.controller.standing == .failed, parts.data.metadata.image.brokers.count > 1 else { return nil }
+        return
+            "The metadata log of this node has failed, and the cluster goes on without it. See to its disk, and start it again."
+    }
 
     /// Ends the broker in order: no more connections, every request under way answered, every log on the disk.
     /// What was acknowledged is there after the next start. May be called more than once.

@@ -79,7 +79,8 @@ struct BrokerAssembly {
         let controllers = ControllerNetwork(basis, listeners, data, quorum)
         // Other nodes need to hear from this one until it has handed everything over.
         shutdown.add { await controllers.stop() }
-        closeAtTheEnd(basis, data, quorum)
+        let life = BrokerLifecycle(basis, data, quorum.controller)
+        closeAtTheEnd(basis, data, quorum, life)
         let protection = { [world, logger] name throws(BrokerStartError) in
             try security.listener(
                 name, metadata: data.metadata, containment: directory.containment, world: world, timers: threads.timers,
@@ -91,7 +92,6 @@ struct BrokerAssembly {
         let recovered = isBroker ? await data.recover(basis, progress: operations.progress) : []
 
         operations.progress.enter(.joining)
-        let life = BrokerLifecycle(basis, data, quorum.controller)
         shutdown.add { await life.leave() }
         let clients = ClientNetwork(basis, listeners, data, quorum)
         shutdown.add { await clients.stop(data) }
@@ -138,7 +138,7 @@ struct BrokerAssembly {
             controllerListener: controllerListener, httpListener: door?.listener,
             parts: .init(
                 operations: operations, containment: directory.containment, threads: threads, data: data,
-                controller: quorum.controller, clients: clients, periodicTasks: periodicTasks, world: world),
+                controller: quorum.controller, life: life, clients: clients, periodicTasks: periodicTasks, world: world),
             shutdown: shutdown)
     }
 
@@ -165,9 +165,11 @@ struct BrokerAssembly {
     }
 
     /// The logs are closed last: until then something may be written to them.
-    private mutating func closeAtTheEnd(_ basis: BrokerBasis, _ data: BrokerData, _ quorum: BrokerQuorum) {
+    private mutating func closeAtTheEnd(
+        _ basis: BrokerBasis, _ data: BrokerData, _ quorum: BrokerQuorum, _ life: BrokerLifecycle
+    ) {
         data.storages.main.watch(metadataLog: quorum.log)
-        let (nodeID, isBroker) = (config.nodeID, config.isBroker)
+        let isBroker = config.isBroker
         shutdown.add {
             data.partitions.fetchers.stop()
             data.watch.stop()
@@ -175,7 +177,7 @@ struct BrokerAssembly {
             await quorum.stop()
             let hasServed = !isBroker || data.partitions.isLeading.load(ordering: .acquiring)
             await data.storages.close(
-                brokerEpoch: hasServed ? data.metadata.image.brokers[nodeID]?.epoch ?? -1 : nil,
+                brokerEpoch: hasServed ? life.brokerEpoch : nil,
                 workers: basis.threads.workers)
         }
     }

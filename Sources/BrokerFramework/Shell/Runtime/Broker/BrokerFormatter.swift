@@ -33,10 +33,11 @@ public enum BrokerFormatter {
     /// - Parameters:
     ///   - clusterID: the cluster's id, any text of one line; nil for a random one.
     ///   - isFirst: whether the node is the first voter of a new cluster, or joins one; nil to go by the configuration.
+    ///   - initialControllers: all voters of a new cluster, as `id@host:port:directory,…` (KIP-853).
     ///   - users: the first ones of a new cluster.
     public static func format(
         config: BrokerConfig, plugins: BrokerPlugins, clusterID: String?, ignoresFormatted: Bool, isFirst: Bool? = nil,
-        users: [User] = []
+        initialControllers: String? = nil, users: [User] = []
     ) throws -> Outcome {
         if let clusterID, clusterID.isEmpty || clusterID.utf8.contains(where: { $0 < 0x20 }) {
             throw BrokerStartError("A cluster's id must be text of one line, and not empty.")
@@ -58,7 +59,7 @@ public enum BrokerFormatter {
         var generator = World.system.generator
         let outcome = try LogDirectoryFormat.write(
             storage, clusterID: clusterID, nodeID: config.nodeID,
-            voters: LogDirectoryFormat.Voters(config, isFirst: isFirst),
+            voters: initialControllers.map { try .init(config, initial: $0) } ?? .init(config, isFirst: isFirst),
             records: users.map { .userScramCredential(.init($0.credential, of: $0.name, $0.hash)) },
             generator: &generator, now: World.system.wallTime())
         return Outcome(clusterID: outcome.clusterID, nodeID: outcome.nodeID, isNew: true)

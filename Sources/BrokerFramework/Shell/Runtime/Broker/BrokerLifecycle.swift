@@ -102,6 +102,15 @@ final class BrokerLifecycle: Sendable {
         return own.epoch == epoch.withLock { $0 } && !own.isFenced
     }
 
+    /// Of this process's registration; −1 before it.
+    var brokerEpoch: Int64 { epoch.withLock { $0 } }
+
+    /// Whether the cluster takes another process for this broker by now.
+    var isSuperseded: Bool {
+        guard let known = metadata.image.brokers[nodeID], brokerEpoch != -1 else { return false }
+        return known.epoch > brokerEpoch && known.incarnation != registration.withLock { $0.incarnationID }
+    }
+
     private func register() async throws(KafkaError) {
         let registration = registration.withLock { $0 }
         var answer = try await controller.submit(registration, within: timeoutMilliseconds)
@@ -153,6 +162,7 @@ final class BrokerLifecycle: Sendable {
     }
 
     private func beginBeat() {
+        if isSuperseded { return }
         let gives = partitions.holdsUpOthers
         if gives { logger.error("a log has failed, or has no room; others go on without this broker") }
         // A controller knows that its own node is there.

@@ -122,6 +122,8 @@ extension BrokerConfig {
         raft.retryBackoffMilliseconds = long("controller.quorum.retry.backoff.ms")
         raft.fetchMaxBytes = Int32(clamping: int("controller.quorum.fetch.max.bytes"))
         raft.fetchSnapshotMaxBytes = Int32(clamping: int("controller.quorum.fetch.snapshot.max.bytes"))
+        // Of an even number, neither those with a log nor those without one might be a majority.
+        raft.abstainsWhileEmpty = list("controller.quorum.voters").count % 2 == 1
         return raft
     }
 

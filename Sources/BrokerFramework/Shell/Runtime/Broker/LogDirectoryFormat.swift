@@ -1,5 +1,5 @@
+package import BrokerConsensus
 package import BrokerCommitLog
-internal import BrokerConsensus
 package import BrokerMetadata
 package import BrokerModel
 package import BrokerPluginAPI
@@ -20,10 +20,38 @@ package enum LogDirectoryFormat {
     package enum Voters: Hashable, Sendable {
         /// This node alone, whose controller is found there; others may join it (KIP-853).
         case standalone(Endpoint)
+        /// Several from the beginning, this node among them.
+        case initial([Voter])
         /// Those that `controller.quorum.voters` names.
         case configured
         /// The quorum that the node joins tells.
         case unknown
+
+        /// - Parameter controllers: `id@host:port:directory`, with commas between them.
+        init(_ config: BrokerConfig, initial controllers: String) throws(BrokerStartError) {
+            let listener = ListenerPlan.controllerEndpoint(config).name
+            let voters = try controllers.split(separator: ",").map { text throws(BrokerStartError) in
+                guard let at = text.firstIndex(of: "@"), let id = NodeID(text[..<at]), id >= 0,
+                    let colon = text[at...].lastIndex(of: ":"),
+                    let endpoint = Endpoint("\(listener)://\(text[at..<colon].dropFirst())"),
+                    let directory = KafkaUUID(String(text[colon...].dropFirst())), directory != .zero
+                else {
+                    throw BrokerStartError(
+                        "'\(text)' is not of the form id@host:port:directory; a directory's id is like JEXY6aqzQY-32P5TStzaFg."
+                    )
+                }
+                return Voter(key: ReplicaKey(id: id, directoryID: directory), endpoints: [endpoint])
+            }
+            let ids = Set(voters.map(\.key.id))
+            guard ids.count == voters.count, ids.contains(config.nodeID),
+                config.list("controller.quorum.voters").isEmpty
+            else {
+                throw BrokerStartError(
+                    "The initial controllers must name each node once, this one (\(config.nodeID)) among them, and take the place of controller.quorum.voters."
+                )
+            }
+            self = .initial(voters)
+        }
 
         /// - Parameter isFirst: whether this is the first node of a cluster whose quorum can change; nil to go by the configuration.
         package init(_ config: BrokerConfig, isFirst: Bool? = nil) throws(BrokerStartError) {
@@ -59,16 +87,18 @@ package enum LogDirectoryFormat {
         _ storage: any StorageBackend, clusterID: String?, nodeID: NodeID, voters: Voters,
         records: [MetadataRecord] = [], generator: inout some RandomNumberGenerator, now: Timestamp
     ) throws -> Outcome {
-        let outcome = Outcome(
+        var outcome = Outcome(
             clusterID: clusterID ?? KafkaUUID.random(using: &generator).description, nodeID: nodeID,
             directoryID: KafkaUUID.random(using: &generator))
         let known: [Voter]? =
             switch voters {
             case .standalone(let controller):
                 [Voter(key: ReplicaKey(id: nodeID, directoryID: outcome.directoryID), endpoints: [controller])]
+            case .initial(let all): all
             case .configured: nil
             case .unknown: []
             }
+        outcome.directoryID = known?.first { $0.key.id == nodeID }?.key.directoryID ?? outcome.directoryID
         try MetadataBootstrap.write(voters: known, records: records, storage: storage, now: now)
         // Last, since it says that the rest is there.
         try LogDirectory.format(

@@ -50,6 +50,7 @@ final class PeriodicTasks: Sendable {
                 tasks.inSync.carryOut(partition.passed(), of: partition)
             }
         }
+        every(10_000, "following") { $0.partitions.retryFollowing() }
         every(10_000, "routing") { tasks in
             tasks.clean(tasks.partitions.releaseIntakes(tasks.flusher))
         }

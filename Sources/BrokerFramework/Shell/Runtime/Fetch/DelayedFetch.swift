@@ -9,6 +9,7 @@ package final class DelayedFetch: Identifiable, Sendable {
         var missing: Int
         var isWoken = false
         var isAbandoned = false
+        var isHurried = false
     }
 
     package let id: UInt64
@@ -34,6 +35,11 @@ package final class DelayedFetch: Identifiable, Sendable {
 
     /// Wakes the fetch at once, unless it was woken before.
     package func expired() { notice { $0.missing = 0 } }
+
+    /// There is news that is no record: the fetch is to be answered with what there is.
+    func hurry() { notice { ($0.missing, $0.isHurried) = (0, true) } }
+
+    var isHurried: Bool { state.withLock { $0.isHurried } }
 
     /// The connection has gone: wakes the fetch so that it lets go of everything.
     package func abandon() {

@@ -18,6 +18,7 @@ final class FetchOperation: Sendable {
     private let plan: FetchSessions.Plan
     private let maxBytes: Int
     private let deadline: Int64
+    private let isHurried = Atomic(false)
     private let waiting = Mutex<Waiting?>(nil)
 
     /// What must be undone when the wait is over.
@@ -79,7 +80,7 @@ final class FetchOperation: Sendable {
             return call.respondNothing()
         }
         let isDue = results.byteCount >= minBytes || results.mustAnswer || deadline <= handler.timers.now()
-        if isDue || results.answers.isEmpty || handler.parked.isStopping {
+        if isDue || isHurried.load(ordering: .relaxed) || results.answers.isEmpty || handler.parked.isStopping {
             respond(results)
         } else {
             wait(
@@ -142,6 +143,7 @@ final class FetchOperation: Sendable {
                     maxBytes: min(max(0, Int(wanted.maxBytes)), maxBytes - min(maxBytes, byteCount)),
                     minOneBatch: byteCount == 0, isolation: isolation, follower: follower)
                 read.nearest = nearest
+                read.follower?.logStart = wanted.logStartOffset
                 return (read, try place(of: wanted.key))
             }
         }
@@ -231,6 +233,7 @@ final class FetchOperation: Sendable {
         waiting.timer.cancel()
         for partition in waiting.partitions { partition.remove(waiting.waiter) }
         handler.parked.remove(waiting.waiter, of: call.peer)
+        isHurried.store(waiting.waiter.isHurried, ordering: .relaxed)
         if waiting.waiter.isAbandoned { call.respondNothing() } else { attempt() }
     }
 

@@ -24,6 +24,8 @@ package struct FetchRead: Sendable {
         package var id: NodeID
         /// Whether its broker is alive and not about to stop.
         package var isEligible: Bool
+        /// Where its copy begins.
+        var logStart: Offset = -1
     }
 
     package init(

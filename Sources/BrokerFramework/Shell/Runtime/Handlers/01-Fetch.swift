@@ -69,7 +69,8 @@ extension FetchRequest {
                     FetchSession.Request(
                         key: .init(topicID: topic.topicID, topic: topic.topic, partition: partition.partition),
                         currentLeaderEpoch: partition.currentLeaderEpoch, fetchOffset: partition.fetchOffset,
-                        lastFetchedEpoch: partition.lastFetchedEpoch, maxBytes: partition.partitionMaxBytes))
+                        lastFetchedEpoch: partition.lastFetchedEpoch, maxBytes: partition.partitionMaxBytes,
+                        logStartOffset: partition.logStartOffset))
             }
         }
         return all.count > 100 ? all.once(by: \.key) : all

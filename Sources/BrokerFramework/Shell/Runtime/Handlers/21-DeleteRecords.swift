@@ -1,3 +1,4 @@
+import BrokerWorld
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
@@ -25,7 +26,32 @@ struct DeleteRecordsHandler: APIHandler {
                 }
             }
         }
-        round.finish(partitions.timers) { secure($0, call) }
+        let deadline = partitions.timers.deadline(afterMilliseconds: Int64(request.timeoutMs))
+        round.finish(partitions.timers) { awaitFollowers($0, until: deadline, call) }
+    }
+
+    /// What was told to be deleted must not be back with another leader.
+    ///
+    /// - Parameter pause: in milliseconds, before it looks again.
+    private func awaitFollowers(
+        _ answers: Answers, until deadline: Int64, pause: Int64 = 1, _ call: Call<DeleteRecordsRequest>
+    ) {
+        var answers = answers
+        let isLate = partitions.timers.now() >= deadline
+        let deleted = answers.deleted
+        answers.deleted = []
+        for (position, partition, logStart) in deleted where !partition.followersHaveDeleted(below: logStart) {
+            if isLate || partition.isGone {
+                answers.note(.failure(PartitionError(isLate ? .requestTimedOut : .notLeaderOrFollower)), at: position)
+            } else {
+                answers.deleted.append((position, partition, logStart))
+            }
+        }
+        // The checkpoint waits for the disk.
+        if answers.deleted.isEmpty { return partitions.followers.run { [answers] in secure(answers, call) } }
+        _ = partitions.timers.schedule(afterMilliseconds: pause) { [answers] in
+            awaitFollowers(answers, until: deadline, pause: min(2 * pause, 200), call)
+        }
     }
 
     /// What was told to be deleted must not be back after a crash, be it that an earlier request deleted it.
@@ -58,6 +84,8 @@ struct DeleteRecordsHandler: APIHandler {
         var response = DeleteRecordsResponse()
         /// A partition of each log directory in which something was deleted.
         var touched: [Partition] = []
+        /// What followers may still have.
+        var deleted: [(position: RequestPosition, partition: Partition, logStart: Offset)] = []
 
         init(_ request: DeleteRecordsRequest) {
             response.topics = request.topics.map { topic in
@@ -72,6 +100,7 @@ struct DeleteRecordsHandler: APIHandler {
             switch result {
             case .success(let (partition, logStart)):
                 answer.lowWatermark = logStart
+                deleted.append((position, partition, logStart))
                 if !touched.contains(where: { $0.logs === partition.logs }) { touched.append(partition) }
             case .failure(let error): (answer.errorCode, answer.lowWatermark) = (error.code, -1)
             }

@@ -49,12 +49,14 @@ extension DirectoryLogs {
         if !strays.isEmpty { try? directory.storage.synchronizeDirectory("") }
     }
 
-    /// Recovers every log, if the directory was not left in order. Answers those that were recovered.
+    /// Recovers every log, if the directory was not left in order. Answers those that may lack records.
+    ///
+    /// - Parameter isCurrent: false for a directory that the broker has not had last, such as a backup.
     package func recover(
-        _ image: MetadataImage, threads: any WorkThreads, progress: StartProgress,
+        _ image: MetadataImage, isCurrent: Bool = true, threads: any WorkThreads, progress: StartProgress,
         configuration: @escaping @Sendable (TopicImage) -> LogConfiguration
     ) async -> [RecoveredLog] {
-        guard !opened.wasClean else { return [] }
+        guard !opened.wasClean || !isCurrent else { return missing(image) }
         let owned = state.withLock { $0.entries }.compactMap { partition, entry in
             entry.leaves == nil ? image.topics[entry.topicID].map { (partition, $0) } : nil
         }.sorted { $0.0 < $1.0 }
@@ -66,6 +68,19 @@ extension DirectoryLogs {
                     topic.id, partition.partition,
                     end: log.map { $0.end(at: $0.recovery.firstGap ?? $0.logEndOffset) } ?? .none)
             }
+        }
+    }
+
+    /// The logs that had records when the broker stopped in order, and that somebody has taken away since.
+    private func missing(_ image: MetadataImage) -> [RecoveredLog] {
+        state.withLock { $0.outdated }.sorted().compactMap { partition in
+            guard opened.recoveryPoints[partition] ?? 0 > 0, let topic = image.topics[partition.topic] else {
+                return nil
+            }
+            logger.warning(
+                "a partition's directory is gone; other replicas bring back what they have",
+                metadata: ["partition": "\(partition)"])
+            return RecoveredLog(topic.id, partition.partition, end: .none)
         }
     }
 

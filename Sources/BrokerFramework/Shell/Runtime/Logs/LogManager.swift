@@ -201,7 +201,9 @@ package final class LogManager: Sendable {
         configuration: @escaping @Sendable (TopicImage) -> LogConfiguration
     ) async -> [RecoveredLog] {
         main.sweep(image) { self.chosen(by: $0) == nil && self.isReplica($1) }
-        var lost = await main.recover(image, threads: workers, progress: progress, configuration: configuration)
+        let isCurrent = image.brokers[owner.nodeID]?.epoch == main.opened.previousBrokerEpoch
+        var lost = await main.recover(
+            image, isCurrent: isCurrent, threads: workers, progress: progress, configuration: configuration)
         let topics = Dictionary(grouping: image.topics.all) { chosen(by: $0) }
         for (name, topics) in topics {
             guard let name, let logs = try? logs(in: name) else { continue }
@@ -212,13 +214,14 @@ package final class LogManager: Sendable {
                 }
             } else {
                 lost += await logs.recover(
-                    image, threads: logs.threads ?? workers, progress: progress, configuration: configuration)
+                    image, isCurrent: isCurrent, threads: logs.threads ?? workers, progress: progress,
+                    configuration: configuration)
             }
         }
         // Partitions know by the epoch what comes from an intake, and a power cut may have taken its directory, too.
         let intakes = image.topics.all.filter { TopicName.owner(ofIntake: $0.name) != nil }
         // After a crash, those that are left were told above.
-        let end: LogEnd = main.opened.wasClean ? .unknown : .none
+        let end: LogEnd = main.opened.wasClean && isCurrent ? .unknown : .none
         return lost
             + intakes.flatMap { topic in
                 topic.partitions.indices.map { RecoveredLog(topic.id, PartitionIndex($0), end: end) }

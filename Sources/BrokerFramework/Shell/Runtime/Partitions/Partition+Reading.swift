@@ -85,7 +85,8 @@ extension Partition {
             return (
                 true,
                 replica.fetched(
-                    by: follower.id, from: offset, isEligible: follower.isEligible, at: world.monotonicMilliseconds)
+                    by: follower.id, from: offset, logStart: follower.logStart, isEligible: follower.isEligible,
+                    at: world.monotonicMilliseconds)
             )
         }
         guard isReplica else {

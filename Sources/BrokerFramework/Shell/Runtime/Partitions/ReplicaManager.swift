@@ -30,6 +30,8 @@ package final class ReplicaManager: Sendable {
         /// Those that it copies from others.
         var followed: [Key: Partition] = [:]
         var settings: [TopicID: TopicSettings] = [:]
+        /// Those whose logs could not be opened when that was last tried.
+        var unopenable: Set<Key> = []
         /// What went in and out of partitions that are no longer here, so that the sum never shrinks.
         var departed = Traffic()
 
@@ -220,8 +222,10 @@ package final class ReplicaManager: Sendable {
                 configuration: configuration(settings))
         } catch {
             guard metadata.image.topics[topic.id] != nil else { throw PartitionError(.unknownTopicOrPartition) }
+            _ = state.withLock { $0.unopenable.insert(key) }
             throw PartitionError(error)
         }
+        _ = state.withLock { $0.unopenable.remove(key) }
         return Partition(
             topic: name, id: topic.id, log: log, logs: logs,
             replica: PartitionReplica(
@@ -376,14 +380,17 @@ package final class ReplicaManager: Sendable {
 
     /// Whether others wait for a log here that has failed or has no room, though they can do without it.
     var holdsUpOthers: Bool {
-        let now = world.wallTime()
-        return all.contains { partition in
-            // A log in a storage of the topic's choice is held while it is written to, which may take forever.
-            guard partition.logs.threads == nil, partition.log.hasFailed(within: Self.memoryOfFailures, at: now) else {
-                return false
-            }
-            let isr = metadata.image.topics.partition(partition.topic.partition, of: partition.id)?.isr ?? []
-            return isr.contains(nodeID) && isr.count > 1
+        let (now, image) = (world.wallTime(), metadata.image)
+        // A log in a storage of the topic's choice is held while it is written to, which may take forever.
+        let failed = all.filter { $0.logs.threads == nil && $0.log.hasFailed(within: Self.memoryOfFailures, at: now) }
+        let unopenable = state.withLock { $0.unopenable }.filter {
+            image.topics[$0.topic].flatMap(elsewhere.threads) == nil
+        }
+        return (failed.map { Key(topic: $0.id, partition: $0.topic.partition) } + unopenable).contains { key in
+            guard let partition = image.topics.partition(key.partition, of: key.topic), partition.isr.contains(nodeID)
+            else { return false }
+            return partition.isr.count > 1
+                || partition.eligibleLeaderReplicas.contains { image.brokers[$0]?.isFenced == false }
         }
     }
 

@@ -24,16 +24,25 @@ extension Partition {
         tell { $0.reachable(live) }
     }
 
+    /// Whether all followers that are there have let go of what is below an offset. If not, those that wait for records are told now.
+    func followersHaveDeleted(below offset: Offset) -> Bool {
+        let waiting = state.withLock {
+            $0.replica.followersHaveDeleted(below: offset) ? nil : Array($0.followers.values)
+        }
+        for follower in waiting ?? [] { follower.hurry() }
+        return waiting == nil
+    }
+
     /// Whether the controller counts this replica among those that have everything.
     var isInSync: Bool { state.withLock { $0.replica.partition.isr.contains($0.replica.id) } }
 
     /// Whether consumers wait here for records that this replica has, but does not know to be committed yet.
     var isAwaited: Bool { state.withLock { !$0.waiters.isEmpty && $0.replica.highWatermark < $0.replica.logEnd } }
 
-    /// What the leader is to be told of this replica; nil if it follows nobody any more.
+    /// What the leader is to be told of this replica; nil if it follows nobody any more, or could take nothing.
     var followedEnd: FollowedEnd? {
         let (epoch, isGone) = state.withLock { ($0.replica.partition.leaderEpoch, $0.isGone) }
-        guard !isGone else { return nil }
+        guard !isGone, log.failure == nil else { return nil }
         return FollowedEnd(
             log: log.end(at: log.logEndOffset), leaderEpoch: epoch, logStartOffset: log.logStartOffset)
     }
@@ -46,6 +55,12 @@ extension Partition {
         try whileFollowing(from: asked) { () throws(LogError) in
             var mustFlush = false
             if records.readableBytes > 0 {
+                // The leader's log may begin within a batch, which comes as a whole.
+                if let first = try? RecordBatch(records).header, first.baseOffset < asked.log.offset,
+                    asked.logStartOffset == asked.log.offset
+                {
+                    try log.truncateFullyAndStart(at: first.baseOffset, now: world.wallTime())
+                }
                 let result = try log.appendReplicated(records, now: world.wallTime())
                 mustFlush = result.mustFlush
                 state.withLock { $0.uncommittedByteCount += records.readableBytes }

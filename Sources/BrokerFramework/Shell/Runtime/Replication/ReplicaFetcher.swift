@@ -129,7 +129,7 @@ final class ReplicaFetcher: Sendable {
 
     private func ask() {
         let (connection, isNeeded) = state.withLock { state in
-            state.partitions = state.partitions.filter { !$0.value.isGone }
+            state.partitions = state.partitions.filter { $0.value.followedEnd != nil }
             let now = surroundings.timers.now()
             let isNeeded = state.partitions.keys.contains { state.resting[$0] ?? now <= now }
             if !isNeeded { state.isBusy = false }
@@ -276,8 +276,16 @@ final class ReplicaFetcher: Sendable {
         do throws(LogError) {
             switch answer.errorCode {
             case .none where answer.divergingEpoch != .init():
+                let committed = partition.highWatermark
                 try partition.cut(
                     epoch: answer.divergingEpoch.epoch, end: answer.divergingEpoch.endOffset, askedAt: asked)
+                if case let end = partition.log.logEndOffset, end < committed {
+                    surroundings.logger.error(
+                        "records that were committed are cut off, since the leader does not have them",
+                        metadata: [
+                            "partition": "\(partition.topic)", "leader": "\(source)", "offsets": "\(end..<committed)",
+                        ])
+                }
             case .none:
                 let mustFlush = try partition.take(
                     answer.records?.buffer ?? ByteBuffer(), highWatermark: answer.highWatermark,

@@ -47,6 +47,15 @@ extension ReplicaManager {
         }
     }
 
+    /// Tries again to keep the replicas whose logs could not be opened. May block.
+    func retryFollowing() {
+        let keys = state.withLock { state in
+            defer { state.unopenable = [] }
+            return state.unopenable
+        }
+        for topic in Set(keys.map(\.topic)).compactMap({ metadata.image.topics[$0] }) { copy(topic) }
+    }
+
     private func copy(_ topic: TopicImage) {
         for (number, partition) in topic.partitions.enumerated() where isFollowed(partition) {
             let key = Key(topic: topic.id, partition: PartitionIndex(number))

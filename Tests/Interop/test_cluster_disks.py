@@ -1,0 +1,96 @@
+"""What operators do to the disks of a cluster, and what its nodes keep all the same."""
+import shutil
+import subprocess
+
+import confluent_kafka
+import pytest
+from confluent_kafka.admin import AdminClient, NewTopic
+
+from broker import free_port, until
+from clients import Confluent
+from test_cluster import PROPERTIES, Everyone, Node, cluster, leader, read, start_together  # noqa: F401
+
+
+def admin(nodes):
+    return AdminClient({"bootstrap.servers": ",".join(node.address for node in nodes.values() if node.alive())})
+
+
+def create(nodes, least=2):
+    client = admin(nodes)
+    client.create_topics([NewTopic("t", 1, replica_assignment=[[1, 2, 3]], config={"min.insync.replicas": least})])["t"].result()
+    until(lambda: leader(nodes, "t")[0] == 1, what="a leader")
+
+
+def write(nodes, numbers):
+    """As one batch."""
+    producer = Confluent().producer(Everyone(nodes), **{"linger.ms": 200})
+    producer.list_topics("t", 20)
+    for number in numbers:
+        producer.produce("t", str(number), partition=0)
+    assert producer.flush(30) == 0
+
+
+def in_sync(nodes):
+    until(lambda: leader(nodes, "t")[1] == {1, 2, 3}, 60, 0.1, "all in sync")
+
+
+def empty(node):
+    shutil.rmtree(node.data)
+    subprocess.run([node.executable, "format", node.properties, "--cluster-id", "three"], check=True, capture_output=True)
+
+
+def test_what_was_deleted_stays_so_with_another_leader_and_a_replica_that_was_away(cluster):  # noqa: F811
+    create(cluster)
+    cluster[3].stop()
+    write(cluster, range(10))
+    client = admin(cluster)
+    (deleted,) = client.delete_records([confluent_kafka.TopicPartition("t", 0, 5)]).values()
+    assert deleted.result(20).low_watermark == 5
+    cluster[1].kill()
+    cluster[3].start(60)
+    until(lambda: leader(cluster, "t") == (2, {2, 3}), 60, 0.1, "a copy that begins within a batch")
+    consumer = Confluent().consumer(cluster[2])
+    assert consumer.get_watermark_offsets(confluent_kafka.TopicPartition("t", 0), 20) == (5, 10)
+    consumer.close()
+
+
+@pytest.mark.parametrize("harm", [empty, lambda node: shutil.rmtree(node.data / "t-0")], ids=["disk", "directory"])
+def test_the_last_leader_that_has_lost_its_log_takes_nothing_from_the_others(cluster, harm):  # noqa: F811
+    create(cluster, least=1)
+    write(cluster, range(10))
+    for node in (3, 2, 1):
+        cluster[node].stop(30)
+    harm(cluster[1])
+    start_together(cluster.values())
+    in_sync(cluster)
+    assert [value for value, _ in read(cluster, "t", 10)] == list(range(10))
+
+
+def test_a_voter_with_an_empty_disk_does_not_elect_one_that_is_behind(cluster):  # noqa: F811
+    cluster[3].stop()
+    create(cluster)
+    write(cluster, range(10))
+    for node in (1, 2):
+        cluster[node].kill()
+    empty(cluster[2])
+    for node in (2, 3):
+        cluster[node].launch()
+    until(lambda: "the start waits for a leader" in cluster[3].log(), 30, 0.2, "that nobody is elected")
+    cluster[1].start(60)
+    assert [value for value, _ in read(cluster, "t", 10)] == list(range(10))
+
+
+def test_three_controllers_are_formatted_as_the_first_ones(executable):
+    controllers = {node: f"127.0.0.1:{free_port()}" for node in (1, 2, 3)}
+    template = PROPERTIES.replace("voters={voters}", "bootstrap.servers=" + ",".join(controllers.values()))
+    initial = ",".join(f"{node}@{address}:{node}EXY6aqzQY-32P5TStzaFg" for node, address in controllers.items())
+    nodes = {node: Node(executable, node, controllers, template=template, options=("--initial-controllers", initial))
+             for node in controllers}
+    try:
+        start_together(nodes.values())
+        create(nodes)
+        nodes[1].kill()
+        write(nodes, range(10))
+    finally:
+        for node in nodes.values():
+            node.discard()
