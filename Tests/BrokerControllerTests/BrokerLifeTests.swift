@@ -10,11 +10,11 @@ import Testing
 struct BrokerLifeTests {
     private func registration(
         _ broker: NodeID, incarnation: UInt64 = 900, directory: UInt64 = 500, previous: Int64 = -1,
-        cluster: String = "own"
+        cluster: String = "own", listeners: [BrokerRegistrationRequest.Listener] = []
     ) -> BrokerRegistrationRequest {
         BrokerRegistrationRequest(
             brokerID: broker, clusterID: cluster, incarnationID: id(incarnation),
-            listeners: [.init(name: "L", host: "h", port: 1)], rack: nil, logDirs: [id(directory)],
+            listeners: listeners, rack: nil, logDirs: [id(directory)],
             previousBrokerEpoch: previous)
     }
 
@@ -46,7 +46,7 @@ struct BrokerLifeTests {
         #expect(try beat(3, epoch: epoch - 1, &cluster).errorCode == .staleBrokerEpoch)
     }
 
-    @Test func `two brokers with one id are told apart by their directories`() throws {
+    @Test func `two brokers with one id are told apart by their directories and addresses`() throws {
         var cluster = try Cluster()
         cluster.controller = Controller(
             image: cluster.controller.image,
@@ -57,6 +57,8 @@ struct BrokerLifeTests {
             }())
         try cluster.add(3, directories: [id(500)])
         #expect(try ask(registration(3, directory: 501), &cluster).errorCode == .duplicateBrokerRegistration)
+        let copy = registration(3, directory: 500, listeners: [.init(name: "L", host: "elsewhere", port: 1)])
+        #expect(try ask(copy, &cluster).errorCode == .duplicateBrokerRegistration)
         #expect(try ask(registration(3, directory: 500), &cluster).errorCode == .none, "its process has the lock")
         #expect(try ask(registration(4, cluster: "other"), &cluster).errorCode == .inconsistentClusterId)
     }

@@ -89,6 +89,20 @@ import Testing
         #expect(replica.fetched(by: 2, from: 5, at: 4) == [.alterISR([1, 3, 2], partitionEpoch: 1)])
     }
 
+    @Test func `a follower that the controller may take for in sync is waited for until that is refused`() {
+        var replica = replica([1, 2])
+        var partition = replica.partition
+        (partition.isr, partition.partitionEpoch) = ([1], 1)
+        _ = replica.assigned(partition, at: 0)
+        #expect(replica.fetched(by: 2, from: 0, at: 1) == [.alterISR([1, 2], partitionEpoch: 1)])
+        replica.appended(to: 5)
+        _ = replica.passed(to: 1000)
+        replica.alterationRefused(in: 0)
+        #expect(replica.highWatermark == 0, "that answers an older question")
+        replica.alterationRefused(in: 1)
+        #expect(replica.highWatermark == 5)
+    }
+
     @Test func `with too few in sync nothing is committed`() {
         var replica = replica([1, 2, 3], minInSyncReplicas: 2)
         var partition = replica.partition

@@ -68,7 +68,7 @@ extension Controller {
         guard !isr.isEmpty, isr.contains(sender), isr.allSatisfy(partition.replicas.contains),
             Set(isr).count == isr.count
         else { throw refuse(.invalidRequest, "The replicas in sync must be replicas, the leader among them.") }
-        let isRecovering = wanted.leaderRecoveryState == 1
+        let isRecovering = wanted.leaderRecoveryState != 0
         guard !isRecovering || isr.count == 1 && partition.leaderRecoveryState == 1 else {
             throw refuse(.invalidRequest, "A leader that recovers is alone in sync.")
         }

@@ -104,6 +104,7 @@ extension Controller {
     /// - Parameter isLocal: whether it is the broker of this controller's own node.
     fileprivate func refusal(of request: BrokerRegistrationRequest, isLocal: Bool) -> ErrorCode? {
         if let own = settings.clusterID, request.clusterID != own { return .inconsistentClusterId }
+        if request.brokerID < 0 { return .invalidRegistration }
         if let known = image.brokers[request.brokerID], !known.isFenced, known.incarnation != request.incarnationID,
             // Who has the older one's directory and address knows that it is gone. A directory alone may be a copy.
             Set(known.logDirectories).isDisjoint(with: request.logDirs)

@@ -69,7 +69,10 @@ extension Controller {
 
 extension AllocateProducerIdsRequest: ControllerCommand {
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        input.controller.allocateProducerIDs(self)
+        guard input.controller.image.brokers[brokerID] != nil else {
+            return Decision(reply: AllocateProducerIdsResponse(errorCode: .staleBrokerEpoch))
+        }
+        return input.controller.allocateProducerIDs(self)
     }
 
     package func response(to error: KafkaError, version: Int16) -> AllocateProducerIdsResponse {

@@ -67,7 +67,7 @@ package final class ReplicaManager: Sendable {
     let isFollowing = Atomic(false)
     /// Whether all of its copies were seen in sync since the start.
     let hasCaughtUp = Atomic(false)
-    private let elsewhere: TopicStorages
+    let elsewhere: TopicStorages
     /// Held by the router that works on one.
     let largeBatches = Mutex<Void>(())
     /// Whether routers may work.
@@ -377,25 +377,6 @@ package final class ReplicaManager: Sendable {
 
     /// The partitions that were touched, and those that are copied from others.
     package var all: [Partition] { state.withLock { Array($0.partitions.values) + $0.followed.values } }
-
-    /// Whether others wait for a log here that has failed or has no room, though they can do without it.
-    var holdsUpOthers: Bool {
-        let (now, image) = (world.wallTime(), metadata.image)
-        // A log in a storage of the topic's choice is held while it is written to, which may take forever.
-        let failed = all.filter { $0.logs.threads == nil && $0.log.hasFailed(within: Self.memoryOfFailures, at: now) }
-        let unopenable = state.withLock { $0.unopenable }.filter {
-            image.topics[$0.topic].flatMap(elsewhere.threads) == nil
-        }
-        return (failed.map { Key(topic: $0.id, partition: $0.topic.partition) } + unopenable).contains { key in
-            guard let partition = image.topics.partition(key.partition, of: key.topic), partition.isr.contains(nodeID)
-            else { return false }
-            return partition.isr.count > 1
-                || partition.eligibleLeaderReplicas.contains { image.brokers[$0]?.isFenced == false }
-        }
-    }
-
-    /// In milliseconds: longer than from one look to the next.
-    private static let memoryOfFailures: Int64 = 5000
 
     /// The partitions that were touched, and what went in and out of those that are no longer here.
     package var traffic: (partitions: [Partition], departed: Traffic) {

@@ -1,3 +1,4 @@
+import BrokerWorld
 import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel
@@ -29,6 +30,25 @@ extension ReplicaManager {
             "replicas", hasCaughtUp.load(ordering: .relaxed) ? .degraded : .failed,
             "\(count) are behind their leaders; 'broker cluster describe' tells which.")
     }
+
+    /// Whether others wait for a log here that has failed or has no room, though they can do without it.
+    var holdsUpOthers: Bool {
+        let (now, image) = (world.wallTime(), metadata.image)
+        // A log in a storage of the topic's choice is held while it is written to, which may take forever.
+        let failed = all.filter { $0.logs.threads == nil && $0.log.hasFailed(within: Self.memoryOfFailures, at: now) }
+        let unopenable = state.withLock { $0.unopenable }.filter {
+            image.topics[$0.topic].flatMap(elsewhere.threads) == nil
+        }
+        return (failed.map { Key(topic: $0.id, partition: $0.topic.partition) } + unopenable).contains { key in
+            guard let partition = image.topics.partition(key.partition, of: key.topic), partition.isr.contains(nodeID)
+            else { return false }
+            return partition.isr.count > 1
+                || partition.eligibleLeaderReplicas.contains { image.brokers[$0]?.isFenced == false }
+        }
+    }
+
+    /// In milliseconds: longer than from one look to the next.
+    private static let memoryOfFailures: Int64 = 5000
 
     private func isFollowed(_ partition: PartitionImage) -> Bool {
         partition.leader != -1 && partition.leader != nodeID && partition.replicas.contains(nodeID)

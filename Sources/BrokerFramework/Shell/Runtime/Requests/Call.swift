@@ -98,6 +98,7 @@ package final class Call<Request: WireRequest>: Sender {
         }
         if isCounted, !encoded.errorCodes.isEmpty {
             metrics.failed(encoded.errorCodes)
+            dispatcher.answered(Request.apiKey, with: encoded.errorCodes, peer)
             dispatcher.audit?.answered(Request.apiKey, encoded.errorCodes, context)
         } else if let subjects {
             dispatcher.audit?.changed(Request.apiKey, subjects(), context)

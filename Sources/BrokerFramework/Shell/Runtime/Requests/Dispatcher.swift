@@ -95,6 +95,18 @@ package final class Dispatcher: FrameHandler {
         reply.send(OutboundFrame(encoded.bytes))
     }
 
+    /// Clients tell their own users of errors. Of a node that is turned away, whoever runs the cluster has to know.
+    func answered(_ key: APIKey, with codes: [ErrorCode], _ peer: Peer) {
+        let isOfNode = key == .brokerRegistration || key == .brokerHeartbeat || key == .alterPartition
+        let usual: [ErrorCode] = [.notController, .invalidUpdateVersion, .newLeaderElected, .ineligibleReplica]
+        guard let code = codes.first(where: { isOfNode && !usual.contains($0) || $0 == .inconsistentClusterId }) else {
+            return
+        }
+        complaints.log(
+            .warning, "another node is refused", ["api": "\(key.name)", "error": "\(code)", "node": "\(peer.host)"],
+            to: logger)
+    }
+
     private func complain(_ what: String, _ peer: Peer) {
         complaints.log(
             .warning, "closing a connection: \(what)", ["client": "\(peer.host)", "listener": "\(peer.listener)"],

@@ -1,0 +1,38 @@
+import BrokerMetadata
+import BrokerModel
+import BrokerTestKit
+
+@testable import BrokerRuntime
+
+extension ClusterLife {
+    /// A machine with its disk, whatever process runs on it.
+    final class Node {
+        let id: NodeID
+        let ports: ClusterPorts
+        var storage = CrashStorage()
+        /// Nil while it does not run.
+        var process: ClusterProcess?
+        /// A write has failed, and with it a log until the next start.
+        var hasFailed = false
+        /// How much its time of day is ahead, in milliseconds.
+        let skew = OnLoop<Int64>(0)
+        let frozen = FrozenNode()
+        /// How long what comes to it, and what waits for its disk, take at most, in milliseconds.
+        let delays = OnLoop((network: 0, disk: 0))
+        var starting: Task<Void, Never>?
+        /// What came of its start.
+        var outcome = OnLoop<Result<Broker, any Error>?>(nil)
+        var broker: Broker? { process == nil ? nil : try? outcome.value?.get() }
+        var image: MetadataImage? { broker?.metadata.image }
+
+        init(_ id: NodeID, _ ports: ClusterPorts) { (self.id, self.ports) = (id, ports) }
+
+        /// Gives it an empty disk.
+        func format(using random: inout SplitMix) throws {
+            storage = CrashStorage()
+            _ = try LogDirectoryFormat.write(
+                storage, clusterID: "cluster", nodeID: id, voters: .configured, generator: &random, now: 0)
+        }
+    }
+
+}
