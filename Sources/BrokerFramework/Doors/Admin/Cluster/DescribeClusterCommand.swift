@@ -74,10 +74,11 @@ private struct ClusterReport {
             quorum = try await Self.ifServed { () async throws(ClientError) in try await admin.describeQuorum() }
             isLeaderless = false
         } catch {
-            guard error.server == .notLeaderOrFollower else { throw error }
+            // The one that is believed to lead may be gone.
+            guard error.server == .notLeaderOrFollower || error.server == nil else { throw error }
             (quorum, isLeaderless) = (nil, true)
         }
-        replicas = ReplicaReport(try await admin.listTopics(includingInternal: true))
+        replicas = await ReplicaReport(try await admin.listTopics(includingInternal: true), asking: admin)
         features = try await Self.ifServed { () async throws(ClientError) in try await admin.describeFeatures() }
         var versions: [(NodeID, SupportedVersions)] = []
         for broker in isVerbose ? cluster.brokers : [] where !cluster.fencedBrokers.contains(broker.id) {

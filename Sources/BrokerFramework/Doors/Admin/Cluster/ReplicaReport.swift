@@ -8,6 +8,8 @@ struct ReplicaReport {
 
     private let partitionCount: Int
     private let lacking: [Lacking]
+    /// The bytes of each replica that lacks nothing but records, and of its leader.
+    private var sizes: [TopicPartition: [NodeID: Int64]] = [:]
     private static let shownCount = 20
 
     init(_ topics: [TopicMetadata]) {
@@ -19,6 +21,29 @@ struct ReplicaReport {
         }
     }
 
+    /// With how far followers are behind, as far as their brokers tell.
+    init(_ topics: [TopicMetadata], asking admin: AdminClient) async {
+        self.init(topics)
+        let brokers = Set(
+            lacking.map(\.partition).filter { !$0.catchingUp.isEmpty }.flatMap {
+                $0.catchingUp + [$0.leader].compactMap(\.self)
+            })
+        guard !brokers.isEmpty else { return }
+        for directory in (try? await admin.describeLogDirectories(of: brokers.sorted())) ?? [] {
+            for replica in directory.replicas {
+                sizes[replica.partition, default: [:]][directory.broker] = replica.byteCount
+            }
+        }
+    }
+
+    /// The followers that are there and not in sync, and how many bytes they lack.
+    private func lags(_ topic: String, _ partition: PartitionMetadata) -> [(id: NodeID, byteCount: Int64?)] {
+        let sizes = sizes[TopicPartition(topic: topic, partition: partition.index)] ?? [:]
+        return partition.catchingUp.map { id in
+            (id, partition.leader.flatMap { sizes[$0] }.map { max(0, $0 - (sizes[id] ?? 0)) })
+        }
+    }
+
     /// Whether nothing is lacking.
     var isWhole: Bool { lacking.isEmpty }
 
@@ -27,16 +52,20 @@ struct ReplicaReport {
         out.line("Partitions  \(partitionCount), \(lacking.count) of them lack replicas or a leader")
         var table = TextTable(["TOPIC", "PARTITION", "LEADER", "IN SYNC", "NOT THERE", "CATCHING UP"])
         for (topic, partition) in lacking.prefix(Self.shownCount) {
-            let late = partition.replicas.filter {
-                !partition.inSyncReplicas.contains($0) && !partition.offlineReplicas.contains($0)
+            let late = lags(topic, partition).map { id, count in
+                "\(id)" + (count.map { " (\(HumanUnits.size($0)) behind)" } ?? "")
             }
             table.append([
                 topic, "\(partition.index)", partition.leader.map { "\($0)" } ?? "none", list(partition.inSyncReplicas),
-                list(partition.offlineReplicas), list(late),
+                list(partition.offlineReplicas), late.isEmpty ? nil : late.joined(separator: ", "),
             ])
         }
         table.write(to: &out, indent: 2)
         if lacking.count > Self.shownCount { out.line("  … and \(lacking.count - Self.shownCount) more") }
+        if lacking.contains(where: { $0.partition.leader == nil }) {
+            out.line(
+                "  Those without a leader wait for a replica that is not there, and may have more than the others.")
+        }
     }
 
     private func list(_ nodes: [NodeID]) -> String? {
@@ -54,8 +83,18 @@ struct ReplicaReport {
                         "leader": partition.leader.map(JSONValue.integer) ?? .null,
                         "replicas": nodes(partition.replicas), "inSync": nodes(partition.inSyncReplicas),
                         "offline": nodes(partition.offlineReplicas),
+                        "catchingUp": .array(
+                            lags(topic, partition).map {
+                                ["id": .integer($0.id), "bytesBehind": $0.byteCount.map(JSONValue.integer) ?? .null]
+                            }),
                     ]
                 }),
         ]
+    }
+}
+
+extension PartitionMetadata {
+    fileprivate var catchingUp: [NodeID] {
+        leader == nil ? [] : replicas.filter { !inSyncReplicas.contains($0) && !offlineReplicas.contains($0) }.sorted()
     }
 }

@@ -44,6 +44,14 @@ enum ClusterChecks {
         }
         guard facts.brokers.count > 1 else { return findings }
         let silent = facts.brokers.filter { $0.unreachable != nil }
+        // Then nobody is there to take those that have gone off the list.
+        if !silent.isEmpty, facts.isLeaderless {
+            return findings + [
+                .fail(
+                    "quorum", "No controller leads, and \(silent.count) brokers do not answer.",
+                    advice: "Start the nodes that are gone: more than half of the controllers must run.")
+            ]
+        }
         for broker in silent {
             findings.append(
                 .fail(

@@ -1,3 +1,4 @@
+import BrokerPrimitives
 internal import BrokerClient
 internal import BrokerMetadata
 internal import BrokerModel
@@ -21,6 +22,8 @@ struct ClusterFacts: Hashable, Sendable {
     var voterCount: Int?
     /// By how many milliseconds the active controller's clock is ahead of this machine's; nil if it does not tell.
     var clockLead: Int64?
+    /// Whether no controller tells how the quorum stands.
+    var isLeaderless = false
 
     /// - Parameter broker: one that answers; nil if none does.
     static func gather(
@@ -45,12 +48,13 @@ struct ClusterFacts: Hashable, Sendable {
             facts.brokers = await alive.map { Node(id: $0.id, address: $0.address) }
                 .reached(by: logins.brokers, within: seconds)
         }
-        if let quorum = try? await admin.describeQuorum() {
+        do throws(ClientError) {
+            let quorum = try await admin.describeQuorum()
             facts.voterCount = quorum.voters.count
             // Of itself the leader tells the time that it has now.
             let leader = quorum.voters.first { $0.id == quorum.leader }
             facts.clockLead = leader?.lastCaughtUpTimestamp.map { $0 - World.system.wallTime() }
-        }
+        } catch { facts.isLeaderless = error.server == nil || error.server == .notLeaderOrFollower }
         await cluster.close()
         return facts
     }

@@ -45,6 +45,9 @@ struct DescribeTopicCommand: AsyncParsableCommand {
                 case .text:
                     if index > 0 { out.line("") }
                     write(topic, starts.mapValues(\.offset), ends.mapValues(\.offset), shown, to: &out)
+                    if case let replicas = await ReplicaReport([topic], asking: admin), !replicas.isWhole {
+                        replicas.write(to: &out)
+                    }
                 case .json: out.line("\(json(topic, starts.mapValues(\.offset), ends.mapValues(\.offset), shown))")
                 }
             }

@@ -103,6 +103,7 @@ struct BrokerAssembly {
         let bound = try await clients.listen(listeners, protection)
         if isBroker {
             try await life.begin(endpoints: listeners.endpoints(bound), recovered: recovered)
+            warnOfVoidConfig(data.metadata.image)
             data.partitions.beginLeading()
             data.groups.start()
             data.transactions.start()
@@ -153,6 +154,17 @@ struct BrokerAssembly {
                 "authorizer.class.name names '\(name)', which this broker was not assembled with. "
                     + "Leave it empty, and choose one of the broker's own with authorizer.")
         }
+    }
+
+    /// A cluster begins with what its first controller says of it, and records depend on it.
+    private func warnOfVoidConfig(_ image: MetadataImage) {
+        let name = "min.insync.replicas"
+        guard let own = config.values[name], let shared = image.config(of: ConfigResource(.broker, ""))[name],
+            own != shared
+        else { return }
+        logger.warning(
+            "\(name)=\(own) changes nothing: the cluster has \(shared). 'broker configs set --all-brokers \(name)=\(own)' sets it."
+        )
     }
 
     private mutating func watchPlugins(_ containment: PluginContainment, _ threads: BrokerThreads) {

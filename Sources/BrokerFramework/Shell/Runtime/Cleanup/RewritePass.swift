@@ -23,6 +23,8 @@ package struct RewritePass {
     private let markers: Markers?
     /// Producers whose transaction still has batches in what was passed of the log.
     private var transactions: Set<ProducerID> = []
+    /// Whether tombstones and markers stay beyond their time: a replica that comes back must learn by them what became of its records.
+    package var awaitsReplicas = false
     private var isFull = false
 
     /// The offset after what the filter has judged, as far as is known; from there on everything stays.
@@ -108,7 +110,7 @@ package struct RewritePass {
         let header = batch.header
         guard let markers, transactions.remove(header.producerID) == nil, header.producerID >= 0, !mustStay(header)
         else { return batch.buffer }
-        if let horizon = header.deleteHorizon { return horizon <= markers.now ? nil : batch.buffer }
+        if let horizon = header.deleteHorizon { return horizon <= markers.now && !awaitsReplicas ? nil : batch.buffer }
         var records = batch.records
         guard let kept = try? records.collect() else { return batch.buffer }
         return rebuilt(header, kept, markers.horizon) ?? batch.buffer
@@ -141,7 +143,7 @@ package struct RewritePass {
         var (hasBegun, isOver) = (false, false)
         while !isOver {
             let mayWork = contained { pass in
-                if !hasBegun { pass.filter.begin(deleteHorizon: header.deleteHorizon) }
+                if !hasBegun { pass.filter.begin(deleteHorizon: pass.awaitsReplicas ? nil : header.deleteHorizon) }
                 hasBegun = true
                 for _ in 0..<Self.recordCountAtOnce {
                     guard let record = try? rest.next(), body(&pass, record) else {

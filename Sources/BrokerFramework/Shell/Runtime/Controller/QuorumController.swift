@@ -202,6 +202,11 @@ final class QuorumController {
                 try metadata.advance(to: end)
                 active?.committed(below: end)
                 writeSnapshotIfDue()
+            case .damaged(let name):
+                logger.error(
+                    "a snapshot of the metadata is damaged; the leader writes another",
+                    metadata: ["snapshot": "\(name)"])
+                if active != nil { writeSnapshotIfDue() }
             case .leading: try lead()
             case .following: resign(KafkaError(.notController, "Another controller was elected; try again."))
             }
@@ -355,6 +360,16 @@ final class QuorumController {
         var record = VotersRecord()
         record.voters = next
         guard next != quorum.voters.record.voters else { return }
+        let away = status.description.voters.filter { voter in
+            next.contains { $0.voterID == voter.key.id }
+                && voter.lastCaughtUpAt.map { now - $0 >= Self.longestAbsence } ?? true
+        }
+        if next.count < quorum.voters.count, 2 * away.count >= next.count {
+            throw KafkaError(
+                .invalidRequest,
+                "The voters that are left would have no majority: \(away.map(\.key.id)) are away. Start or remove those first."
+            )
+        }
         active?.appended(to: try quorum.change(to: VoterSet(record)))
     }
 

@@ -9,7 +9,8 @@ internal import BrokerWire
 package struct CoordinatorTopic: Sendable {
     package let name: String
     private let partitionCount: Int32
-    private let replicationFactor: Int
+    /// Nil where the configuration does not say.
+    private let replicationFactor: Int?
     private let configs: [String: String]
     private let controller: ControllerDriver
     private let metadata: MetadataCache
@@ -21,7 +22,7 @@ package struct CoordinatorTopic: Sendable {
         return CoordinatorTopic(
             name: TopicName.consumerOffsets,
             partitionCount: Int32(clamping: config.int("offsets.topic.num.partitions")),
-            replicationFactor: config.int("offsets.topic.replication.factor"),
+            replicationFactor: config.values["offsets.topic.replication.factor"].flatMap { Int($0) },
             configs: [
                 "cleanup.policy": "compact",
                 "compression.type": "producer",
@@ -36,7 +37,7 @@ package struct CoordinatorTopic: Sendable {
         CoordinatorTopic(
             name: TopicName.transactionState,
             partitionCount: Int32(clamping: config.int("transaction.state.log.num.partitions")),
-            replicationFactor: config.int("transaction.state.log.replication.factor"),
+            replicationFactor: config.values["transaction.state.log.replication.factor"].flatMap { Int($0) },
             configs: [
                 "cleanup.policy": "compact",
                 "compression.type": "uncompressed",
@@ -53,12 +54,12 @@ package struct CoordinatorTopic: Sendable {
     package func ensure(then: @escaping @Sendable (KafkaError?) -> Void) {
         if metadata.image.topics[name] != nil { return then(nil) }
         controller.describeQuorum { [self] quorum in
-            // Fewer copies are kept where there are fewer brokers, or no group could begin on a single one. Those of a cluster whose
+            // Fewer than Kafka's three are kept where there are fewer brokers, or no group could begin on a single one. Those of a cluster whose
             // other nodes are away, or have not come yet, would stay too few for ever.
             let nodeCount = max(metadata.image.brokers.count, quorum.voters.count)
             let topic = CreateTopicsRequest.CreatableTopic(
                 name: name, numPartitions: partitionCount,
-                replicationFactor: Int16(clamping: max(1, min(replicationFactor, nodeCount))),
+                replicationFactor: Int16(clamping: replicationFactor ?? max(1, min(3, nodeCount))),
                 configs: configs.sorted { $0.key < $1.key }.map { .init(name: $0.key, value: $0.value) })
             controller.submit(CreateTopicsRequest(topics: [topic])) { then(failure(of: $0)) }
         }

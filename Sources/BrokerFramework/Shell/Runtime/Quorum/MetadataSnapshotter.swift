@@ -28,6 +28,7 @@ package struct MetadataSnapshotter {
     private let log: MetadataLog
     private let membership: QuorumMembership
     private var byteCountSince: Int64 = 0
+    private var isDue = false
     private var lastTime: Int64
 
     init(policy: Policy, log: MetadataLog, membership: QuorumMembership, now: Int64) {
@@ -39,11 +40,13 @@ package struct MetadataSnapshotter {
 
     mutating func appended(_ byteCount: Int64) { byteCountSince += byteCount }
 
+    mutating func makeDue() { isDue = true }
+
     /// Writes a snapshot of `image`, if one is due; answers what was written.
     mutating func writeIfDue(_ image: MetadataImage, _ voters: VoterHistory, world: World) throws -> Snapshot? {
         let now = world.monotonicMilliseconds
         let isOld = policy.intervalMilliseconds > 0 && now - lastTime >= policy.intervalMilliseconds
-        guard byteCountSince >= policy.byteCountBetween || isOld && byteCountSince > 0 else { return nil }
+        guard isDue || byteCountSince >= policy.byteCountBetween || isOld && byteCountSince > 0 else { return nil }
         let name = MetadataSnapshotName(endOffset: image.offset + 1, epoch: image.epoch)
         let wall = world.wallTime()
         let size = try log.snapshots.write(
@@ -51,8 +54,7 @@ package struct MetadataSnapshotter {
             control: try membership.snapshotRecords(voters.voters(below: image.offset + 1)),
             metadataVersion: image.features["metadata.version"] ?? Controller.latestMetadataVersion,
             lastContainedTimestamp: wall, now: wall)
-        byteCountSince = 0
-        lastTime = now
+        (byteCountSince, lastTime, isDue) = (0, now, false)
         return Snapshot(id: OffsetAndEpoch(offset: name.endOffset, epoch: name.epoch), sizeInBytes: size)
     }
 

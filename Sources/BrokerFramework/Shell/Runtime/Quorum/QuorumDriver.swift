@@ -24,6 +24,8 @@ package final class QuorumDriver {
         case leading(LeaderEpoch)
         /// Another node leads, or none.
         case following
+        /// A snapshot that was sent, or has come, is damaged. Another one is due if it is this node's.
+        case damaged(MetadataSnapshotName)
     }
 
     private let directory: LogDirectory
@@ -45,6 +47,9 @@ package final class QuorumDriver {
     /// Set while this node leads and may decide.
     private var leaderEpoch: LeaderEpoch?
     private var askers: [RequestToken: (QuorumReply) -> Void] = [:]
+    /// Whom the requests under way were sent to, and who has answered last that it is of another cluster.
+    private var asked: [CorrelationID: Int32] = [:]
+    private var strangers: Set<Int32> = []
     private var lastToken: UInt64 = 0
     /// The bytes that came with the answer that is being stepped.
     private var arrived = ByteBuffer()
@@ -92,8 +97,8 @@ package final class QuorumDriver {
     package var leader: KnownLeader? { replica.knownLeader }
     /// Whether nothing is to be done any more: `beginStop` has come to its end.
     package private(set) var isDone = false
-    /// Whether another replica has said that it belongs to another cluster.
-    private(set) var isForeign = false
+    /// Whether most voters have said that they belong to another cluster. One that says so may be the stranger itself.
+    var isForeign: Bool { strangers.count > voters.ids.count { $0 != replica.local.id } / 2 }
     /// Whether something waits for `flush`.
     package var awaitsFlush: Bool { unflushed != nil }
 
@@ -203,13 +208,14 @@ package final class QuorumDriver {
 
     /// Takes the answer to a request, or why there is none.
     package func answered(_ correlation: CorrelationID, _ answer: Result<QuorumReply, QuorumPeerFailure>) throws {
+        let node = asked.removeValue(forKey: correlation) ?? -1
         let reply: QuorumReply
         switch answer {
         case .success(let answer): reply = answer
         case .failure(let failure): return try step(.requestFailed(correlation, isGone: failure == .isGone))
         }
         guard let response = RaftResponse(reply) else { return try step(.requestFailed(correlation)) }
-        if response.header.error == .inconsistentClusterId { isForeign = true }
+        if response.header.error == .inconsistentClusterId { strangers.insert(node) } else { strangers.remove(node) }
         arrived = reply.bytes
         defer { arrived = ByteBuffer() }
         try step(.responseReceived(correlation, response))
@@ -217,6 +223,13 @@ package final class QuorumDriver {
 
     /// A node's process has ended, or does not answer any more.
     func isGone(_ node: Int32) throws { try step(.nodeIsGone(node)) }
+
+    /// Who is sent a damaged snapshot asks for it again, until there is another.
+    private func check(_ snapshot: MetadataSnapshotName) {
+        guard (try? metadataLog.snapshots.read("\(snapshot)")) == nil else { return }
+        snapshotter.makeDue()
+        news.append(.damaged(snapshot))
+    }
 
     // MARK: Driving the core
 
@@ -246,8 +259,12 @@ package final class QuorumDriver {
                 try metadataLog.snapshots.remove(older)
             }
         case .send(let correlation, let node, let endpoints, let request):
+            asked[correlation] = node
             peers?.send(request, correlation, to: node, endpoints: endpoints)
         case .reply(let token, let reply):
+            if case .fetchSnapshot(let part) = reply, part.position == 0, part.byteCount > 0 {
+                check(MetadataSnapshotName(part.snapshotID))
+            }
             let bytes = try metadataLog.bytes(for: reply)
             askers.removeValue(forKey: token)?(QuorumReply(reply, bytes))
         case .beginSnapshotDownload(let id): try metadataLog.snapshots.beginPart(of: MetadataSnapshotName(id))
@@ -255,6 +272,7 @@ package final class QuorumDriver {
             try metadataLog.snapshots.write(arrived, at: position, toPartOf: MetadataSnapshotName(id))
         case .installSnapshot(let id):
             let isSound = try metadataLog.snapshots.install(MetadataSnapshotName(id))
+            if !isSound { news.append(.damaged(MetadataSnapshotName(id))) }
             events.append(isSound ? .snapshotInstalled(id) : .snapshotRejected(id))
         case .abandonSnapshotDownload(let id): try metadataLog.snapshots.removePart(of: MetadataSnapshotName(id))
         case .loadSnapshot(let id):

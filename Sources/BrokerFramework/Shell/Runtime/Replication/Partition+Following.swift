@@ -36,6 +36,8 @@ extension Partition {
     /// Whether the controller counts this replica among those that have everything.
     var isInSync: Bool { state.withLock { $0.replica.partition.isr.contains($0.replica.id) } }
 
+    var lacksReplicas: Bool { state.withLock { $0.replica.partition.isr.count < $0.replica.partition.replicas.count } }
+
     /// Whether consumers wait here for records that this replica has, but does not know to be committed yet.
     var isAwaited: Bool { state.withLock { !$0.waiters.isEmpty && $0.replica.highWatermark < $0.replica.logEnd } }
 

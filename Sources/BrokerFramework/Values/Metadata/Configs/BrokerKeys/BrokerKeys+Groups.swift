@@ -36,7 +36,7 @@ extension BrokerKeys {
             .positive),
         key(
             "offsets.topic.replication.factor", .short, "3",
-            "The replicas of __consumer_offsets; fewer where there are fewer brokers.",
+            "The replicas of __consumer_offsets. Unless it is set, fewer where there are fewer brokers.",
             .range(1...Int64(Int16.max))),
         key(
             "offsets.topic.num.partitions", .int, "50",
