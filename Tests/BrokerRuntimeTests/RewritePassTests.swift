@@ -189,10 +189,12 @@ private struct Chosen: RecordFilter {
     @Test func `the end of a transaction stays a while longer than its records`() throws {
         let records = try batch(0, 5, producer: 7, attributes: .transactional)
         let marker = try batch(5, 1, producer: 7, attributes: [.transactional, .control])
-        func left(of batches: [RecordBatch], now: Timestamp, _ producers: [ProducerState] = []) throws -> [RecordBatch]
-        {
+        func left(
+            of batches: [RecordBatch], now: Timestamp, _ producers: [ProducerState] = [], awaitsReplicas: Bool = false
+        ) throws -> [RecordBatch] {
             var pass = pass(
                 Chosen(kept: []), producers: producers, markers: .init(now: now, horizon: now + 100))
+            pass.awaitsReplicas = awaitsReplicas
             for batch in batches { _ = pass.observe(batch) }
             return try batches.compactMap { try pass.left(of: $0).map { try RecordBatch($0) } }
         }
@@ -202,6 +204,7 @@ private struct Chosen: RecordFilter {
         #expect(second.map(\.header.deleteHorizon) == [2100])
         #expect(try self.records(second[0].buffer) == self.records(marker.buffer))
         #expect(second[0].header.attributes.contains([.transactional, .control]))
+        #expect(try left(of: second, now: 9000, awaitsReplicas: true).count == 1)
         #expect(try left(of: second, now: 2099).map(\.buffer) == second.map(\.buffer))
         #expect(try left(of: second, now: 2100).isEmpty)
         // Of a producer that is remembered the last sign stays: its records, or else its marker.

@@ -164,6 +164,9 @@ struct LogLoader: ~Copyable {
         }
         report.bytesRead += Int64(scan.segment.size)
         readEpochs += scan.epochs.entries
+        if let wrong = scan.firstWrongEpoch, !facts.wasClean, scan.segment.nextOffset > facts.recoveryPoint {
+            noteGap(at: max(wrong, facts.recoveryPoint))
+        }
         if segment.size > 0 { try files.removeIndexes(of: segment.baseOffset) }
         if let end = rescued?.baseOffset ?? next {
             if scan.segment.nextOffset < end { noteGap(at: scan.segment.nextOffset) }

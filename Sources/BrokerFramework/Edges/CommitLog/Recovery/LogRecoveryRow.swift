@@ -63,7 +63,7 @@ package struct LogRecoveryReport: Hashable, Sendable {
     /// The bytes of unflushed tail that were cut.
     package var bytesCut: Int64 = 0
     package var damage: [DamagedRange] = []
-    /// Where something may be missing that has other records behind it.
+    /// Where something may be missing, or wrong, that has other records behind it.
     package var firstGap: Offset?
     /// The file held no topic id that could be read, or another one than the caller expects.
     package var storedTopicIDIsMissing = false

@@ -16,6 +16,8 @@ struct SegmentScan {
     let verifiesChecksums: Bool
     var segment: Segment
     var epochs = LeaderEpochs()
+    /// From where on the epochs cannot be right, since one is below that before it. No checksum covers them.
+    var firstWrongEpoch: Offset?
     var producers: ProducerStateTable
     /// Batches that begin below are already part of `producers`.
     var producersFrom: Offset
@@ -60,6 +62,9 @@ struct SegmentScan {
 
     private mutating func accept(_ header: RecordBatchHeader, _ bytes: ByteBuffer) {
         segment.appended(header, configuration: configuration)
+        if let last = epochs.entries.last, header.partitionLeaderEpoch < last.epoch {
+            firstWrongEpoch = firstWrongEpoch ?? last.startOffset
+        }
         if header.partitionLeaderEpoch >= 0 {
             epochs.assign(header.partitionLeaderEpoch, startOffset: header.baseOffset)
         }

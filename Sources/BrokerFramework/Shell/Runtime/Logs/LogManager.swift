@@ -207,25 +207,19 @@ package final class LogManager: Sendable {
         let topics = Dictionary(grouping: image.topics.all) { chosen(by: $0) }
         for (name, topics) in topics {
             guard let name, let logs = try? logs(in: name) else { continue }
-            if choice.providers.isPersistent(name) == false {
-                // It begins empty, whatever it held before.
-                for topic in topics {
-                    lost += topic.partitions.indices.map { RecoveredLog(topic.id, PartitionIndex($0), end: .none) }
-                }
-            } else {
+            let isPersistent = choice.providers.isPersistent(name) != false
+            if isPersistent {
                 lost += await logs.recover(
                     image, isCurrent: isCurrent, threads: logs.threads ?? workers, progress: progress,
                     configuration: configuration)
             }
-        }
-        // Partitions know by the epoch what comes from an intake, and a power cut may have taken its directory, too.
-        let intakes = image.topics.all.filter { TopicName.owner(ofIntake: $0.name) != nil }
-        // After a crash, those that are left were told above.
-        let end: LogEnd = main.opened.wasClean && isCurrent ? .unknown : .none
-        return lost
-            + intakes.flatMap { topic in
-                topic.partitions.indices.map { RecoveredLog(topic.id, PartitionIndex($0), end: end) }
+            if isPersistent, logs.opened.wasClean { continue }
+            // What was not told above is empty, whatever it held before. Of the broker's own directory the controller knows that.
+            for topic in topics {
+                lost += topic.partitions.indices.map { RecoveredLog(topic.id, PartitionIndex($0), end: .none) }
             }
+        }
+        return lost
     }
 
     /// Lets go of a topic's logs, wherever they are: soon, where that may take its time.

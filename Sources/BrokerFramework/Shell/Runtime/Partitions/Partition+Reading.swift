@@ -33,7 +33,10 @@ extension Partition {
         var isThrottled = false
         if wanted.isolation == .readCommitted { fetched.aborted = [] }
         if wanted.lastFetchedEpoch >= 0 {
-            let end = log.endOffset(for: wanted.lastFetchedEpoch)
+            // A follower's epoch that never was is damage, which it cuts off as anything else that is not here.
+            let end = log.endOffset(
+                for: wanted.follower == nil || wanted.currentLeaderEpoch < 0
+                    ? wanted.lastFetchedEpoch : min(wanted.lastFetchedEpoch, wanted.currentLeaderEpoch))
             guard end.epoch >= 0, end.endOffset >= 0 else {
                 throw PartitionError(.offsetOutOfRange, "The epoch \(wanted.lastFetchedEpoch) is not in this log.")
             }
