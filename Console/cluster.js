@@ -181,10 +181,10 @@ export class Cluster {
   }
 
   /** The configs of a topic or a broker, with their documentation and what else is said of each. */
-  async configs(resource) {
+  async configs(resource, node = resource.resourceType === 4 ? Number(resource.resourceName) : undefined) {
     const { results: [answer] } = await this.ask("DescribeConfigs", {
       resources: [{ ...resource, configurationKeys: null }], includeSynonyms: true, includeDocumentation: true,
-    }, resource.resourceType === 4 ? Number(resource.resourceName) : undefined);
+    }, node);
     if (answer.errorCode) throw new KafkaError(answer.errorCode, answer.errorMessage);
     return answer.configs;
   }

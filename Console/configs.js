@@ -26,18 +26,21 @@ export function configsTab(cluster, name) {
   const here = isTopic ? 1 : 2;
   const [list, filter] = [h("div"), h("input", { type: "search", placeholder: "Filter", "aria-label": "Filter", oninput: () => show() })];
   const resource = { resourceType: isTopic ? 2 : 4, resourceName: String(name) };
+  const done = h("output");
   let configs = null;
 
   /** Records do not come back when a config is set back. */
   async function loss(config) {
-    if (!/retention|clean|compact/.test(config.name)) return null;
+    if (config.name === "min.insync.replicas") return note("Partitions with fewer replicas in sync refuse acks=all.", "warn");
+    if (!/retention|clean|compact|segment|roll/.test(config.name)) return null;
     try {
-      if (!isTopic) throw new Error("It holds for every topic that does not say otherwise.");
-      if (config.value === undefined) throw new Error("The default is not known.");
+      if (!isTopic) throw new Error("It holds on this broker alone, for every topic that does not say otherwise.");
+      if (config.value === undefined) throw new Error("The default is not known, or the brokers differ in it.");
       const all = (await Array.fromAsync(removals(cluster, name, [config]))).flat();
       const sum = (field) => all.reduce((total, one) => total + one[field], 0);
-      if (all.length === 0) return note("Cleaning would take nothing away now.");
-      return note(`Cleaning will then take away ${number(sum("recordCount"))} records (${bytes(sum("byteCount"))}), for good.`, "warn");
+      const now = all.length === 0 ? "nothing at once" : `${number(sum("recordCount"))} records (${bytes(sum("byteCount"))})`;
+      return note(`Cleaning will then take away ${now}. More may go with the very next record: compaction and limits of size `
+        + "do not count the segment that is being written to until it is closed.", "warn");
     } catch (error) {
       return note(`Records may be deleted by this; how many cannot be told. ${error.message}`, "warn");
     }
@@ -51,12 +54,18 @@ export function configsTab(cluster, name) {
       if (answer.errorCode) throw new KafkaError(answer.errorCode, answer.errorMessage);
     };
     await ask(true);
-    const next = { name: config.name, value: value ?? inherited(config, here) };
+    // Each broker cleans its replicas by its own default.
+    const nodes = value !== null ? [] : isTopic ? cluster.brokers.map((one) => one.nodeId) : [name];
+    const defaults = new Set(await Promise.all(nodes.map(async (node) =>
+      inherited((await cluster.configs(resource, node)).find((one) => one.name === config.name), here))));
+    const next = { name: config.name, value: value ?? (defaults.size === 1 ? [...defaults][0] : undefined) };
     const words = (one) => (one.value ?? "the default") + inWords(one);
     return [[h("p", {}, `${words(config)} → ${words(next)}, at once.`), await loss(next)], async () => {
       await ask(false);
       configs = null;
       await refresh();
+      done.replaceChildren(note(`${config.name} is changed.`, "good"));
+      filter.focus();
     }];
   }
 
@@ -86,5 +95,5 @@ export function configsTab(cluster, name) {
     configs = await cluster.configs(resource);
     show();
   }
-  return { element: h("div", {}, h("p.bar", {}, filter), list), refresh };
+  return { element: h("div", {}, h("p.bar", {}, filter), done, list), refresh };
 }

@@ -115,7 +115,7 @@ async function begin() {
   document.querySelector("nav").replaceChildren(
     ...Object.entries(pages).map(([name, [title]]) => h("a", { href: `#/${name}`, "data-page": name }, title)));
   const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
-  document.querySelector("#state").textContent = `${facts.readOnly ? "read-only, " : ""}times of ${timeZone}`;
+  document.querySelector("#state").textContent = `${facts.readOnly ? "read-only, " : ""}times in ${timeZone}`;
   addEventListener("hashchange", show);
   show();
 }

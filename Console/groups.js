@@ -111,6 +111,8 @@ export function groupPage(cluster, group) {
   return { element: h("div", {}, h("h1", {}, group), summary, line, parts.element, moving, h("h2", {}, "Members"), crew.element), refresh };
 }
 
+const positions = (parts) => parts.map((part) => `${place(part.topic, part.partition)} ${part.offset}`).sort().join();
+
 /** Lets a group without members read again, or leave out. */
 function mover(cluster, group, current) {
   const goal = h("select", { "aria-label": "Where to" }, [["-2", "the beginning"], ["-1", "the end"], ["time", "the first record since"]].map(
@@ -134,7 +136,9 @@ function mover(cluster, group, current) {
     }).filter((part) => part.to !== part.offset);
   }
 
-  async function apply(moves) {
+  async function apply(moves, before) {
+    const now = (await cluster.progress([group], await cluster.coordinator(group))).get(group);
+    if (positions(now) !== before) throw new Error("The group has moved meanwhile; look again.");
     const topics = Map.groupBy(moves, (move) => move.topic);
     const answer = await cluster.ask("OffsetCommit", {
       groupId: group, generationIdOrMemberEpoch: -1, memberId: "", topics: [...topics].map(([name, moves]) => ({
@@ -146,10 +150,10 @@ function mover(cluster, group, current) {
   }
 
   const show = () => propose(preview, async () => {
-    const moves = await plan();
+    const [before, moves] = [positions(current()), await plan()];
     if (moves.length === 0) return [note("Nothing would change.")];
     const lines = moves.slice(0, 50).map((move) => h("li", {}, `${place(move.topic, move.partition)}: ${number(move.offset)} → ${number(move.to)}`));
-    return [h("ul", {}, lines, moves.length > 50 && h("li", {}, `and ${number(moves.length - 50)} more`)), () => apply(moves)];
+    return [h("ul", {}, lines, moves.length > 50 && h("li", {}, `and ${number(moves.length - 50)} more`)), () => apply(moves, before)];
   });
 
   return h("details", { oninput: () => preview.replaceChildren() }, h("summary", {}, "Move the group"),

@@ -67,6 +67,7 @@ export function produceTab(cluster, name) {
       try {
         const { key, value, headers, deletes } = Object.fromEntries(new FormData(form));
         const topic = (await cluster.topics([name])).get(name);
+        if (key !== "" && partition.value === "") await checkHash();
         const chosen = key === "" ? Math.floor(Math.random() * 2 ** 31) : murmur2(utf8(key));
         const place = topic.partitions[partition.value === "" ? chosen % topic.partitions.length : Number(partition.value)];
         if (place.leaderId < 0) throw new Error(`Partition ${place.partitionIndex} has no leader.`);
@@ -86,9 +87,18 @@ export function produceTab(cluster, name) {
   h("label", {}, "Value", h("textarea", { name: "value" })),
   h("label", {}, "Headers, as name: value in a line each", h("textarea", { name: "headers" })),
   h("p.bar", {}, h("button.main", {}, "Write"), h("label", {}, h("input", { type: "checkbox", name: "deletes" }), "no value, which deletes the key")), answer);
+
+  /** In another partition a record would not take the place of those with its key. */
+  async function checkHash() {
+    const configs = new Map((await cluster.configs({ resourceType: 2, resourceName: name })).map((one) => [one.name, one.value]));
+    const rule = configs.get("partitioner") === "key-hash" ? configs.get("partitioner.key-hash.hash") ?? "murmur2" : configs.get("partitioner");
+    if (rule === "murmur2" || configs.get("partitioner.mode") === "route") return;
+    throw new Error(`This topic places keys by ${rule}: choose the partition. 'broker explain route' tells which.`);
+  }
+
   async function refresh() {
     const topic = (await cluster.topics([name])).get(name);
-    partition.replaceChildren(h("option", { value: "" }, "by the key, as Kafka's Java producer chooses"), ...topic.partitions.map((one) => h("option", { value: String(one.partitionIndex) }, one.partitionIndex)));
+    partition.replaceChildren(h("option", { value: "" }, "by the key's hash (murmur2)"), ...topic.partitions.map((one) => h("option", { value: String(one.partitionIndex) }, one.partitionIndex)));
   }
   return { element: form, refresh: async () => partition.children.length === 0 && refresh() };
 }

@@ -126,7 +126,8 @@ export function recordsTab(cluster, name, partition = "", offset = "") {
     if (!list.querySelector(".record")) list.replaceChildren();
     for (const record of newestFirst(found)) list.append(record);
     older.hidden = places.every(([, place]) => place.first <= place.start);
-    if (list.children.length === 0 && older.hidden && mine.isWhole) list.append(note("There are no records."));
+    if (list.children.length > 0 || !mine.isWhole) return;
+    list.append(note(older.hidden ? "There are no records." : "The newest records were aborted, or cleaned away; there are older ones."));
   }
 
   /** Looks through everything from the oldest on, some of each partition in turn. */

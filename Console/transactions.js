@@ -15,9 +15,14 @@ export function transactionsPage(cluster) {
   ], { empty: "There are no transactions." });
 
   /** Whoever takes over a transactional id ends what its producer has left open, and shuts that one out. */
-  const abort = ({ transactionalId, node }) => propose(answer, async () => [
+  const abort = ({ transactionalId, node, since }) => propose(answer, async () => [
     note(`What ${transactionalId} has written in its open transaction is given up, and its producer has to start anew.`, "warn"),
-    () => cluster.ask("InitProducerId", { transactionalId, transactionTimeoutMs: 60_000, producerId: -1, producerEpoch: -1 }, node).then(refresh),
+    async () => {
+      const { transactionStates: [now] } = await cluster.ask("DescribeTransactions", { transactionalIds: [transactionalId] }, node);
+      if (now.transactionState !== "Ongoing" || now.transactionStartTimeMs !== since) throw new Error("That transaction has ended meanwhile.");
+      await cluster.ask("InitProducerId", { transactionalId, transactionTimeoutMs: 60_000, producerId: -1, producerEpoch: -1 }, node);
+      await refresh();
+    },
   ]);
 
   async function refresh() {

@@ -118,14 +118,17 @@ export class Table {
       cell.style.height = `${rows * ROW}px`;
       return rows > 0 && h("tr.gap", { "aria-hidden": "true" }, cell);
     };
-    const focused = this.body.contains(document.activeElement) && document.activeElement;
+    const controls = () => [...this.body.querySelectorAll("a, button")];
+    const where = (control) => `${control.closest("tr").ariaRowIndex} ${control.outerHTML}`;
+    const focused = controls().includes(document.activeElement) && where(document.activeElement);
+    this.body.parentNode.ariaRowCount = this.#shown.length + 1;
     this.body.replaceChildren(...[
       gap(first),
-      ...this.#shown.slice(first, last).map((row) => h("tr", {}, this.columns.map(({ value, cell, isNumber }) =>
+      ...this.#shown.slice(first, last).map((row, index) => h("tr", { "aria-rowindex": first + index + 2 }, this.columns.map(({ value, cell, isNumber }) =>
         h("td", { class: isNumber ? "number" : null }, cell ? cell(row) : isNumber ? number(value(row)) : value(row))))),
       gap(this.#shown.length - last),
     ].filter(Boolean));
-    if (focused) [...this.body.querySelectorAll("a, button")].find((one) => one.isEqualNode(focused))?.focus({ preventScroll: true });
+    if (focused) (controls().find((one) => where(one) === focused) ?? this.frame).focus({ preventScroll: true });
   }
 }
 

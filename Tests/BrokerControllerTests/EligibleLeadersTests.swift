@@ -52,6 +52,7 @@ struct EligibleLeadersTests {
 
     @Test(
         arguments: [
+            ([LogEnd(epoch: 0, offset: 9), LogEnd(epoch: 4096, offset: 3), .none], 1),
             // Nobody tells: the last one that led.
             ([LogEnd.unknown, .unknown, .unknown], 2),
             ([LogEnd(epoch: 0, offset: 9), .unknown, .unknown], 2),

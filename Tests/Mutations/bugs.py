@@ -77,10 +77,7 @@ BUGS = [
      "state.epochs.truncate(toEnd: end)", "if !BUG { state.epochs.truncate(toEnd: end) }", "cluster"),
     # What this broker has had itself
     ("a change of who is in sync that was not answered counts as not made", f"{RUNTIME}/Replication/InSyncReplicas.swift",
-     "controller.submit(request) { result in", """controller.submit(request) { result in
-     if BUG, (try? result.get().topics.first?.partitions.first?.errorCode) != ErrorCode.none {
-         return partition.tell { $0.alterationRefused(in: wanted.partitionEpoch) }
-     }""", "cluster"),
+     "switch code {", "switch BUG && code != ErrorCode.none ? ErrorCode.ineligibleReplica : code {", "cluster"),
     ("a start that fails makes the crash before it pass for an orderly stop", f"{RUNTIME}/Broker/BrokerAssembly.swift",
      "hasServed ? life.brokerEpoch : nil",
      "BUG ? data.metadata.image.brokers[basis.config.nodeID]?.epoch : hasServed ? life.brokerEpoch : nil", "cluster"),

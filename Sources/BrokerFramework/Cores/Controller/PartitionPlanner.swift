@@ -72,7 +72,9 @@ struct PartitionPlanner {
             planner.live.insert(broker)
             return planner.change(number, of: topic, beginsEpoch: partition.leader == broker)
         }
-        return change(number, of: topic, fallen: log.map { FallenReplica(broker, logEnd: $0.end) }) {
+        // An epoch that never was is damage, and makes no log the newest.
+        let end = log.map { $0.end.epoch > partition.leaderEpoch ? LogEnd(epoch: -1, offset: $0.end.offset) : $0.end }
+        return change(number, of: topic, fallen: end.map { FallenReplica(broker, logEnd: $0) }) {
             $0.isr.removeAll { $0 == broker }
         }
     }

@@ -25,6 +25,9 @@ package struct ConnectionMaximum: Sendable {
     /// `max.connections.per.ip.overrides`, by address.
     package var byHost: [String: Int]
 
+    /// A listener that the brokers have to themselves, and how many there may be in all for it.
+    package var reserved: (listener: String, total: Int)?
+
     package init(total: Int, perHost: Int, byHost: [String: Int] = [:]) {
         self.total = total
         self.perHost = perHost
@@ -62,9 +65,11 @@ final class ConnectionCounts: Sendable {
     func limit(to maximum: ConnectionMaximum) { counts.withLock { $0.maximum = maximum } }
 
     /// Counts a connection, unless it is one too many.
-    func open(from host: String) -> Bool {
+    func open(from host: String, on listener: String) -> Bool {
         counts.withLock { counts in
-            guard counts.all < counts.maximum.total, counts.byHost[host, default: 0] < counts.maximum.of(host) else {
+            let total =
+                counts.maximum.reserved.flatMap { $0.listener == listener ? $0.total : nil } ?? counts.maximum.total
+            guard counts.all < total, counts.byHost[host, default: 0] < counts.maximum.of(host) else {
                 return false
             }
             counts.all += 1

@@ -126,7 +126,7 @@ package final class NetworkServer: Sendable {
         let facts = AuthenticationContext(
             listener: listener, host: host, localHost: Self.address(of: channel.localAddress),
             localPort: channel.localAddress?.port ?? 0, securityProtocol: security.securityProtocol)
-        guard counts.open(from: host) else {
+        guard counts.open(from: host, on: listener) else {
             security.turnedAway(
                 "there are as many connections as max.connections or max.connections.per.ip allow", facts)
             return channel.close()

@@ -14,6 +14,7 @@ struct PartitionView {
         var core: PartitionReplica
         /// What it has come to take for committed since the last look.
         var newlyCommitted: [RecordBatchHeader] = []
+        var seenEnd: Offset = 0
         var log: PartitionLog { partition.log }
     }
 
@@ -93,7 +94,10 @@ extension PartitionView: CustomStringConvertible {
         (imageBefore, image) = (image, newest)
         replicas = now.map { replica in
             var replica = replica
-            replica.readCommitted(from: replicas.first { $0.log === replica.log }?.core.highWatermark ?? 0)
+            // One that is not in sync serves nobody, and may still have to cut off what a power cut has left.
+            guard replica.core.role == .leader || (image.isr + image.eligibleLeaderReplicas).contains(replica.core.id)
+            else { return replica }
+            replica.readCommitted(from: replicas.first { $0.log === replica.log }?.seenEnd ?? 0)
             return replica
         }
         for leader in leaders where leader.core.highWatermark > committed.end {
@@ -117,6 +121,7 @@ extension PartitionView: CustomStringConvertible {
 extension PartitionView.Replica {
     /// A log that has failed tells nothing.
     fileprivate mutating func readCommitted(from start: Offset) {
+        seenEnd = core.highWatermark
         var offset = max(start, log.logStartOffset)
         while offset < core.highWatermark,
             let batches = try? log.read(from: offset, maxBytes: 1 << 20, upperBound: core.highWatermark).batches(),

@@ -49,7 +49,7 @@ struct CandidatesHaveAll: Invariant {
     }
 }
 
-/// Below their high watermarks all replicas have the same batches, now and ever.
+/// Below their high watermarks all replicas in sync have the same batches, now and ever.
 struct ReplicasAgree: Invariant {
     func flaw(in view: PartitionView) -> String? {
         for replica in view.replicas {

@@ -44,7 +44,7 @@ struct BundleCommand: AsyncParsableCommand {
         for question in Self.questions + details() {
             var said: [String] = []
             let code = ChildProcess.run([CommandLine.arguments[0]] + question + options(for: question[0])) {
-                said.append($0)
+                said.append(Self.redacted($0))
             }
             write("broker " + question.joined(separator: " "), said, ended: code.map { Int($0) })
         }
@@ -53,8 +53,15 @@ struct BundleCommand: AsyncParsableCommand {
         }
         for path in ["/livez?verbose", "/readyz?verbose", "/startupz", "/metrics"] {
             let answer = HTTPProbe.get(host: address.host, port: address.port, path: path, token: token)
-            write("http://\(http)\(path)", [answer?.body ?? "nobody answers"], ended: answer?.status)
+            write("http://\(http)\(path)", [answer?.body ?? "nobody answers in plain HTTP"], ended: answer?.status)
         }
+    }
+
+    /// Without logins in URLs, and without what is no config: that may be a line of a key.
+    private static func redacted(_ line: String) -> String {
+        guard line.contains("://") || line.contains("Unknown config") else { return line }
+        return line.replacing(/:\/\/[^\/\s]*@/, with: "://…@").replacing(
+            /Unknown config '[^']*'/, with: "Unknown config '…'")
     }
 
     /// Questions about each broker, and about the first topics.

@@ -118,7 +118,9 @@ struct BrokerAssembly {
         joining.begin()
         shutdown.add { joining.stop() }
         let renewal = threads.timers.every(milliseconds: 10_000) { [logger] in
-            threads.workers.run { security.renewCertificates(and: operations.console?.encryption, logger) }
+            threads.workers.run {
+                security.renewCertificates(and: [operations.console?.encryption, door?.encryption], logger)
+            }
         }
         shutdown.add { renewal.cancel() }
         let periodicTasks = PeriodicTasks(basis, data, quorum.controller)

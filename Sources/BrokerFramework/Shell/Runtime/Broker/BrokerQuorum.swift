@@ -55,7 +55,8 @@ struct BrokerQuorum: Sendable {
             }
             let bootstrap = try MetadataBootstrap.records(storage: opened.directory.storage)
             if config.controllersKnowUsers { data.metadata.publish(try log.users(startingWith: bootstrap)) }
-            let peers = NetworkPeers(outbound)
+            let peers = NetworkPeers(
+                outbound, bootstrap: config.isController ? [] : configured.voters.flatMap(\.endpoints))
             let quorum = try QuorumDriver(
                 directory: opened.directory, log: log, clusterID: clusterID, local: local, voters: configured,
                 configuration: raft, snapshotPolicy: policy, peers: peers, world: world)

@@ -35,5 +35,9 @@ extension ConnectionMaximum {
         self.init(
             total: min(config.int("max.connections"), room), perHost: config.int("max.connections.per.ip"),
             byHost: byHost)
+        // As in Kafka, clients do not keep followers out.
+        if let listener = config.interBrokerListener, config.list("listeners").count > (config.isController ? 2 : 1) {
+            reserved = (listener, max(room, total &+ 32))
+        }
     }
 }

@@ -128,7 +128,8 @@ struct BrokerCollectors: Sendable {
             let minimum = own.flatMap { Int($0) } ?? standard
             for partition in topic.partitions {
                 if partition.replicas.contains(node) { tally.replicas += 1 }
-                if partition.leader == -1 { tally.offline += 1 }
+                // The only replica stays the leader while its broker is away.
+                if image.brokers[partition.leader]?.isFenced != false { tally.offline += 1 }
                 if partition.leader != partition.replicas.first { tally.imbalanced += 1 }
                 guard partition.leader == node else { continue }
                 tally.led += 1

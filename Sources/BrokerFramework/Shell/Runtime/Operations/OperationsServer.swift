@@ -9,6 +9,7 @@ import NIOCore
 /// The broker's door for operators: metrics and health over HTTP. Opened before anything else, closed last.
 struct OperationsServer: Sendable {
     let listener: Endpoint
+    let encryption: Encryption?
     private let server: HTTPServer
 
     /// Opens the door as `http.listener` says; nil if it is off, or if nobody asked for it and it cannot be opened.
@@ -20,14 +21,15 @@ struct OperationsServer: Sendable {
         let plan = try HTTPListenerPlan(config)
         guard let first = plan.endpoints.first else { return nil }
         let page = SharedPage(operations.metrics)
-        let encryption = plan.isEncrypted ? try encryption(config, tls) : nil
+        let encryption = plan.isEncrypted ? Encryption(try encryption(config, tls)) : nil
         let rules = AccessRules(token: config.text("http.token"), listener: first)
         let door = WebSocketDoor { request in
             request.path == "/console/kafka" && operations.console.map { rules.admit(request, to: $0) } ?? false
         } opened: { request, channel in
             operations.console?.open(request, channel) ?? channel.close()
         }
-        let server = HTTPServer(protect: { try encryption?.protect($0, host: nil) }, door: door) { request, eventLoop in
+        let server = HTTPServer(protect: { try encryption?.endpoint.protect($0, host: nil) }, door: door) {
+            request, eventLoop in
             if let answer = ConsolePages.answer(request, operations.console, rules) {
                 return eventLoop.makeSucceededFuture(answer)
             }
@@ -42,7 +44,9 @@ struct OperationsServer: Sendable {
                         "the port for metrics and health is taken; another one is used",
                         metadata: ["wanted": "\(first.address)", "used": "\(port)"])
                 }
-                return OperationsServer(listener: .init(name: "HTTP", host: endpoint.host, port: port), server: server)
+                return OperationsServer(
+                    listener: .init(name: "HTTP", host: endpoint.host, port: port), encryption: encryption,
+                    server: server)
             } catch { failure = ListenFailure.reason(error) }
         }
         await server.stop()

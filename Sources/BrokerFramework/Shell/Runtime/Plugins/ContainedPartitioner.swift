@@ -46,7 +46,7 @@ struct ContainedPartitioner: Sendable {
         guard case .answer(let route) = outcome else { return nil }
         let isHere = route.partitions.contains(place.partition)
         return "The partitioner \(use.monitor.name) says that \(PlacementVerifier.message(route))."
-            + (isHere ? "" : " Whoever sent it chose another one.")
+            + (isHere ? "" : " Whoever sent it chose another one, or the topic had other partitions or options then.")
     }
 
     /// The partitions of records that were sent to one. Where neither the partitioner nor its fallback has an answer, they

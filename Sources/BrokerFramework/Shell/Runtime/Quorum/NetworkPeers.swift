@@ -13,12 +13,19 @@ final class NetworkPeers: QuorumPeers, Sendable {
     private struct State {
         var connections: [Int32: OutboundConnection] = [:]
         var answer: Answer?
+        /// How often in a row no connection could be opened.
+        var failureCount = 0
     }
 
     private let configuration: OutboundConfiguration
+    private let bootstrap: [Endpoint]
     private let state = Mutex(State())
 
-    init(_ configuration: OutboundConfiguration) { self.configuration = configuration }
+    /// - Parameter bootstrap: whom a node that never votes asks in place of a voter that is not there: all that it knows of may have
+    ///   been replaced while it was away. Whoever is asked names the leader.
+    init(_ configuration: OutboundConfiguration, bootstrap: [Endpoint]) {
+        (self.configuration, self.bootstrap) = (configuration, bootstrap)
+    }
 
     /// Says what is done with answers. Before the first request.
     func whenAnswered(_ answer: @escaping Answer) { state.withLock { $0.answer = answer } }
@@ -26,7 +33,11 @@ final class NetworkPeers: QuorumPeers, Sendable {
     func stop() { state.withLock { $0 = State() } }
 
     func send(_ request: RaftRequest, _ correlation: CorrelationID, to node: Int32, endpoints: [Endpoint]) {
-        guard let endpoint = endpoints.first else { return answered(correlation, .failure(.noAnswer)) }
+        let failureCount = state.withLock { $0.failureCount }
+        let isLost = !bootstrap.isEmpty && failureCount > Self.patience && failureCount % 2 == 0
+        guard let endpoint = isLost ? bootstrap[failureCount / 2 % bootstrap.count] : endpoints.first else {
+            return answered(correlation, .failure(.noAnswer))
+        }
         if let known = state.withLock({ $0.connections[node] }), known.isOpen, known.address == endpoint.address {
             return exchange(request, correlation, known)
         }
@@ -37,16 +48,21 @@ final class NetworkPeers: QuorumPeers, Sendable {
             case .success(let connection):
                 state.withLock { $0.connections[node] = connection }
                 exchange(request, correlation, connection)
-            case .failure(let error): answered(correlation, .failure(error.isRefused ? .isGone : .noAnswer))
+            case .failure(let error):
+                state.withLock { $0.failureCount += 1 }
+                answered(correlation, .failure(error.isRefused && !isLost ? .isGone : .noAnswer))
             }
         }
     }
+
+    private static let patience = 5
 
     private func answered(_ correlation: CorrelationID, _ result: Result<QuorumReply, QuorumPeerFailure>) {
         state.withLock { $0.answer }?(correlation, result)
     }
 
     private func exchange(_ request: RaftRequest, _ correlation: CorrelationID, _ connection: OutboundConnection) {
+        state.withLock { $0.failureCount = 0 }
         switch request {
         case .vote(let message): exchangeVote(message, correlation, connection)
         case .beginQuorumEpoch(let message):

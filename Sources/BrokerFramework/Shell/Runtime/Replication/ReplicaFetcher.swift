@@ -54,6 +54,10 @@ final class ReplicaFetcher: Sendable {
 
     func add(_ partition: Partition, _ key: Key) {
         let waiting = state.withLock { state -> Int? in
+            // Who is in sync changes all the time, and nothing that is asked with it.
+            if state.partitions[key] === partition, state.session.told[key]?.leaderEpoch == partition.leaderEpoch {
+                return nil
+            }
             state.partitions[key] = partition
             (state.resting[key], state.backoffs[key]) = (nil, nil)
             state.unflushed.insert(key)

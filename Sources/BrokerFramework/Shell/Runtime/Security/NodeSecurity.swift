@@ -151,8 +151,8 @@ struct NodeSecurity: Sendable {
     /// Reads keys and certificates again that have changed. Blocks.
     ///
     /// - Parameter other: is renewed, too.
-    func renewCertificates(and other: Encryption?, _ logger: Logger) {
-        for encryption in Array(servers.values) + clients + [other].compactMap(\.self) {
+    func renewCertificates(and others: [Encryption?], _ logger: Logger) {
+        for encryption in Array(servers.values) + clients + others.compactMap(\.self) {
             do throws(PluginError) {
                 if try encryption.renew() { logger.notice("new keys and certificates are in use") }
             } catch {
