@@ -34,7 +34,8 @@ export function accessPage(cluster) {
     { title: "Resource", value: (row) => row.resource },
     { title: "Name", value: (row) => row.name },
     { title: "From", value: (row) => row.host },
-    ...(mayChange ? [{ title: "", value: () => "", cell: (row) => remover(row.remove, `${row.principal} ${row.operation} ${row.name}`) }] : []),
+    ...(mayChange ? [{ title: "", value: () => "", cell: (row) => remover(row.remove,
+      `${row.principal} ${row.permission} ${row.operation} ${row.resource} ${row.name} from ${row.host}`) }] : []),
   ]);
   const newRule = mayChange ? ruleForm() : h("div");
 

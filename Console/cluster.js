@@ -56,7 +56,7 @@ export class Cluster {
   }
 
   /** Topics with their partitions, by name; all if none are named. */
-  async topics(names) {
+  async topics(names, mustBeThere = true) {
     const answer = await this.ask("Metadata", {
       topics: names?.map((name) => ({ name })) ?? null, allowAutoTopicCreation: false, includeTopicAuthorizedOperations: false,
     });
@@ -65,7 +65,7 @@ export class Cluster {
     const topics = new Map();
     if (!names) this.known = topics;
     for (const topic of answer.topics) {
-      if (topic.errorCode && names?.length === 1) throw new KafkaError(topic.errorCode);
+      if (topic.errorCode && mustBeThere && names?.length === 1) throw new KafkaError(topic.errorCode);
       topic.partitions.sort((a, b) => a.partitionIndex - b.partitionIndex);
       topics.set(topic.name, topic);
     }
@@ -155,13 +155,17 @@ export class Cluster {
   /**
    * Where groups of one coordinator are in their topics, and how far behind: Map(group → [{topic, partition, offset, start, end, lag}]).
    *
-   * `offset` is null where nothing was committed, `lag` where it is not known.
+   * `offset` is null where nothing was committed, `lag` where it is not known. `described` has who is in them, as `members` tells.
    */
-  async progress(groups, node) {
+  async progress(groups, node, described = new Map()) {
     const answer = await this.ask("OffsetFetch", { groups: groups.map((groupId) => ({ groupId, topics: null })) }, node);
     for (const { errorCode } of answer.groups) if (errorCode) this.doubts.add(`Offsets are missing here: ${errors[errorCode]}`);
+    for (const { groupId, topics } of answer.groups) {
+      const assigned = new Set(described.get(groupId)?.people?.flatMap(({ has }) => has.map(([name]) => name)));
+      for (const name of assigned) if (!topics.some((topic) => topic.name === name)) topics.push({ name, partitions: [] });
+    }
     const names = new Set(answer.groups.flatMap((group) => group.topics.map((topic) => topic.name)));
-    const topics = names.size > 0 ? await this.topics([...names]) : new Map();
+    const topics = names.size > 0 ? await this.topics([...names], false) : new Map();
     const [starts, ends] = await Promise.all([-2, -1].map((time) => this.offsets([...topics.values()], time)));
     const progress = new Map(answer.groups.map((group) => [group.groupId, group.topics.flatMap(({ name, partitions }) => {
       const committed = new Map(partitions.map((one) => [one.partitionIndex, one.committedOffset]));

@@ -31,6 +31,7 @@ export function configsTab(cluster, name) {
 
   /** Records do not come back when a config is set back. */
   async function loss(config) {
+    if (config.name.startsWith("max.connections")) return note("Too few keep everybody out, this console included.", "warn");
     if (config.name === "min.insync.replicas") return note("Partitions with fewer replicas in sync refuse acks=all.", "warn");
     if (!/retention|clean|compact|segment|roll/.test(config.name)) return null;
     try {
@@ -61,6 +62,8 @@ export function configsTab(cluster, name) {
     const next = { name: config.name, value: value ?? (defaults.size === 1 ? [...defaults][0] : undefined) };
     const words = (one) => (one.value ?? "the default") + inWords(one);
     return [[h("p", {}, `${words(config)} → ${words(next)}, at once.`), await loss(next)], async () => {
+      const values = (all) => JSON.stringify(all.map((one) => [one.name, one.value]).sort());
+      if (values(await cluster.configs(resource)) !== values(configs)) throw new Error("Somebody has changed the configs meanwhile: reload.");
       await ask(false);
       configs = null;
       await refresh();

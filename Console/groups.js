@@ -9,7 +9,8 @@ const verdict = ([kind, word, reason]) => [h(`span.${kind}`, {}, word), reason &
 async function everyGroup(cluster) {
   const lists = await cluster.everywhere("ListGroups", { statesFilter: [], typesFilter: [] });
   const found = await Promise.all(lists.map(async ([node, { groups }]) => {
-    const parts = groups.length > 0 ? await cluster.progress(groups.map((group) => group.groupId), node) : new Map();
+    const ids = groups.map((group) => group.groupId);
+    const parts = ids.length > 0 ? await cluster.progress(ids, node, await members(cluster, ids, node)) : new Map();
     return groups.map((group) => ({
       id: group.groupId, state: group.groupState, type: group.groupType || "classic", node, parts: parts.get(group.groupId) ?? [],
     }));
@@ -50,21 +51,22 @@ export function groupsPage(cluster) {
   return { element: h("div", {}, h("h1", {}, "Groups"), table.element), refresh };
 }
 
-/** The state of a group and who is in it; `has` is [[topic, partitions]]. */
-async function members(cluster, group, node) {
-  const { groups: [classic] } = await cluster.ask("DescribeGroups", { groups: [group], includeAuthorizedOperations: false }, node);
-  if (classic.groupState !== "Dead" && !classic.errorCode) {
-    return [classic.groupState, classic.members.map((member) => ({
-      id: member.groupInstanceId ?? member.memberId, client: member.clientId, host: member.clientHost,
-      has: classic.protocolType === "consumer" ? Object.entries(assignment(member.memberAssignment)) : [],
-    }))];
+/** The states of groups and who is in them: Map(group → {state, people} or {error}); `has` is [[topic, partitions]]. */
+async function members(cluster, ids, node) {
+  const found = new Map();
+  const add = ({ groupId, groupState, members }, has) => found.set(groupId, { state: groupState, people: members.map((member) => ({
+    id: member.groupInstanceId ?? member.instanceId ?? member.memberId, client: member.clientId, host: member.clientHost, has: has(member),
+  })) });
+  for (const group of (await cluster.ask("DescribeGroups", { groups: ids }, node)).groups) {
+    if (group.groupState === "Dead" || group.errorCode) continue;
+    add(group, (member) => (group.protocolType === "consumer" ? Object.entries(assignment(member.memberAssignment)) : []));
   }
-  const { groups: [found] } = await cluster.ask("ConsumerGroupDescribe", { groupIds: [group], includeAuthorizedOperations: false }, node);
-  if (found.errorCode) throw new KafkaError(found.errorCode, found.errorMessage);
-  return [found.groupState, found.members.map((member) => ({
-    id: member.instanceId ?? member.memberId, client: member.clientId, host: member.clientHost,
-    has: member.assignment.topicPartitions.map((one) => [one.topicName, one.partitions]),
-  }))];
+  const groupIds = ids.filter((id) => !found.has(id));
+  for (const group of groupIds.length > 0 ? (await cluster.ask("ConsumerGroupDescribe", { groupIds }, node)).groups : []) {
+    if (group.errorCode) found.set(group.groupId, { error: new KafkaError(group.errorCode, group.errorMessage) });
+    else add(group, (member) => member.assignment.topicPartitions.map((one) => [one.topicName, one.partitions]));
+  }
+  return found;
 }
 
 /** To the records that the group has yet to read in a partition. */
@@ -93,8 +95,10 @@ export function groupPage(cluster, group) {
 
   async function refresh() {
     const node = await cluster.coordinator(group);
-    const [[state, people], progress] = await Promise.all([members(cluster, group, node), cluster.progress([group], node)]);
-    now = progress.get(group);
+    const described = await members(cluster, [group], node);
+    const { state, people, error } = described.get(group);
+    if (error) throw error;
+    now = (await cluster.progress([group], node, described)).get(group);
     const read = new Set(people.flatMap(({ has }) => has.flatMap(([topic, partitions]) => partitions.map((one) => place(topic, one)))));
     const judged = judge(cluster.seen, { id: group, state, parts: now }, read);
     summary.replaceChildren(facts({
@@ -152,8 +156,13 @@ function mover(cluster, group, current) {
   const show = () => propose(preview, async () => {
     const [before, moves] = [positions(current()), await plan()];
     if (moves.length === 0) return [note("Nothing would change.")];
-    const lines = moves.slice(0, 50).map((move) => h("li", {}, `${place(move.topic, move.partition)}: ${number(move.offset)} → ${number(move.to)}`));
-    return [h("ul", {}, lines, moves.length > 50 && h("li", {}, `and ${number(moves.length - 50)} more`)), () => apply(moves, before)];
+    const lines = [...Map.groupBy(moves, (move) => move.topic)].map(([topic, some]) => {
+      const count = (sign) => number(some.reduce((total, move) => total + Math.max(0, sign * (move.to - (move.offset ?? move.start))), 0));
+      return h("li", {}, `${topic}: ${count(1)} records are passed over, ${count(-1)} read again`, h("ul", {},
+        some.slice(0, 10).map((move) => h("li", {}, `${place(topic, move.partition)}: ${number(move.offset)} → ${number(move.to)}`)),
+        some.length > 10 && h("li", {}, `and ${number(some.length - 10)} more`)));
+    });
+    return [h("ul", {}, lines), () => apply(moves, before)];
   });
 
   return h("details", { oninput: () => preview.replaceChildren() }, h("summary", {}, "Move the group"),

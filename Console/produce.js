@@ -64,6 +64,8 @@ export function produceTab(cluster, name) {
   const form = h("form.tall", {
     onsubmit: async (event) => {
       event.preventDefault();
+      const button = form.querySelector("button");
+      button.disabled = true;
       try {
         const { key, value, headers, deletes } = Object.fromEntries(new FormData(form));
         const topic = (await cluster.topics([name])).get(name);
@@ -82,6 +84,8 @@ export function produceTab(cluster, name) {
       } catch (error) {
         answer.replaceChildren(note(error.message, "bad"));
       }
+      button.disabled = false;
+      button.focus();
     },
   }, h("label", {}, "Partition", partition), h("label", {}, "Key", h("input", { name: "key" })),
   h("label", {}, "Value", h("textarea", { name: "value" })),

@@ -223,12 +223,16 @@ function read(reader, fields, version, isFlexible) {
 
 /** Which partitions a member of a classic group has: {topic: [partition]}. */
 export function assignment(bytes) {
-  if (bytes.length < 6) return {};
   const reader = new Reader(bytes);
   const int = () => primitives.int32.read(reader);
   reader.skip(2);
-  return Object.fromEntries(Array.from({ length: int() }, () =>
-    [text.decode(reader.raw(primitives.int16.read(reader))), Array.from({ length: int() }, int)]));
+  // Any client may have written anything there.
+  const list = (read) => Array.from({ length: Math.min(int(), bytes.length) }, read);
+  try {
+    return Object.fromEntries(list(() => [text.decode(reader.raw(primitives.int16.read(reader))), list(int)]));
+  } catch {
+    return {};
+  }
 }
 
 /** An answer that is an error. */

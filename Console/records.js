@@ -99,7 +99,8 @@ export function recordsTab(cluster, name, partition = "", offset = "") {
     if (mine !== view) return;
     Object.assign(mine, { id: uuid(topic.topicId), isWhole });
     for (const [index, end] of ends) mine.places.set(index, { start: starts.get(index) ?? 0, first: end, next: end });
-    if (!mine.searches) return lookBack();
+    // What has failed is tried, and told, again.
+    if (!mine.searches) return lookBack().catch((error) => ((mine.id = null), Promise.reject(error)));
     // The page goes on being refreshed meanwhile.
     guarded(() => search(mine).finally(() => mine === view && (stop.hidden = progress.hidden = true)));
   }

@@ -59,9 +59,12 @@ struct BundleCommand: AsyncParsableCommand {
 
     /// Without logins in URLs, and without what is no config: that may be a line of a key.
     private static func redacted(_ line: String) -> String {
-        guard line.contains("://") || line.contains("Unknown config") else { return line }
+        guard line.contains("://") || line.contains("Unknown config") || line.contains("Invalid value") else {
+            return line
+        }
         return line.replacing(/:\/\/[^\/\s]*@/, with: "://…@").replacing(
-            /Unknown config '[^']*'/, with: "Unknown config '…'")
+            /(Unknown config|Invalid value) '[^']*'/
+        ) { "\($0.1) '…'" }
     }
 
     /// Questions about each broker, and about the first topics.

@@ -128,7 +128,7 @@ final class QuorumController {
             try event(quorum)
             try learnNews()
         } catch { return fail(error) }
-        let leader = quorum.leader
+        let leader = quorum.leader.flatMap { quorum.silent.contains($0.id) ? nil : $0 }
         if status.leader.exchange(leader?.id ?? -1, ordering: .relaxed) != leader?.id, let leader {
             channel?.turn(to: leader, timers)
         }
@@ -361,8 +361,9 @@ final class QuorumController {
         record.voters = next
         guard next != quorum.voters.record.voters else { return }
         let away = status.description.voters.filter { voter in
-            next.contains { $0.voterID == voter.key.id }
-                && voter.lastCaughtUpAt.map { now - $0 >= Self.longestAbsence } ?? true
+            guard next.contains(where: { $0.voterID == voter.key.id }) else { return false }
+            return metadata.image.brokers[voter.key.id]?.isFenced == true
+                || voter.lastCaughtUpAt.map { now - $0 >= Self.longestAbsence } ?? true
         }
         if next.count < quorum.voters.count, 2 * away.count >= next.count {
             throw KafkaError(

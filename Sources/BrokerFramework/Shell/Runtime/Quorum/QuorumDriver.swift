@@ -50,6 +50,8 @@ package final class QuorumDriver {
     /// Whom the requests under way were sent to, and who has answered last that it is of another cluster.
     private var asked: [CorrelationID: Int32] = [:]
     private var strangers: Set<Int32> = []
+    /// Those who have not answered when they were last asked. The core goes on believing in a leader until there is another.
+    private(set) var silent: Set<Int32> = []
     private var lastToken: UInt64 = 0
     /// The bytes that came with the answer that is being stepped.
     private var arrived = ByteBuffer()
@@ -211,8 +213,12 @@ package final class QuorumDriver {
         let node = asked.removeValue(forKey: correlation) ?? -1
         let reply: QuorumReply
         switch answer {
-        case .success(let answer): reply = answer
-        case .failure(let failure): return try step(.requestFailed(correlation, isGone: failure == .isGone))
+        case .success(let answer):
+            silent.remove(node)
+            reply = answer
+        case .failure(let failure):
+            silent.insert(node)
+            return try step(.requestFailed(correlation, isGone: failure == .isGone))
         }
         guard let response = RaftResponse(reply) else { return try step(.requestFailed(correlation)) }
         if response.header.error == .inconsistentClusterId { strangers.insert(node) } else { strangers.remove(node) }

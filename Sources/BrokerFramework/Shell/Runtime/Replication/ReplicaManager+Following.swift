@@ -23,7 +23,11 @@ extension ReplicaManager {
                 }
         }
         guard count > 0 else {
-            hasCaughtUp.store(true, ordering: .relaxed)
+            // How far it is behind a leader that is away shows when that is back.
+            let isKnown = metadata.image.topics.all.allSatisfy {
+                $0.partitions.allSatisfy { $0.leader != -1 || !$0.replicas.contains(nodeID) }
+            }
+            if isKnown { hasCaughtUp.store(true, ordering: .relaxed) }
             return HealthCheck("replicas", .ok, "In sync.")
         }
         return HealthCheck(

@@ -79,6 +79,7 @@ extension String: ConfigKeyValue {
 extension [String]: ConfigKeyValue {
     public static var configType: ConfigType { .list }
     public static var expectation: String { "a list with commas" }
-    public init?(configText: String) { self = ConfigDefinition.items(of: configText) }
+    /// With the items that are repeated: only the plug-in knows what that means.
+    public init?(configText: String) { self = ConfigDefinition.allItems(of: configText) }
     public var configText: String { joined(separator: ",") }
 }

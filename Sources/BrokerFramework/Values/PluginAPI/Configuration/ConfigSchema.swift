@@ -122,7 +122,11 @@ extension ConfigDefinition {
     /// The items of a list value, without the blanks around them. What is repeated counts once (KIP-1161).
     public static func items(of list: String) -> [String] {
         var seen: Set<String> = []
-        return list.split(separator: ",").map { trimmed(String($0)) }.filter { !$0.isEmpty && seen.insert($0).inserted }
+        return allItems(of: list).filter { seen.insert($0).inserted }
+    }
+
+    static func allItems(of list: String) -> [String] {
+        list.split(separator: ",").map { trimmed(String($0)) }.filter { !$0.isEmpty }
     }
 
     /// The parts of `name:count`; nil for anything else.
