@@ -26,7 +26,7 @@ units() {
 
 # Lives of a log directory, with every fault there is.
 lives() {
-    SWIFT_DETERMINISTIC_HASHING=1 BROKER_LIFE_COUNT=300 BROKER_CLUSTER_COUNT=100 swift test --disable-xctest \
+    SWIFT_DETERMINISTIC_HASHING=1 BROKER_LIFE_COUNT=400 BROKER_CLUSTER_COUNT=100 swift test --disable-xctest \
         --filter 'BrokerRuntimeTests.(Cluster)?LifeTests'
 }
 

@@ -303,7 +303,6 @@ final class ReplicaFetcher: Sendable {
             default: backOff(key)
             }
         } catch {
-
             surroundings.logger.warning(
                 "a replica cannot take what its leader has",
                 metadata: ["partition": "\(partition.topic)", "leader": "\(source)", "error": "\(error)"])
