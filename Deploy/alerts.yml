@@ -30,6 +30,15 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "{{ $value }} partitions of {{ $labels.instance }} refuse producers with acks=all."}
+      - alert: ReplicasFlap
+        expr: changes(kafka_server_replicamanager_isrshrinks_total[30m]) > 10
+        labels: {severity: warning}
+        annotations: {summary: "Followers of {{ $labels.instance }} fall out of sync again and again: look at the network and their disks."}
+      - alert: FollowerFallsBehind
+        expr: broker_follower_lag > 100000 and deriv(broker_follower_lag[10m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Broker {{ $labels.follower }} copies more slowly than {{ $labels.instance }} is written to; is a throttle too low?"}
       - alert: GroupFarBehind
         # The end of a transaction takes an offset, which nobody reads.
         expr: max by (group, topic) (broker_group_lag_seconds and broker_group_lag > 1) > 900

@@ -7,13 +7,13 @@ import Testing
 
 /// Who may lead when nobody is in sync (KIP-966).
 struct EligibleLeadersTests {
-    /// Topic `t` on brokers 1 to 3, of which two must have a record.
-    private func cluster(_ configs: [(String, String?)] = []) throws -> Cluster {
+    /// Topic `t` on brokers 1 to 3, of which `least` must have a record.
+    private func cluster(least: Int = 2, _ configs: [(String, String?)] = []) throws -> Cluster {
         var cluster = try Cluster(brokers: 3)
         try cluster.commit(Controller.bootstrapRecords(metadataVersion: Controller.latestMetadataVersion))
         try cluster.commit(cluster.controller.settingsForEligibleLeaders)
         var topic = CreateTopicsRequest.CreatableTopic.manual("t", [(0, [1, 2, 3])])
-        topic.configs = ([("min.insync.replicas", "2")] + configs).map { .init(name: $0.0, value: $0.1) }
+        topic.configs = ([("min.insync.replicas", "\(least)")] + configs).map { .init(name: $0.0, value: $0.1) }
         #expect(try cluster.create(topic).map(\.errorCode) == [.none])
         return cluster
     }
@@ -21,13 +21,14 @@ struct EligibleLeadersTests {
     private func partition(_ cluster: Cluster) throws -> PartitionImage { try cluster.topic("t").partitions[0] }
 
     /// - Parameter end: of its log after a crash; nil for a broker that has stopped in order.
-    private func register(_ broker: NodeID, end: LogEnd?, _ cluster: inout Cluster) throws {
+    private func register(_ broker: NodeID, end: LogEnd?, isDamaged: Bool = false, _ cluster: inout Cluster) throws {
         var image = try #require(cluster.controller.image.brokers[broker])
         image.incarnation = id(900)
         let topic = try cluster.topic("t").id
         _ = try cluster.decide { controller, _ in
             controller.register(
-                image, nextOffset: 500, recovered: end.map { [RecoveredLog(topic, 0, end: $0)] } ?? [])
+                image, nextOffset: 500, recovered: end.map { [RecoveredLog(topic, 0, end: $0)] } ?? [],
+                isDamaged: isDamaged)
         }
     }
 
@@ -75,6 +76,28 @@ struct EligibleLeadersTests {
         let now = try partition(cluster)
         #expect(now.leader == leader && now.isr == [leader] && now.eligibleLeaderReplicas == [])
         #expect(Set(now.fallenReplicas.map(\.id)) == Set([1, 2, 3]).subtracting([leader]))
+    }
+
+    @Test(arguments: [LogEnd.none, LogEnd(epoch: 0, offset: 3)], [[1, 3, 2], [3, 1, 2], [2, 3, 1]] as [[NodeID]])
+    func `when the last leader is known to have lost records, everybody is heard`(left: LogEnd, order: [NodeID]) throws
+    {
+        var cluster = try cluster(least: 1)
+        for broker: NodeID in [3, 2, 1] { try cluster.commit(cluster.controller.fence(broker)) }
+        let ends: [NodeID: LogEnd] = [1: left, 2: LogEnd(epoch: 0, offset: 9), 3: LogEnd(epoch: 0, offset: 5)]
+        for broker in order {
+            #expect(try partition(cluster).leader == -1)
+            try register(broker, end: ends[broker], isDamaged: true, &cluster)
+        }
+        #expect(try partition(cluster).leader == 2)
+    }
+
+    @Test func `a partition that two replicas know to be empty does not wait for the third`() throws {
+        var cluster = try cluster(least: 1)
+        for broker: NodeID in [3, 2, 1] { try cluster.commit(cluster.controller.fence(broker)) }
+        try register(1, end: LogEnd.none, &cluster)
+        #expect(try partition(cluster).leader == -1)
+        try register(2, end: LogEnd.none, &cluster)
+        #expect(try partition(cluster).leader == 1)
     }
 
     @Test func `an unclean leader is found at once where the topic allows it`() throws {

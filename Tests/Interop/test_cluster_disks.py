@@ -1,4 +1,5 @@
 """What operators do to the disks of a cluster, and what its nodes keep all the same."""
+import os
 import shutil
 import subprocess
 
@@ -39,6 +40,10 @@ def empty(node):
     subprocess.run([node.executable, "format", node.properties, "--cluster-id", "three"], check=True, capture_output=True)
 
 
+def cut_short(node):
+    os.truncate(next((node.data / "t-0").glob("*.log")), 100)
+
+
 def test_what_was_deleted_stays_so_with_another_leader_and_a_replica_that_was_away(cluster):  # noqa: F811
     create(cluster)
     cluster[3].stop()
@@ -47,6 +52,7 @@ def test_what_was_deleted_stays_so_with_another_leader_and_a_replica_that_was_aw
     (deleted,) = client.delete_records([confluent_kafka.TopicPartition("t", 0, 5)]).values()
     assert deleted.result(20).low_watermark == 5
     cluster[1].kill()
+    assert "t 0 5" in (cluster[2].data / "log-start-offset-checkpoint").read_text()
     cluster[3].start(60)
     until(lambda: leader(cluster, "t") == (2, {2, 3}), 60, 0.1, "a copy that begins within a batch")
     consumer = Confluent().consumer(cluster[2])
@@ -54,7 +60,7 @@ def test_what_was_deleted_stays_so_with_another_leader_and_a_replica_that_was_aw
     consumer.close()
 
 
-@pytest.mark.parametrize("harm", [empty, lambda node: shutil.rmtree(node.data / "t-0")], ids=["disk", "directory"])
+@pytest.mark.parametrize("harm", [empty, lambda node: shutil.rmtree(node.data / "t-0"), cut_short], ids=["disk", "directory", "segment"])
 def test_the_last_leader_that_has_lost_its_log_takes_nothing_from_the_others(cluster, harm):  # noqa: F811
     create(cluster, least=1)
     write(cluster, range(10))

@@ -12,10 +12,11 @@ extension Controller {
     ///   - nextOffset: the offset of the first record decided here, which becomes the broker's epoch.
     ///   - recovered: partitions whose log was recovered after a crash. They get a new leader epoch, so that readers
     ///     can tell what was written after the crash from what may have been lost in it.
+    ///   - isDamaged: whether those logs lack more than a crash takes: the disk is new or restored, or somebody was at it.
     ///   - isCaughtUp: whether the broker knows all of the metadata, so that it may be told to clients at once.
     package func register(
         _ broker: BrokerImage, nextOffset: Offset, recovered: [RecoveredLog],
-        isCaughtUp: Bool = true
+        isDamaged: Bool = false, isCaughtUp: Bool = true
     ) -> Decision<Int64> {
         var broker = broker
         broker.epoch = nextOffset
@@ -30,7 +31,7 @@ extension Controller {
         records += partitionChanges { topic, number, partition in
             guard partition.replicas.contains(broker.id) else { return nil }
             if let log = logs[Replica(topic: topic.id, partition: number)] {
-                return planner.withdrawal(of: broker.id, from: number, of: topic, leaving: log)
+                return planner.withdrawal(of: broker.id, from: number, of: topic, leaving: log, isDamaged: isDamaged)
             }
             return isCaughtUp && partition.leader == -1 ? planner.change(number, of: topic) : nil
         }
@@ -105,10 +106,11 @@ extension Controller {
     fileprivate func refusal(of request: BrokerRegistrationRequest, isLocal: Bool) -> ErrorCode? {
         if let own = settings.clusterID, request.clusterID != own { return .inconsistentClusterId }
         if request.brokerID < 0 { return .invalidRegistration }
-        if let known = image.brokers[request.brokerID], !known.isFenced, known.incarnation != request.incarnationID,
+        // A node that leads the quorum is the one with its id, and has no session that could end.
+        if !isLocal, let known = image.brokers[request.brokerID], !known.isFenced,
             // Who has the older one's directory and address knows that it is gone. A directory alone may be a copy.
             Set(known.logDirectories).isDisjoint(with: request.logDirs)
-                || !isLocal && known.endpoints != BrokerImage(request).endpoints
+                || known.endpoints != BrokerImage(request).endpoints
         {
             return .duplicateBrokerRegistration
         }
@@ -156,6 +158,7 @@ extension BrokerRegistrationRequest: ControllerCommand {
         let registration = input.controller.register(
             BrokerImage(self), nextOffset: input.controller.image.offset + 1,
             recovered: input.controller.recovered(by: self),
+            isDamaged: recovered != nil && (previousBrokerEpoch != -1 || known?.logDirectories != logDirs),
             isCaughtUp: input.context.isLocal)
         return Decision(
             records: registration.records, reply: BrokerRegistrationResponse(brokerEpoch: registration.reply))

@@ -22,7 +22,9 @@ extension Controller {
         let planner = PartitionPlanner(self)
         decision.records = partitionChanges { topic, number, partition in
             // Nobody waits for it any more.
-            if partition.eligibleLeaderReplicas.contains(broker.id) {
+            if partition.eligibleLeaderReplicas.contains(broker.id)
+                || partition.isr.isEmpty && partition.replicas.contains(broker.id)
+            {
                 return planner.change(number, of: topic, fallen: FallenReplica(broker.id, logEnd: .none))
             }
             return partition.isr.contains(broker.id) ? planner.withdrawal(of: broker.id, from: number, of: topic) : nil

@@ -35,10 +35,11 @@ struct PartitionPlanner {
     ///
     /// - Parameters:
     ///   - fallen: a replica that may lack records which it had.
+    ///   - isDamaged: whether that one is known to lack some.
     ///   - beginsEpoch: whether readers must be able to tell what comes from now on from what was before.
     func change(
         _ number: PartitionIndex, of topic: TopicImage, by election: Election = .online, fallen: FallenReplica? = nil,
-        beginsEpoch: Bool = false, _ edit: (inout PartitionImage) -> Void = { _ in }
+        isDamaged: Bool = false, beginsEpoch: Bool = false, _ edit: (inout PartitionImage) -> Void = { _ in }
     ) -> PartitionChangeRecord? {
         let before = topic.partitions[Int(number)]
         var next = before
@@ -48,7 +49,9 @@ struct PartitionPlanner {
         if let fallen, usesEligibleLeaders {
             next.fallenReplicas = before.fallenReplicas.filter { $0.id != fallen.id } + [fallen]
         }
-        elect(&next, before, topic, election)
+        var last = before.leader == -1 ? before.lastKnownEligibleLeaderReplicas.first : before.leader
+        if isDamaged, last == fallen?.id { last = next.eligibleLeaderReplicas.first }
+        elect(&next, after: last, topic, election)
         next.fallenReplicas.removeAll { [next] in next.isr.contains($0.id) || !next.replicas.contains($0.id) }
         if next.isr.isEmpty, !usesEligibleLeaders { next.isr = before.isr }
         next.keepDirectories(of: before, brokers: image.brokers)
@@ -60,9 +63,12 @@ struct PartitionPlanner {
 
     /// What becomes of a partition when a broker goes that may be in sync or lead.
     ///
-    /// - Parameter log: what it has when it comes back and may lack records.
+    /// - Parameters:
+    ///   - log: what it has when it comes back and may lack records.
+    ///   - isDamaged: whether that is less than a crash leaves.
     func withdrawal(
-        of broker: NodeID, from number: PartitionIndex, of topic: TopicImage, leaving log: RecoveredLog? = nil
+        of broker: NodeID, from number: PartitionIndex, of topic: TopicImage, leaving log: RecoveredLog? = nil,
+        isDamaged: Bool = false
     ) -> PartitionChangeRecord? {
         let partition = topic.partitions[Int(number)]
         guard partition.replicas.count > 1, usesEligibleLeaders || partition.isr != [broker] else {
@@ -74,7 +80,11 @@ struct PartitionPlanner {
         }
         // An epoch that never was is damage, and makes no log the newest.
         let end = log.map { $0.end.epoch > partition.leaderEpoch ? LogEnd(epoch: -1, offset: $0.end.offset) : $0.end }
-        return change(number, of: topic, fallen: end.map { FallenReplica(broker, logEnd: $0) }) {
+        let wasCountedOn = partition.isr.contains(broker) || partition.eligibleLeaderReplicas.contains(broker)
+        return change(
+            number, of: topic, fallen: end.map { FallenReplica(broker, logEnd: $0) },
+            isDamaged: isDamaged && wasCountedOn
+        ) {
             $0.isr.removeAll { $0 == broker }
         }
     }
@@ -102,8 +112,9 @@ struct PartitionPlanner {
         }
     }
 
+    /// - Parameter last: who had every committed record last; nil if that one is known to have lost some.
     private func elect(
-        _ next: inout PartitionImage, _ before: PartitionImage, _ topic: TopicImage, _ election: Election
+        _ next: inout PartitionImage, after last: NodeID?, _ topic: TopicImage, _ election: Election
     ) {
         let preferred: NodeID? =
             switch election {
@@ -118,16 +129,14 @@ struct PartitionPlanner {
                 next.eligibleLeaderReplicas.removeAll { $0 == leader }
             }
             next.lastKnownEligibleLeaderReplicas = []
-        } else if let leader = leaderAtAPrice(of: next, before, topic, election) {
+        } else if let leader = leaderAtAPrice(of: next, after: last, topic, election) {
             next.leader = leader
             next.isr = [leader]
             next.leaderRecoveryState = 1
             next.eligibleLeaderReplicas = []
             next.lastKnownEligibleLeaderReplicas = []
         } else {
-            if usesEligibleLeaders, let last = lastKnown(of: next, before) {
-                next.lastKnownEligibleLeaderReplicas = [last]
-            }
+            if usesEligibleLeaders { next.lastKnownEligibleLeaderReplicas = last.map { [$0] } ?? [] }
             next.leader = -1
         }
     }
@@ -141,33 +150,29 @@ struct PartitionPlanner {
     }
 
     private func leaderAtAPrice(
-        of next: PartitionImage, _ before: PartitionImage, _ topic: TopicImage, _ election: Election
+        of next: PartitionImage, after last: NodeID?, _ topic: TopicImage, _ election: Election
     ) -> NodeID? {
         if usesEligibleLeaders, next.isr.isEmpty, next.eligibleLeaderReplicas.isEmpty,
-            let last = lastKnown(of: next, before)
+            let leader = heirs(of: last, in: next).first(where: live.contains)
         {
-            // However far behind they are, those that have not lost anything have more than an empty disk.
-            let isEmpty = next.fallenReplicas.contains { $0.id == last && $0.logEnd == .none }
-            let whole = next.replicas.filter { id in
-                image.brokers[id] != nil && !next.fallenReplicas.contains { $0.id == id }
-            }
-            if let leader = (isEmpty && !whole.isEmpty ? whole : [last]).first(where: live.contains) { return leader }
+            return leader
         }
         guard election == .unclean || config("unclean.leader.election.enable", of: topic) == "true" else { return nil }
-        return next.replicas.first(where: live.contains)
+        let there = next.replicas.filter(live.contains)
+        return there.first { next.logEnd(of: $0) == nil } ?? next.longest(of: there).first
     }
-}
 
-extension PartitionPlanner {
-    /// Who has most of what was committed, when every replica may have lost some: the last one that led, or one whose log is known
-    /// to go further.
-    private func lastKnown(of next: PartitionImage, _ before: PartitionImage) -> NodeID? {
-        let last = before.leader == -1 ? before.lastKnownEligibleLeaderReplicas.first : before.leader
-        guard next.isr.isEmpty, next.eligibleLeaderReplicas.isEmpty,
-            var most = next.fallenReplicas.first(where: { $0.id == last }), most.logEnd != .unknown
-        else { return last }
-        for replica in next.fallenReplicas where replica.logEnd > most.logEnd { most = replica }
-        return most.id
+    /// Who has most of what was committed, when every replica may have lost some: the last one that had all, or those whose logs are
+    /// known to go further. Nobody while one that may have much more is still to be heard.
+    private func heirs(of last: NodeID?, in partition: PartitionImage) -> [NodeID] {
+        let others = partition.replicas.filter { $0 != last && image.brokers[$0] != nil }
+        let heard = others.filter { live.contains($0) || partition.logEnd(of: $0) != nil }
+        guard let last else {
+            return heard == others && !partition.fallenReplicas.isEmpty ? partition.longest(of: heard) : []
+        }
+        guard let end = partition.logEnd(of: last), end != .unknown else { return [last] }
+        // That there never was a record needs a witness.
+        return end == .none && heard.isEmpty && !others.isEmpty ? [] : partition.longest(of: [last] + heard)
     }
 }
 
@@ -177,6 +182,16 @@ extension PartitionImage {
 
     var replicasBeforeReassignment: [NodeID] { replicas.filter { !addingReplicas.contains($0) } }
     var replicasAfterReassignment: [NodeID] { replicas.filter { !removingReplicas.contains($0) } }
+
+    /// Where a replica's log ended when its broker came back; nil if it has not told.
+    fileprivate func logEnd(of replica: NodeID) -> LogEnd? { fallenReplicas.first { $0.id == replica }?.logEnd }
+
+    /// Those whose logs are known to go furthest. However far behind it is, one that has lost nothing has more than an empty disk.
+    fileprivate func longest(of some: [NodeID]) -> [NodeID] {
+        let most = some.compactMap(logEnd).max() ?? .none
+        let whole = some.filter { logEnd(of: $0) == nil }
+        return most <= .none && !whole.isEmpty ? whole : some.filter { logEnd(of: $0) == most }
+    }
 
     /// Makes `target` the replicas, as soon as those have everything; what it takes the place of stays until then.
     mutating func reassign(to target: [NodeID]) {

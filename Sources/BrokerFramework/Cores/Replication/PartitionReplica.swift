@@ -183,6 +183,11 @@ package struct PartitionReplica: Sendable {
             + followers.lazy.filter { $0.end >= offset && self.partition.isr.contains($0.id) }.map { ($0.id, $0.end) }
     }
 
+    /// How many records each follower lacks that has fetched from this leader.
+    package var lags: [(id: NodeID, recordCount: Int64)] {
+        followers.filter { $0.end >= 0 }.map { ($0.id, max(0, logEnd - $0.end)) }
+    }
+
     /// Time has passed: whoever has long not had everything is in sync no more. To be told every half of the maximum lag.
     package mutating func passed(to now: Int64) -> [Effect] {
         guard role == .leader else { return [] }

@@ -71,6 +71,16 @@ extension Metric {
         "kafka_cluster_partition_atminisr", .gauge,
         "Led partitions with just min.insync.replicas in sync, and more replicas than that: one less, and producers with "
             + "acks=all are refused.")
+    package static let reassigningPartitions = replica(
+        "reassigningpartitions", "Led partitions whose replicas are being moved.")
+    package static let isrShrinks = Metric(
+        "kafka_server_replicamanager_isrshrinks_total", .counter,
+        "Times that replicas of led partitions fell out of sync.")
+    package static let isrExpansions = Metric(
+        "kafka_server_replicamanager_isrexpands_total", .counter, "Times that replicas of led partitions came in sync.")
+    package static let followerLag = Metric(
+        "broker_follower_lag", .gauge, labels: ["follower"], unit: "records",
+        "Records of led partitions that another broker has still to copy, once it has begun to.")
     package static let brokerState = Metric(
         "kafka_server_kafkaserver_brokerstate", .gauge,
         "State of the broker: 1 starting, 2 recovering its logs, 3 running, 6 or 7 stopping.")
@@ -87,8 +97,8 @@ extension Metric {
 
     private static let replicas = [
         brokerState, partitionCount, leaderCount, underReplicatedPartitions, underMinISRPartitions,
-        partitionsUnderMinISR, partitionsAtMinISR, fetchSessions, parkedFetches,
-        unroutedRecords,
+        partitionsUnderMinISR, partitionsAtMinISR, reassigningPartitions, isrShrinks, isrExpansions, followerLag,
+        fetchSessions, parkedFetches, unroutedRecords,
     ]
 
     // MARK: The controller

@@ -31,7 +31,7 @@ struct DrainCommand: AsyncParsableCommand {
                 throw CommandFailure(
                     "Nobody could take what broker \(node) has.", advice: "Start another broker first.")
             }
-            let plan = try await desk.plan(brokers: others, balances: false)
+            let plan = try await desk.plan(of: node, brokers: others, balances: false)
             let voter = try? await admin.describeQuorum().voters.first { $0.id == node }
             guard voter != nil || !plan.changes.isEmpty || known.brokers.contains(where: { $0.id == node }) else {
                 throw CommandFailure("The cluster knows no node \(node).", kind: .notFound)

@@ -13,8 +13,10 @@ struct ReassignmentDesk {
     }
 
     /// - Parameter brokers: nil for all that are there.
+    /// - Parameter holder: the broker that it is about: what others have that are away stays with them.
     func plan(
-        topics: [String] = [], brokers: [NodeID]?, replicationFactor: Int? = nil, balances: Bool
+        topics: [String] = [], of holder: NodeID? = nil, brokers: [NodeID]?, replicationFactor: Int? = nil,
+        balances: Bool
     ) async throws -> ReassignmentPlan {
         var chosen: [TopicMetadata] = []
         for name in topics { chosen.append(try await admin.describeTopic(name)) }
@@ -24,7 +26,8 @@ struct ReassignmentDesk {
         try CommandFailure.check(brokers ?? [], among: live.map(\.id))
         let sizes = try await sizes()
         let partitions = chosen.flatMap { topic in
-            topic.partitions.map { partition in
+            topic.partitions.filter { holder.map($0.replicas.contains) ?? true || $0.offlineReplicas.isEmpty }.map {
+                partition in
                 let name = TopicPartition(topic: topic.name, partition: partition.index)
                 return ReassignmentPlan.Partition(
                     partition: name, replicas: partition.replicas, byteCount: sizes[name]?.values.max() ?? 0)

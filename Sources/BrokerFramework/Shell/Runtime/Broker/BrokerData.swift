@@ -57,7 +57,7 @@ struct BrokerData: Sendable {
             flusher: flusher,
             fetchers: ReplicaFetchers(
                 self.config, metadata: metadata, flusher: flusher, threads: threads, world: world, logger: logger),
-            channels: channels, followers: threads.workers,
+            channels: channels, workers: threads.workers,
             routers: threads.areShared ? threads.workers : containment.threads, containment: containment, world: world,
             timers: threads.timers, logger: logger)
         let groupSettings = GroupSettings(config)

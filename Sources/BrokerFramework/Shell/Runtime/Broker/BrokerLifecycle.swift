@@ -114,8 +114,9 @@ final class BrokerLifecycle: Sendable {
     private func register() async throws(KafkaError) {
         let registration = registration.withLock { $0 }
         var answer = try await controller.submit(registration, within: timeoutMilliseconds)
-        // Kafka's controller waits for the end of the session that this broker had before it was killed.
-        let deadline = timers.deadline(afterMilliseconds: min(timeoutMilliseconds, sessionMilliseconds + 1000))
+        // The session that this broker had before must end first. It begins anew with each controller that takes over.
+        let deadline = timers.deadline(
+            afterMilliseconds: min(timeoutMilliseconds, sessionMilliseconds.multipliedCapped(by: 3)))
         while answer.errorCode == .duplicateBrokerRegistration, timers.now() < deadline {
             await timers.pause(milliseconds: 250)
             answer = try await controller.submit(registration, within: timeoutMilliseconds)
@@ -164,7 +165,9 @@ final class BrokerLifecycle: Sendable {
     private func beginBeat() {
         if isSuperseded { return }
         let gives = partitions.holdsUpOthers
-        if gives { logger.error("a log has failed, or has no room; others go on without this broker") }
+        if gives {
+            logger.error("a log has failed, has no room, or its disk does not answer; others go on without this broker")
+        }
         // A controller knows that its own node is there.
         guard gives || controller.standing != .active || !isServing else { return }
         guard !isBeating.exchange(true, ordering: .acquiring) else { return }

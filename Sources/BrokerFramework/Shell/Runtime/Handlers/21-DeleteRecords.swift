@@ -48,7 +48,7 @@ struct DeleteRecordsHandler: APIHandler {
             }
         }
         // The checkpoint waits for the disk.
-        if answers.deleted.isEmpty { return partitions.followers.run { [answers] in secure(answers, call) } }
+        if answers.deleted.isEmpty { return partitions.workers.run { [answers] in secure(answers, call) } }
         _ = partitions.timers.schedule(afterMilliseconds: pause) { [answers] in
             awaitFollowers(answers, until: deadline, pause: min(2 * pause, 200), call)
         }

@@ -49,37 +49,52 @@ extension DirectoryLogs {
         if !strays.isEmpty { try? directory.storage.synchronizeDirectory("") }
     }
 
-    /// Recovers every log, if the directory was not left in order. Answers those that may lack records.
+    /// Recovers every log, if the directory was not left in order; otherwise looks at the ends of those that have other replicas, which
+    /// would go by them. Answers the logs that may lack records.
     ///
     /// - Parameter isCurrent: false for a directory that the broker has not had last, such as a backup.
     package func recover(
-        _ image: MetadataImage, isCurrent: Bool = true, threads: any WorkThreads, progress: StartProgress,
+        _ image: MetadataImage, of broker: NodeID, isCurrent: Bool, threads: any WorkThreads, progress: StartProgress,
         configuration: @escaping @Sendable (TopicImage) -> LogConfiguration
     ) async -> [RecoveredLog] {
-        guard !opened.wasClean || !isCurrent else { return missing(image) }
-        let owned = state.withLock { $0.entries }.compactMap { partition, entry in
-            entry.leaves == nil ? image.topics[entry.topicID].map { (partition, $0) } : nil
+        let wasInOrder = opened.wasClean && isCurrent
+        let owned = state.withLock { $0.entries }.compactMap { name, entry -> (TopicPartition, TopicImage)? in
+            guard entry.leaves == nil, let topic = image.topics[entry.topicID] else { return nil }
+            return !wasInOrder || topic.partitions[Int(name.partition)].replicas.count > 1 ? (name, topic) : nil
         }.sorted { $0.0 < $1.0 }
-        if !owned.isEmpty { await recover(owned, threads: threads, progress: progress, configuration: configuration) }
-        return state.withLock { state in
-            owned.map { partition, topic in
-                let log = state.entries[partition]?.log
-                return RecoveredLog(
-                    topic.id, partition.partition,
-                    end: log.map { $0.end(at: $0.recovery.firstGap ?? $0.logEndOffset) } ?? .none)
+        if !owned.isEmpty {
+            if !wasInOrder {
+                logger.notice("recovering after an unclean stop", metadata: ["partitions": "\(owned.count)"])
             }
+            await recover(owned, threads: threads, progress: progress, configuration: configuration)
         }
+        let entries = state.withLock { $0.entries }
+        return (wasInOrder ? missing(image) : [])
+            + owned.compactMap { name, topic in
+                let end = entries[name]?.log.map { $0.end(at: $0.recovery.firstGap ?? $0.logEndOffset) } ?? .none
+                let partition = topic.partitions[Int(name.partition)]
+                let countedOn = partition.isr + partition.eligibleLeaderReplicas
+                // Where all depends on one other replica, the controller has to know who comes next.
+                let isTold =
+                    !wasInOrder || isShort(name, endingAt: end.offset)
+                    || countedOn.count <= 1 && !countedOn.contains(broker)
+                return isTold ? RecoveredLog(topic.id, name.partition, end: end) : nil
+            }
     }
 
-    /// The logs that had records when the broker stopped in order, and that somebody has taken away since.
+    /// Whether a log has less than when the broker stopped in order.
+    private func isShort(_ partition: TopicPartition, endingAt end: Offset) -> Bool {
+        guard let before = opened.recoveryPoints[partition], end < before else { return false }
+        logger.warning(
+            "a log has less than when the broker stopped; other replicas bring back what they have",
+            metadata: ["partition": "\(partition)", "offsets": "\(end..<before)"])
+        return true
+    }
+
+    /// The logs that somebody has taken away since.
     private func missing(_ image: MetadataImage) -> [RecoveredLog] {
         state.withLock { $0.outdated }.sorted().compactMap { partition in
-            guard opened.recoveryPoints[partition] ?? 0 > 0, let topic = image.topics[partition.topic] else {
-                return nil
-            }
-            logger.warning(
-                "a partition's directory is gone; other replicas bring back what they have",
-                metadata: ["partition": "\(partition)"])
+            guard let topic = image.topics[partition.topic], isShort(partition, endingAt: 0) else { return nil }
             return RecoveredLog(topic.id, partition.partition, end: .none)
         }
     }
@@ -88,7 +103,6 @@ extension DirectoryLogs {
         _ partitions: [(TopicPartition, TopicImage)], threads: any WorkThreads, progress: StartProgress,
         configuration: @escaping @Sendable (TopicImage) -> LogConfiguration
     ) async {
-        logger.notice("recovering after an unclean stop", metadata: ["partitions": "\(partitions.count)"])
         progress.recovering(partitions.count)
         // To look up a topic's configuration takes longer than to read a small log.
         let size = WorkSize.each(of: partitions.count)

@@ -39,8 +39,9 @@ package final class DirectoryLogs: Sendable {
         var deletedTopics: Set<TopicID> = []
         /// The policies that the checkpoints on the disk tell of.
         var checkpointedPolicies: Set<String> = []
-        /// Whether the checkpoints say that policies have judged what they are to judge anew.
-        var judgesAnew = false
+        /// Whether the checkpoints tell what a start must not believe: that policies have judged what they are to judge anew, or that a
+        /// log begins where it no longer does.
+        var needsCheckpoint = false
         /// The cluster's, if it is in this directory.
         var metadataLog: PartitionLog?
         /// No log is opened any more.
@@ -275,7 +276,7 @@ package final class DirectoryLogs: Sendable {
                     entry.cleaned.contains(where: { !unchanged.contains($0.key) })
                 else { continue }
                 state.entries[partition]?.cleaned = entry.cleaned.filter { unchanged.contains($0.key) }
-                state.judgesAnew = true
+                state.needsCheckpoint = true
             }
         }
     }
@@ -297,18 +298,22 @@ package final class DirectoryLogs: Sendable {
         try checkpointing.withLock { _ throws(StorageError) in try writeCheckpoints() }
     }
 
-    /// Writes the checkpoints if they would make a start take for judged what policies are to judge anew. May block.
+    /// Writes the checkpoints if they would mislead a start, once for all who ask meanwhile. May block.
     package func checkpointIfNeeded() throws(StorageError) {
-        guard state.withLock({ $0.judgesAnew }) else { return }
-        do { try checkpoint() } catch {
-            state.withLock { $0.judgesAnew = true }
-            throw error
+        try checkpointing.withLock { _ throws(StorageError) in
+            guard state.withLock({ $0.needsCheckpoint }) else { return }
+            do throws(StorageError) { try writeCheckpoints() } catch {
+                needCheckpoint()
+                throw error
+            }
         }
     }
 
+    func needCheckpoint() { state.withLock { $0.needsCheckpoint = true } }
+
     private func writeCheckpoints() throws(StorageError) {
         let (entries, outdated, metadataLog, policies) = state.withLock { state in
-            state.judgesAnew = false
+            state.needsCheckpoint = false
             return (state.entries, state.outdated, state.metadataLog, state.checkpointedPolicies)
         }
         var recovery: [TopicPartition: Offset] = [:]

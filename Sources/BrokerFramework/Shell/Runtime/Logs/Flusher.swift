@@ -7,8 +7,8 @@ internal import Synchronization
 /// Flushes partitions' logs to the disk, one flush for all appends that wait for it, and lets the partitions know.
 package final class Flusher: Sendable {
     private let workers: Workers
-    /// By partition: how far its next flush must go, 0 for no other. A partition with an entry has a flush under way.
-    private let pending = Mutex<[ObjectIdentifier: Offset]>([:])
+    /// By partition: how far its next flush must go, 0 for no other, and since when one is under way, in milliseconds.
+    private let pending = Mutex<[ObjectIdentifier: (end: Offset, since: Int64)]>([:])
 
     private let world: World
     /// How long flushes took.
@@ -24,19 +24,27 @@ package final class Flusher: Sendable {
         let key = ObjectIdentifier(partition)
         let begins = pending.withLock { pending in
             let begins = pending[key] == nil
-            pending[key] = max(pending[key] ?? 0, end)
+            pending[key] = (max(pending[key]?.end ?? 0, end), pending[key]?.since ?? world.monotonicMilliseconds)
             return begins
         }
         guard begins else { return }
-        let threads: any WorkThreads = partition.logs.threads ?? workers
-        threads.run { [self] in run(partition, key) }
+        threads(of: partition).run { [self] in run(partition, key) }
+    }
+
+    /// Where a partition's disk is waited for.
+    func threads(of partition: Partition) -> any WorkThreads { partition.logs.threads ?? workers }
+
+    /// Whether records wait for a flush that has been under way for so many milliseconds.
+    func hangs(_ partition: Partition, for milliseconds: Int64) -> Bool {
+        guard let since = pending.withLock({ $0[ObjectIdentifier(partition)]?.since }) else { return false }
+        return world.monotonicMilliseconds - since > milliseconds && partition.unflushedEnd != nil
     }
 
     private func run(_ partition: Partition, _ key: ObjectIdentifier) {
         while true {
             let end = pending.withLock { pending in
-                let end = pending[key] ?? 0
-                pending[key] = end > 0 ? 0 : nil
+                let end = pending[key]?.end ?? 0
+                pending[key] = end > 0 ? (0, world.monotonicMilliseconds) : nil
                 return end
             }
             guard end > 0 else { return }

@@ -203,14 +203,15 @@ package final class LogManager: Sendable {
         main.sweep(image) { self.chosen(by: $0) == nil && self.isReplica($1) }
         let isCurrent = image.brokers[owner.nodeID]?.epoch == main.opened.previousBrokerEpoch
         var lost = await main.recover(
-            image, isCurrent: isCurrent, threads: workers, progress: progress, configuration: configuration)
+            image, of: owner.nodeID, isCurrent: isCurrent, threads: workers, progress: progress,
+            configuration: configuration)
         let topics = Dictionary(grouping: image.topics.all) { chosen(by: $0) }
         for (name, topics) in topics {
             guard let name, let logs = try? logs(in: name) else { continue }
             let isPersistent = choice.providers.isPersistent(name) != false
             if isPersistent {
                 lost += await logs.recover(
-                    image, isCurrent: isCurrent, threads: logs.threads ?? workers, progress: progress,
+                    image, of: owner.nodeID, isCurrent: isCurrent, threads: logs.threads ?? workers, progress: progress,
                     configuration: configuration)
             }
             if isPersistent, logs.opened.wasClean { continue }

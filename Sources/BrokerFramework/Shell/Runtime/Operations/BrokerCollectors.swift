@@ -1,3 +1,6 @@
+import Synchronization
+import BrokerReplication
+import BrokerController
 import BrokerCommitLog
 import BrokerCoordinators
 import BrokerMetadata
@@ -60,6 +63,12 @@ struct BrokerCollectors: Sendable {
             topics[partition.topic.topic, default: Traffic()] += traffic
         }
         Self.add(total, [], to: &page)
+        page.add(.isrShrinks, total.isrShrinks)
+        page.add(.isrExpansions, total.isrExpansions)
+        let lags = all.flatMap { $0.state.withLock { $0.replica.lags } }.reduce(into: [NodeID: Int64]()) {
+            $0[$1.id, default: 0] += $1.recordCount
+        }
+        for (follower, lag) in lags.sorted(by: { $0.key < $1.key }) { page.add(.followerLag, of: ["\(follower)"], lag) }
         let limit = config.int("metrics.max.topics")
         let told = topics.sorted { $0.key < $1.key }.prefix(limit)
         for (topic, traffic) in told { Self.add(traffic, [topic], to: &page) }
@@ -86,6 +95,7 @@ struct BrokerCollectors: Sendable {
         var underReplicated = 0
         var underMinISR = 0
         var atMinISR = 0
+        var reassigning = 0
         var offline = 0
         var imbalanced = 0
     }
@@ -99,6 +109,7 @@ struct BrokerCollectors: Sendable {
         page.add(.underMinISRPartitions, tally.underMinISR)
         page.add(.partitionsUnderMinISR, tally.underMinISR)
         page.add(.partitionsAtMinISR, tally.atMinISR)
+        page.add(.reassigningPartitions, tally.reassigning)
         page.add(.uncleanElections, quorum.controller.uncleanElectionCount)
         let isActive = quorum.controller.standing == .active
         page.add(.activeControllers, isActive ? 1 : 0)
@@ -133,6 +144,7 @@ struct BrokerCollectors: Sendable {
                 if partition.leader != partition.replicas.first { tally.imbalanced += 1 }
                 guard partition.leader == node else { continue }
                 tally.led += 1
+                if partition.isBeingReassigned { tally.reassigning += 1 }
                 if partition.isr.count < partition.replicas.count { tally.underReplicated += 1 }
                 if partition.isr.count < minimum { tally.underMinISR += 1 }
                 if partition.isr.count == minimum, partition.replicas.count > minimum { tally.atMinISR += 1 }

@@ -30,6 +30,8 @@ package final class Partition: Sendable {
         /// The bytes that were appended since the high watermark moved.
         var uncommittedByteCount = 0
         var acknowledgements = Acknowledgements()
+        /// Where a follower's log began before each move that is not in the checkpoints yet.
+        var formerStarts: [Offset] = []
         var isGone = false
         /// Whether the topic let its partitioner choose until lately, and some records may still be on their way.
         var isSettling: Bool
@@ -44,7 +46,7 @@ package final class Partition: Sendable {
     let lane: SideLane
     /// Of what followers that are not in sync may have.
     let throttle: ReplicationThrottle
-    private let flusher: Flusher
+    let flusher: Flusher
     let world: World
     /// Held while another leader's records are written.
     let following = Mutex<Void>(())
@@ -119,6 +121,12 @@ package final class Partition: Sendable {
     /// Follows what the metadata says of the partition, which this broker leads.
     func assigned(_ image: PartitionImage) {
         let before = leaderEpoch
+        state.withLock { state in
+            guard image.partitionEpoch > state.replica.partition.partitionEpoch else { return }
+            let isr = state.replica.partition.isr
+            if !isr.allSatisfy(image.isr.contains) { state.traffic.isrShrinks &+= 1 }
+            if !image.isr.allSatisfy(isr.contains) { state.traffic.isrExpansions &+= 1 }
+        }
         _ = tell { $0.assigned(image, at: world.monotonicMilliseconds) }
         guard image.leaderEpoch != before else { return }
         noteEpoch()

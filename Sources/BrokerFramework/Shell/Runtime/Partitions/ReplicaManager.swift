@@ -59,8 +59,8 @@ package final class ReplicaManager: Sendable {
     let channels: BrokerChannels
     let handover = Handover()
     private let throttle: ReplicationThrottle
-    /// Where the logs of followers are opened.
-    let followers: any WorkThreads
+    /// For what waits for the disk.
+    let workers: any WorkThreads
     /// Whether this broker leads what it is said to lead.
     let isLeading = Atomic(false)
     /// Whether this broker copies what others lead.
@@ -79,7 +79,7 @@ package final class ReplicaManager: Sendable {
     package init(
         metadata: MetadataCache, nodeID: NodeID, storages: LogManager, config: LiveBrokerConfig,
         codecs: CodecRegistry, flusher: Flusher, fetchers: ReplicaFetchers, channels: BrokerChannels,
-        followers: any WorkThreads, routers: any WorkThreads, containment: PluginContainment, world: World,
+        workers: any WorkThreads, routers: any WorkThreads, containment: PluginContainment, world: World,
         timers: Timers, logger: Logger
     ) {
         self.metadata = metadata
@@ -95,7 +95,7 @@ package final class ReplicaManager: Sendable {
         self.fetchers = fetchers
         self.channels = channels
         throttle = ReplicationThrottle("leader.replication.throttled.rate", config, world: world)
-        self.followers = followers
+        self.workers = workers
         self.routers = routers
         elsewhere = TopicStorages(storages)
     }

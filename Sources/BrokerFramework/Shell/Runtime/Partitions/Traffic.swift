@@ -11,6 +11,9 @@ package struct Traffic: Hashable, Sendable {
     package var fetchRequests: UInt64 = 0
     /// Through this broker's fault, not the consumer's.
     package var failedFetchRequests: UInt64 = 0
+    /// How often replicas fell out of sync, and how often they came back.
+    package var isrShrinks: UInt64 = 0
+    package var isrExpansions: UInt64 = 0
 
     package init() {}
 
@@ -23,5 +26,7 @@ package struct Traffic: Hashable, Sendable {
         left.misplacedRecords &+= right.misplacedRecords
         left.fetchRequests &+= right.fetchRequests
         left.failedFetchRequests &+= right.failedFetchRequests
+        left.isrShrinks &+= right.isrShrinks
+        left.isrExpansions &+= right.isrExpansions
     }
 }

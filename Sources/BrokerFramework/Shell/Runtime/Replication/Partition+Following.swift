@@ -14,6 +14,7 @@ extension Partition {
         var log: LogEnd
         /// The epoch of the leader that is followed.
         var leaderEpoch: LeaderEpoch
+        /// Also after a crash.
         var logStartOffset: Offset
     }
 
@@ -43,10 +44,12 @@ extension Partition {
 
     /// What the leader is to be told of this replica; nil if it follows nobody any more, or could take nothing.
     var followedEnd: FollowedEnd? {
-        let (epoch, isGone) = state.withLock { ($0.replica.partition.leaderEpoch, $0.isGone) }
+        let (epoch, isGone, start) = state.withLock {
+            ($0.replica.partition.leaderEpoch, $0.isGone, $0.formerStarts.first)
+        }
         guard !isGone, log.failure == nil else { return nil }
         return FollowedEnd(
-            log: log.end(at: log.logEndOffset), leaderEpoch: epoch, logStartOffset: log.logStartOffset)
+            log: log.end(at: log.logEndOffset), leaderEpoch: epoch, logStartOffset: start ?? log.logStartOffset)
     }
 
     /// Appends what the leader has sent from this log's end on. Answers whether it has to be flushed before the leader may
@@ -59,7 +62,7 @@ extension Partition {
             if records.readableBytes > 0 {
                 // The leader's log may begin within a batch, which comes as a whole.
                 if let first = try? RecordBatch(records).header, first.baseOffset < asked.log.offset,
-                    asked.logStartOffset == asked.log.offset
+                    log.logStartOffset == asked.log.offset
                 {
                     try log.truncateFullyAndStart(at: first.baseOffset, now: world.wallTime())
                 }
@@ -70,10 +73,23 @@ extension Partition {
             }
             tell { $0.learned(highWatermark: highWatermark) }
             if logStartOffset > log.logStartOffset, logStartOffset <= log.highWatermark {
-                try log.advanceLogStart(to: logStartOffset)
+                try advanceStart(to: logStartOffset)
             }
             return mustFlush
         } ?? false
+    }
+
+    /// The leader hears of it when the checkpoints have it; records go on coming meanwhile.
+    private func advanceStart(to offset: Offset) throws(LogError) {
+        let former = log.logStartOffset
+        try log.advanceLogStart(to: offset)
+        state.withLock { $0.formerStarts.append(former) }
+        logs.needCheckpoint()
+        flusher.threads(of: self).run { [self] in
+            // What fails is tried again each second, and told then. To delete is how a full disk gets room.
+            try? logs.checkpointIfNeeded()
+            _ = state.withLock { $0.formerStarts.removeFirst() }
+        }
     }
 
     /// Cuts what the leader does not have: its log has the last epoch of this one only up to `end`. May block.

@@ -35,11 +35,15 @@ extension ReplicaManager {
             "\(count) are behind their leaders; 'broker cluster describe' tells which.")
     }
 
-    /// Whether others wait for a log here that has failed or has no room, though they can do without it.
+    /// Whether others wait for a log here that has failed, has no room or hangs, though they can do without it.
     var holdsUpOthers: Bool {
         let (now, image) = (world.wallTime(), metadata.image)
         // A log in a storage of the topic's choice is held while it is written to, which may take forever.
-        let failed = all.filter { $0.logs.threads == nil && $0.log.hasFailed(within: Self.memoryOfFailures, at: now) }
+        let failed = all.filter {
+            $0.logs.threads == nil
+                && ($0.flusher.hangs($0, for: Self.longestFlush)
+                    || $0.log.hasFailed(within: Self.memoryOfFailures, at: now))
+        }
         let unopenable = state.withLock { $0.unopenable }.filter {
             image.topics[$0.topic].flatMap(elsewhere.threads) == nil
         }
@@ -53,6 +57,8 @@ extension ReplicaManager {
 
     /// In milliseconds: longer than from one look to the next.
     private static let memoryOfFailures: Int64 = 5000
+    /// In milliseconds: half of what producers wait as a rule.
+    private static let longestFlush: Int64 = 15_000
 
     private func isFollowed(_ partition: PartitionImage) -> Bool {
         partition.leader != -1 && partition.leader != nodeID && partition.replicas.contains(nodeID)
@@ -66,7 +72,7 @@ extension ReplicaManager {
         }
         guard topic.partitions.contains(where: isFollowed) else { return }
         // Their logs are opened.
-        followers.run { [self] in
+        workers.run { [self] in
             if let newest = metadata.image.topics[topic.id] { copy(newest) }
         }
     }

@@ -22,6 +22,8 @@ package final class Dispatcher: FrameHandler {
     /// Nil where everybody may do everything.
     let audit: AuditLog?
     let complaints: RateLimit
+    /// A node that is turned away asks again and again.
+    private let refusals: RateLimit
     private let whenDisconnected: @Sendable (Peer) -> Void
     private let interceptor: (any RequestInterceptor)?
     private let threads: any WorkThreads
@@ -40,6 +42,7 @@ package final class Dispatcher: FrameHandler {
         self.logger = logger
         audit = authorizer.allowsEverything ? nil : AuditLog(world: world, logger: logger)
         complaints = RateLimit(10, world)
+        refusals = RateLimit(1, perMilliseconds: 10_000, world)
         self.whenDisconnected = whenDisconnected
         self.interceptor = interceptor
         self.threads = threads
@@ -102,7 +105,7 @@ package final class Dispatcher: FrameHandler {
         guard let code = codes.first(where: { isOfNode && !usual.contains($0) || $0 == .inconsistentClusterId }) else {
             return
         }
-        complaints.log(
+        refusals.log(
             .warning, "another node is refused", ["api": "\(key.name)", "error": "\(code)", "node": "\(peer.host)"],
             to: logger)
     }

@@ -40,7 +40,7 @@ extension ReplicaManager {
         let changed = delta.changedTopics.compactMap { image.topics[$0] }.filter { topic in
             TopicName.owner(ofIntake: topic.name) != nil || image.topics[TopicName.intake(of: topic.id)] != nil
         }
-        if !changed.isEmpty { followers.run { for topic in changed { self.resumeRouting(topic, image) } } }
+        if !changed.isEmpty { workers.run { for topic in changed { self.resumeRouting(topic, image) } } }
     }
 
     /// May block.
