@@ -23,7 +23,7 @@ templates: setup
 	Scripts/test.sh templates
 
 interop: setup
-	Scripts/test.sh interop
+	Scripts/test.sh interop alone
 
 # Lives of a broker's directory, with every fault there is: LIVES of them, from the seed FIRST on.
 simulate: export SWIFT_DETERMINISTIC_HASHING = 1

@@ -6,6 +6,8 @@ options=(
     -Xswiftc -static-executable
     # What the tests of the debug build look for is not looked for again on the way of every request.
     -Xswiftc -enforce-exclusivity=unchecked
+    # A type that is made from its name at run time looks through all conformances of the executable: a third of a start.
+    -Xswiftc -Xfrontend -Xswiftc -disable-concrete-type-metadata-mangled-name-accessors
 )
 if [ "$(uname)" = Linux ]; then
     # A static executable registers its unwinding tables, and sorts all of them when its first thread ends: 100 ms. With an

@@ -37,6 +37,8 @@ set -e
 if ! getent passwd broker >/dev/null; then
     useradd --system --no-create-home --home-dir /var/lib/broker --shell /usr/sbin/nologin broker
 fi
+# It may get passwords.
+if [ -z "$2" ]; then chgrp broker /etc/broker/server.properties && chmod 640 /etc/broker/server.properties; fi
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload
     # An upgrade is a restart in order; the first start is for whoever has looked at the configuration.

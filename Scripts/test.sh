@@ -24,9 +24,9 @@ units() {
     rm -f "$log"
 }
 
-# Lives of a log directory, with every fault there is.
+# Lives of log directories and of clusters, with every fault there is.
 lives() {
-    SWIFT_DETERMINISTIC_HASHING=1 BROKER_LIFE_COUNT=400 BROKER_CLUSTER_COUNT=100 swift test --disable-xctest \
+    SWIFT_DETERMINISTIC_HASHING=1 BROKER_LIFE_COUNT=400 BROKER_CLUSTER_COUNT=200 swift test --disable-xctest \
         --filter 'BrokerRuntimeTests.(Cluster)?LifeTests'
 }
 
@@ -42,15 +42,17 @@ docs() {
     Tests/Documentation/run.sh
 }
 
-# Real clients against the broker.
-interop() {
+clients() {
     Scripts/setup.sh tests
     swift build --product broker
-    BROKER="$(swift build --show-bin-path)/broker"
-    export BROKER
-    .venv/bin/pytest -q -n 2 -m 'not alone' Tests/Interop
-    .venv/bin/pytest -q -m alone Tests/Interop
+    BROKER="$(swift build --show-bin-path)/broker" .venv/bin/pytest -q "$@" Tests/Interop
 }
+
+# Real clients against the broker.
+interop() { clients -n 2 -m 'not alone'; }
+
+# Those of them that need the machine for themselves.
+alone() { clients -m alone; }
 
 # What requests cost, in instructions of the static executable.
 cost() {
@@ -72,10 +74,19 @@ fuzz() {
     Tests/Fuzz/run.sh "${FUZZ_SECONDS:-10}"
 }
 
-[ $# -gt 0 ] || set -- lint units lives templates docs interop cost packages fuzz
+if [ $# -eq 0 ]; then
+    set -- lint units lives templates docs interop cost packages fuzz alone
+    # The static executable is built in the time that the other parts leave. If that fails, `cost` does it again, and says why.
+    swift package resolve
+    set -m
+    nice -n 19 Scripts/dist.sh </dev/null >/dev/null 2>&1 &
+    set +m
+    trap 'kill -- -$! 2>/dev/null || true' EXIT
+fi
 for part in "$@"; do
     printf '\n== %s\n' "$part" >&2
     begun=$SECONDS
+    if [ "$part" = cost ]; then wait && trap - EXIT; fi
     # What it exports is not for the next.
     ("$part")
     printf '== %s passed in %s s\n' "$part" $((SECONDS - begun)) >&2

@@ -113,6 +113,16 @@ struct ClusterAclsTests {
         #expect(result("User:a") == [.denied])
     }
 
+    @Test func `that there is no ACL counts only when they are known`() {
+        var configuration = ClusterAcls.Configuration()
+        configuration.allowsWithoutAcl = true
+        let authorizer = ClusterAcls(configuration)
+        let stranger = RequestContext(principal: "User:a", host: "", listener: "", clientID: nil)
+        #expect(authorizer.authorize([.cluster(.clusterAction)], for: stranger) == [.denied])
+        authorizer.aclsChanged(adding: [], removing: [])
+        #expect(authorizer.authorize([.cluster(.clusterAction)], for: stranger) == [.allowed])
+    }
+
     @Test func `two spellings of one letter are two users`() throws {
         let authorizer = ClusterAcls()
         authorizer.aclsChanged(

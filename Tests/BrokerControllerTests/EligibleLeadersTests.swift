@@ -91,6 +91,22 @@ struct EligibleLeadersTests {
         #expect(try partition(cluster).leader == 2)
     }
 
+    @Test func `replicas that have run all the time tell their ends by registering again`() throws {
+        var cluster = try cluster(least: 1)
+        for broker: NodeID in [3, 2, 1] { try cluster.commit(cluster.controller.fence(broker)) }
+        for broker: NodeID in [3, 2] { try register(broker, end: nil, &cluster) }
+        try register(1, end: LogEnd(epoch: 0, offset: 3), isDamaged: true, &cluster)
+        for (broker, end): (NodeID, Offset) in [(2, 5), (3, 9)] {
+            #expect(try partition(cluster).awaitsLogEnd(of: broker))
+            var request = BrokerRegistrationRequest(brokerID: broker, incarnationID: id(900))
+            request.logs = [RecoveredLog(try cluster.topic("t").id, 0, end: LogEnd(epoch: 0, offset: end))]
+            _ = try cluster.decide { controller, random in
+                request.decide(DecisionInput(controller, .broker), using: &random)
+            }
+        }
+        #expect(try partition(cluster).leader == 3)
+    }
+
     @Test func `a partition that two replicas know to be empty does not wait for the third`() throws {
         var cluster = try cluster(least: 1)
         for broker: NodeID in [3, 2, 1] { try cluster.commit(cluster.controller.fence(broker)) }

@@ -1,3 +1,5 @@
+import Foundation
+import BrokerPluginAPI
 import BrokerNetwork
 import BrokerTestKit
 import NIOCore
@@ -67,6 +69,34 @@ struct LimitTests {
             }
             // 4 MB wait for the socket at most; the rest lies in the system's buffers.
             #expect(ahead.load(ordering: .relaxed) < 24 << 20)
+        }
+    }
+
+    @Test func `bytes and ranges of files stay in order when the socket takes only some of them`() async throws {
+        let file = try #require(tmpfile())
+        defer { fclose(file) }
+        let content = (0..<300_000).map { UInt8($0 % 251) }
+        fwrite(content, 1, content.count, file)
+        fflush(file)
+        let descriptor = StorageDescriptor(number: fileno(file)) { _ in }
+        let handler = TestHandler { frame, _, reply in
+            let count = Int(String(buffer: frame)) ?? 0
+            let region = StorageRegion(descriptor: descriptor, offset: 7, count: count)
+            reply.send(
+                OutboundFrame(
+                    ByteBuffer(integer: Int32(2 * count)),
+                    [.region(region), .bytes(ByteBuffer(bytes: content[..<count]))]))
+        }
+        try await withServer(handler, .test(maximumUnanswered: 1000, sendBuffer: 32 << 10)) { _, port in
+            let connection = try await RawConnection.open(port: port)
+            for counts in [[1, 290_000, 2], [40_000, 3, 50_000, 200_000, 4], [5]] {
+                try await connection.send(
+                    counts.reduce(into: ByteBuffer()) { $0.writeImmutableBuffer(framed("\($1)")) })
+                for count in counts {
+                    let answer = await connection.frame()
+                    #expect(answer == ByteBuffer(bytes: content[7..<7 + count] + content[..<count]))
+                }
+            }
         }
     }
 

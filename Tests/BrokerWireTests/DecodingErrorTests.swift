@@ -44,6 +44,14 @@ import Testing
         #expect(error?.field == "Groups")
     }
 
+    @Test(arguments: [(249, false), (30_000, true)])
+    func `a name that no topic can have counts for each of its partitions`(length: Int, isRefused: Bool) throws {
+        let topic = DescribeProducersRequest.TopicRequest(
+            name: String(repeating: "a", count: length), partitionIndexes: Array(0..<5000))
+        let frame = try DescribeProducersRequest(topics: [topic]).encode(version: 0)
+        #expect(((try? DescribeProducersRequest.decode(frame, version: 0)) == nil) == isRefused)
+    }
+
     @Test func `lengths below null, and null where it is not allowed`() {
         #expect(failure(MetadataRequest.self, 1, "fffffffe")?.reason == .negativeLength(-2))
         #expect(failure(MetadataRequest.self, 0, "ffffffff")?.reason == .unexpectedNull)

@@ -70,6 +70,8 @@ def test_the_last_leader_that_has_lost_its_log_takes_nothing_from_the_others(clu
     start_together(cluster.values())
     in_sync(cluster)
     assert [value for value, _ in read(cluster, "t", 10)] == list(range(10))
+    until(lambda: len({b"".join(file.read_bytes() for file in sorted(node.data.glob("t-0/*.log"))) for node in cluster.values()}) == 1,
+          what="equal replicas")
 
 
 def test_a_voter_with_an_empty_disk_does_not_elect_one_that_is_behind(cluster):  # noqa: F811

@@ -97,6 +97,7 @@ def wrong(issuer):
         "of the future": issuer.token("alice", nbf=now + 600),
         "without a user": issuer.token("alice", sub=None),
         "nonsense": "x",
+        "with a number too large in its header": issuer.token("alice", {"alg": "RS512", "kid": "one", "x": 1e19}),
     }
 
 

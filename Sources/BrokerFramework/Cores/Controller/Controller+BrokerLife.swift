@@ -25,9 +25,7 @@ extension Controller {
         if isCaughtUp { planner.live.insert(broker.id) } else { planner.live.remove(broker.id) }
         var records: [MetadataRecord] = [.registerBroker(broker.record)]
         if isCaughtUp { records.append(change(of: broker, isFenced: false)) }
-        let logs = Dictionary(recovered.map { (Replica(topic: $0.topic, partition: $0.partition), $0) }) { first, _ in
-            first
-        }
+        let logs = Self.byReplica(recovered)
         records += partitionChanges { topic, number, partition in
             guard partition.replicas.contains(broker.id) else { return nil }
             if let log = logs[Replica(topic: topic.id, partition: number)] {
@@ -41,6 +39,10 @@ extension Controller {
     private struct Replica: Hashable {
         var topic: TopicID
         var partition: PartitionIndex
+    }
+
+    private static func byReplica(_ logs: [RecoveredLog]) -> [Replica: RecoveredLog] {
+        Dictionary(logs.map { (Replica(topic: $0.topic, partition: $0.partition), $0) }) { first, _ in first }
     }
 
     /// The records that `change` asks for, for each partition there is, in the order of the topics' ids.
@@ -123,15 +125,21 @@ extension Controller {
         return nil
     }
 
+    /// Decides what comes of it that a broker tells, while it runs, where logs end that an election waits for.
+    fileprivate func hear(_ logs: [RecoveredLog], from broker: NodeID) -> [MetadataRecord] {
+        let planner = PartitionPlanner(self)
+        let logs = Self.byReplica(logs)
+        return partitionChanges { topic, number, partition in
+            guard partition.awaitsLogEnd(of: broker), let log = logs[Replica(topic: topic.id, partition: number)] else {
+                return nil
+            }
+            return planner.withdrawal(of: broker, from: number, of: topic, leaving: log)
+        }
+    }
+
     /// The logs that a broker may have lost records of: those it tells, or all if it did not stop in order.
     fileprivate func recovered(by request: BrokerRegistrationRequest) -> [RecoveredLog] {
-        let told = (request.recovered ?? []).flatMap { topic in
-            topic.partitions.map {
-                RecoveredLog(
-                    topic.topicID, $0.partitionIndex,
-                    end: LogEnd(epoch: $0.leaderEpoch, offset: $0.endOffset))
-            }
-        }
+        let told = request.logs
         guard image.brokers[request.brokerID]?.epoch != request.previousBrokerEpoch else {
             return told
         }
@@ -146,11 +154,34 @@ extension Controller {
 }
 
 extension BrokerRegistrationRequest: ControllerCommand {
+    /// The logs whose ends it tells.
+    package var logs: [RecoveredLog] {
+        get {
+            (recovered ?? []).flatMap { topic in
+                topic.partitions.map {
+                    RecoveredLog(
+                        topic.topicID, $0.partitionIndex, end: LogEnd(epoch: $0.leaderEpoch, offset: $0.endOffset))
+                }
+            }
+        }
+        set {
+            recovered = Dictionary(grouping: newValue, by: \.topic).map { topic, logs in
+                .init(
+                    topicID: topic,
+                    partitions: logs.map {
+                        .init(partitionIndex: $0.partition, leaderEpoch: $0.end.epoch, endOffset: $0.end.offset)
+                    })
+            }
+        }
+    }
+
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
         let known = input.controller.image.brokers[brokerID]
         if let known, known.incarnation == incarnationID {
-            // Asked for again, since the answer did not arrive.
-            return Decision(reply: BrokerRegistrationResponse(brokerEpoch: known.epoch))
+            // Asked for again, since the answer did not arrive, or to tell more.
+            return Decision(
+                records: input.controller.hear(logs, from: brokerID),
+                reply: BrokerRegistrationResponse(brokerEpoch: known.epoch))
         }
         if let refusal = input.controller.refusal(of: self, isLocal: input.context.isLocal) {
             return Decision(reply: BrokerRegistrationResponse(errorCode: refusal))

@@ -25,7 +25,8 @@ extension Controller {
             if partition.eligibleLeaderReplicas.contains(broker.id)
                 || partition.isr.isEmpty && partition.replicas.contains(broker.id)
             {
-                return planner.change(number, of: topic, fallen: FallenReplica(broker.id, logEnd: .none))
+                return planner.change(
+                    number, of: topic, fallen: FallenReplica(broker.id, logEnd: .none), isDamaged: true)
             }
             return partition.isr.contains(broker.id) ? planner.withdrawal(of: broker.id, from: number, of: topic) : nil
         }

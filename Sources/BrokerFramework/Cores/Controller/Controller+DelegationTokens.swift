@@ -31,6 +31,9 @@ extension Controller {
             throw KafkaError(.delegationTokenAuthorizationFailed, "Not authorized.")
         }
         let renewers = request.renewers.map { "\($0.principalType):\($0.principalName)" }
+        guard (renewers + [owner]).reduce(0, { $0 + $1.utf8.count }) <= 4096 else {
+            throw KafkaError(.invalidRequest, "Owner and renewers may have 4096 bytes together: every node keeps them.")
+        }
         for principal in renewers + [owner] {
             guard PrincipalName.parts(of: principal).type == "User", PrincipalName.problem(with: principal) == nil
             else {
@@ -48,7 +51,8 @@ extension Controller {
             tokenID: KafkaUUID.random(using: &generator).description)
         return Decision(
             records: tokens.filter { $0.isOver(at: now) }.map(\.removal) + [.delegationToken(token)],
-            reply: CreateDelegationTokenResponse(token, secret: secrets.secret(of: token.tokenID)))
+            reply: CreateDelegationTokenResponse(
+                token, secret: secrets.secret(of: token.tokenID), version: context.version))
     }
 
     private var usualTokenPeriod: Int64 { settings.config.long("delegation.token.expiry.time.ms") }
@@ -128,8 +132,9 @@ extension DelegationTokenRecord {
 }
 
 extension CreateDelegationTokenResponse {
-    fileprivate init(_ token: DelegationTokenRecord, secret: [UInt8]) {
-        let (owner, requester) = (PrincipalName.parts(of: token.owner), PrincipalName.parts(of: token.requester))
+    fileprivate init(_ token: DelegationTokenRecord, secret: [UInt8], version: Int16) {
+        let owner = PrincipalName.parts(of: token.owner)
+        let requester = version >= 3 ? PrincipalName.parts(of: token.requester) : (type: "", name: "")
         self.init(
             principalType: owner.type, principalName: owner.name, tokenRequesterPrincipalType: requester.type,
             tokenRequesterPrincipalName: requester.name, issueTimestampMs: token.issueTimestamp,

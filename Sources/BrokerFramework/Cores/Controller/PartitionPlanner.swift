@@ -1,5 +1,5 @@
+package import BrokerModel
 import BrokerMetadata
-import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
@@ -80,7 +80,10 @@ struct PartitionPlanner {
         }
         // An epoch that never was is damage, and makes no log the newest.
         let end = log.map { $0.end.epoch > partition.leaderEpoch ? LogEnd(epoch: -1, offset: $0.end.offset) : $0.end }
-        let wasCountedOn = partition.isr.contains(broker) || partition.eligibleLeaderReplicas.contains(broker)
+        // A storage of the topic's choice may be meant to forget.
+        let wasCountedOn =
+            (partition.isr + partition.eligibleLeaderReplicas).contains(broker)
+            && image.config(of: ConfigResource(.topic, topic.name))["storage"] == nil
         return change(
             number, of: topic, fallen: end.map { FallenReplica(broker, logEnd: $0) },
             isDamaged: isDamaged && wasCountedOn
@@ -166,10 +169,10 @@ struct PartitionPlanner {
     /// known to go further. Nobody while one that may have much more is still to be heard.
     private func heirs(of last: NodeID?, in partition: PartitionImage) -> [NodeID] {
         let others = partition.replicas.filter { $0 != last && image.brokers[$0] != nil }
-        let heard = others.filter { live.contains($0) || partition.logEnd(of: $0) != nil }
         guard let last else {
-            return heard == others && !partition.fallenReplicas.isEmpty ? partition.longest(of: heard) : []
+            return others.allSatisfy { partition.logEnd(of: $0) != nil } ? partition.longest(of: others) : []
         }
+        let heard = others.filter { live.contains($0) || partition.logEnd(of: $0) != nil }
         guard let end = partition.logEnd(of: last), end != .unknown else { return [last] }
         // That there never was a record needs a witness.
         return end == .none && heard.isEmpty && !others.isEmpty ? [] : partition.longest(of: [last] + heard)
@@ -182,6 +185,12 @@ extension PartitionImage {
 
     var replicasBeforeReassignment: [NodeID] { replicas.filter { !addingReplicas.contains($0) } }
     var replicasAfterReassignment: [NodeID] { replicas.filter { !removingReplicas.contains($0) } }
+
+    /// Whether nobody can be elected before a replica has told where its log ends.
+    package func awaitsLogEnd(of replica: NodeID) -> Bool {
+        isr.isEmpty && eligibleLeaderReplicas.isEmpty && !fallenReplicas.isEmpty && replicas.contains(replica)
+            && logEnd(of: replica) == nil
+    }
 
     /// Where a replica's log ended when its broker came back; nil if it has not told.
     fileprivate func logEnd(of replica: NodeID) -> LogEnd? { fallenReplicas.first { $0.id == replica }?.logEnd }

@@ -11,8 +11,8 @@ package struct WebSocketDoor: Sendable {
     /// Takes over its connection, which reads and writes a `ByteBuffer` for each message from then on.
     package var opened: @Sendable (HTTPRequest, any Channel) -> EventLoopFuture<Void>
 
-    /// Of what a client sends, in bytes.
-    private static let maximumMessageByteCount = 4 << 20
+    /// Of what a client sends, in bytes: a record of the usual largest size fits. Strangers may send as much.
+    private static let maximumMessageByteCount = 1088 << 10
 
     package init(
         admits: @escaping @Sendable (HTTPRequest) -> Bool,

@@ -50,6 +50,10 @@ final class ConnectionHandler: ChannelInboundHandler {
     private var isWaitingForTurn = false
     /// The event loop, while frames of a client that has left are still to be carried out.
     private var restLoop: (any EventLoop)?
+    /// Nil where something stands between this handler and the socket.
+    private let socket: PlainSocket?
+    /// How many writes wait in the channel, as far as they are watched: all of them where there is a `socket`.
+    private var queuedCount = 0
     private var needsFlush = false
     /// Short answers that go out together: as one write, and one record of TLS.
     private var gathered: ByteBuffer?
@@ -67,7 +71,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     ///   - identify: says who a client is that has shown what its listener wants to see; nil if it is not to be served.
     init(
         id: UInt64, session: Session, security: ListenerSecurity, encryption: (any TLSEndpoint)?,
-        handshake: HandshakeTurn?,
+        handshake: HandshakeTurn?, socket: PlainSocket?,
         identify: @escaping (AuthenticationContext) -> String?, handler: any FrameHandler,
         limits: ConnectionLimits, budget: InFlightBudget,
         halfReadBudget: InFlightBudget, strangerBudget: InFlightBudget, untakenBudget: InFlightBudget, turns: LoopTurns,
@@ -78,6 +82,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         self.encryption = encryption
         isEncrypted = encryption != nil
         self.handshake = handshake
+        self.socket = socket
         turnedAway = security.turnedAway
         login = session.facts.securityProtocol.usesSASL ? security.logins.map(ConnectionLogin.init) : nil
         self.identify = identify
@@ -379,16 +384,15 @@ final class ConnectionHandler: ChannelInboundHandler {
     }
 
     private func write(_ frame: OutboundFrame, _ context: ChannelHandlerContext) {
-        needsFlush = true
         if frame.rest.isEmpty, frame.head.readableBytes + (gathered?.readableBytes ?? 0) <= Self.gatheredByteCount {
             if gathered?.writeImmutableBuffer(frame.head) == nil { gathered = frame.head }
             return
         }
         writeGathered(context)
-        write(frame.head, context)
-        for piece in frame.rest {
+        write(frame.head, isLast: frame.rest.isEmpty, context)
+        for (index, piece) in frame.rest.enumerated() {
             switch piece {
-            case .bytes(let bytes): write(bytes, context)
+            case .bytes(let bytes): write(bytes, isLast: index == frame.rest.count - 1, context)
             case .region(let region): write(region, context)
             }
         }
@@ -398,16 +402,30 @@ final class ConnectionHandler: ChannelInboundHandler {
         if let bytes = gathered.take() { write(bytes, context) }
     }
 
-    private func write(_ bytes: ByteBuffer, _ context: ChannelHandlerContext) {
-        if bytes.readableBytes > UntakenAnswers.small { return writeLarge(bytes, context) }
-        context.write(wrapOutboundOut(.byteBuffer(bytes)), promise: nil)
+    private func write(_ bytes: ByteBuffer, isLast: Bool = true, _ context: ChannelHandlerContext) {
+        let sent = queuedCount == 0 ? socket?.send(bytes, isLast: isLast) ?? 0 : 0
+        guard sent < bytes.readableBytes else { return }
+        var rest = bytes
+        rest.moveReaderIndex(forwardBy: sent)
+        // The part that is left holds all of the memory.
+        let held = bytes.readableBytes > UntakenAnswers.small ? bytes.readableBytes : 0
+        if held > 0 {
+            guard untaken.mayAdd(held) else { return context.close(promise: nil) }
+            if untaken.add(held) { watchUntaken() }
+        } else if socket == nil {
+            needsFlush = true
+            return context.write(wrapOutboundOut(.byteBuffer(rest)), promise: nil)
+        }
+        queue(.byteBuffer(rest), context) { [self] in untaken.remove(held) }
     }
 
-    private func writeLarge(_ bytes: ByteBuffer, _ context: ChannelHandlerContext) {
-        guard let bound, untaken.mayAdd(bytes.readableBytes) else { return context.close(promise: nil) }
-        if untaken.add(bytes.readableBytes) { watchUntaken() }
-        context.write(wrapOutboundOut(.byteBuffer(bytes))).whenComplete { _ in
-            bound.value.untaken.remove(bytes.readableBytes)
+    /// Leaves something to the channel. `done` is called when it is sent, or never will be.
+    private func queue(_ data: IOData, _ context: ChannelHandlerContext, done: @escaping () -> Void) {
+        needsFlush = true
+        queuedCount += 1
+        context.write(wrapOutboundOut(data)).assumeIsolated().whenComplete { [self] _ in
+            queuedCount -= 1
+            done()
         }
     }
 
@@ -430,21 +448,22 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     /// By sendfile, unless the bytes are encrypted on their way: see `RegionReader`.
     private func write(_ region: StorageRegion, _ context: ChannelHandlerContext) {
+        let sent = queuedCount == 0 ? socket?.send(region) ?? 0 : 0
+        guard sent < region.count else { return }
         // The descriptor belongs to the region, so NIO's handle on it must be emptied, not closed, when it is sent.
         let handle = NIOFileHandle(_deprecatedTakingOwnershipOfDescriptor: region.descriptor.number)
         let file = FileRegion(
-            fileHandle: handle, readerIndex: Int(region.offset), endIndex: Int(region.offset) + region.count)
-        context.write(wrapOutboundOut(.fileRegion(file))).whenComplete { _ in
+            fileHandle: handle, readerIndex: Int(region.offset) + sent, endIndex: Int(region.offset) + region.count)
+        queue(.fileRegion(file), context) {
             _ = try? handle.takeDescriptorOwnership()
             withExtendedLifetime(region) {}
         }
     }
 
     private func flushIfNeeded() {
-        guard needsFlush, let context else { return }
-        needsFlush = false
+        guard let context else { return }
         writeGathered(context)
-        context.flush()
+        if exchange(&needsFlush, with: false) { context.flush() }
     }
 
     private func closeAfterFlush(_ context: ChannelHandlerContext) {
@@ -452,8 +471,8 @@ final class ConnectionHandler: ChannelInboundHandler {
         // A connection that is not active yet has nothing to flush, and no flush would end.
         guard context.channel.isActive else { return context.close(promise: nil) }
         let bound = NIOLoopBound(context, eventLoop: context.eventLoop)
-        needsFlush = false
         writeGathered(context)
+        needsFlush = false
         context.writeAndFlush(wrapOutboundOut(.byteBuffer(ByteBuffer()))).whenComplete { _ in
             bound.value.close(promise: nil)
         }

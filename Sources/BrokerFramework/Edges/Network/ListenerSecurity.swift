@@ -35,11 +35,14 @@ package struct LoginProgress: Sendable {
         package var server: any SASLServer
         /// Whether its messages come without a request around them, as after SaslHandshake in version 0.
         package var isBare: Bool
+        /// In monotonic milliseconds.
+        package var deadline: Int64
 
-        package init(mechanism: String, server: any SASLServer, isBare: Bool) {
+        package init(mechanism: String, server: any SASLServer, isBare: Bool, deadline: Int64) {
             self.mechanism = mechanism
             self.server = server
             self.isBare = isBare
+            self.deadline = deadline
         }
     }
 

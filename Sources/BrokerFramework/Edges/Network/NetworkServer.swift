@@ -14,7 +14,7 @@ package struct NetworkConfig: Sendable {
     /// SO_SNDBUF and SO_RCVBUF; nil leaves them to the system.
     package var sendBufferByteCount: Int?
     package var receiveBufferByteCount: Int?
-    package var opened: ChannelHook = { _ in }
+    package var opened: ChannelHook?
 
     package init(
         limits: ConnectionLimits, maximumConnections: ConnectionMaximum, maximumInFlightByteCount: Int, backlog: Int,
@@ -92,7 +92,7 @@ package final class NetworkServer: Sendable {
             .serverChannelOption(.backlog, value: Int32(clamping: max(config.backlog, 1024)))
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelInitializer { [config] channel in
-                channel.eventLoop.makeCompletedFuture { try config.opened(channel) }
+                channel.eventLoop.makeCompletedFuture { try config.opened?(channel) }
             }
             // Few enough that a flood of connections does not hold up those of the same loop.
             .serverChannelOption(.maxMessagesPerRead, value: 32)
@@ -141,7 +141,7 @@ package final class NetworkServer: Sendable {
         if let delay = refusal(host) { return refuse(channel, after: delay) }
         let id = nextPeerID.wrappingAdd(1, ordering: .relaxed).oldValue
         return channel.eventLoop.makeCompletedFuture {
-            try config.opened(channel)
+            try config.opened?(channel)
             if let size = config.sendBufferByteCount {
                 try channel.syncOptions?.setOption(.socketOption(.so_sndbuf), value: .init(size))
             }
@@ -164,7 +164,7 @@ package final class NetworkServer: Sendable {
             try channel.pipeline.syncOperations.addHandler(
                 ConnectionHandler(
                     id: id, session: Session(facts), security: security, encryption: encryption, handshake: handshake,
-                    identify: identify,
+                    socket: encryption == nil && config.opened == nil ? PlainSocket(channel) : nil, identify: identify,
                     handler: handler, limits: config.limits,
                     budget: budget,
                     halfReadBudget: halfReadBudget, strangerBudget: strangerBudget, untakenBudget: untakenBudget,

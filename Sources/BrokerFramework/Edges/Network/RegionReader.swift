@@ -22,12 +22,12 @@ final class RegionReader: ChannelDuplexHandler {
     }
 
     func flush(context: ChannelHandlerContext) {
-        context.flush()
         goOn(context)
+        context.flush()
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
-        goOn(context)
+        if !waiting.isEmpty { flush(context: context) }
         context.fireChannelWritabilityChanged()
     }
 
@@ -46,17 +46,25 @@ final class RegionReader: ChannelDuplexHandler {
 
     /// Hands on what waits as long as the client takes it.
     private func goOn(_ context: ChannelHandlerContext) {
+        var unflushed = 0
         while context.channel.isWritable, let next = waiting.first {
             switch next.data {
             case .byteBuffer(let bytes):
                 waiting.removeFirst()
-                context.writeAndFlush(wrapOutboundOut(bytes), promise: next.promise)
+                unflushed += bytes.readableBytes
+                context.write(wrapOutboundOut(bytes), promise: next.promise)
             case .fileRegion(var region):
                 guard let piece = Self.piece(of: region) else { return context.close(promise: nil) }
                 region.moveReaderIndex(forwardBy: piece.readableBytes)
                 let isLast = region.readableBytes == 0
                 if isLast { waiting.removeFirst() } else { waiting[waiting.startIndex].data = .fileRegion(region) }
-                context.writeAndFlush(wrapOutboundOut(piece), promise: isLast ? next.promise : nil)
+                unflushed += piece.readableBytes
+                context.write(wrapOutboundOut(piece), promise: isLast ? next.promise : nil)
+            }
+            // Only what is flushed is encrypted, and counts against the channel.
+            if unflushed >= Self.pieceByteCount {
+                unflushed = 0
+                context.flush()
             }
         }
     }

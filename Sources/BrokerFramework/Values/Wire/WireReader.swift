@@ -13,6 +13,9 @@ public struct WireReader: ~Copyable {
     var end: Int
     /// How much memory the decoded message may still take for array elements and tagged fields.
     var memoryBudget: Int
+    /// The length of the last string, if that is a name longer than any topic's. It counts for each element of the array behind it: a
+    /// topic's name is hashed and judged for each of its partitions.
+    private var overlongName = 0
 
     /// A decoded message may take this many times its size on the wire. Real ones stay below half of it; only long arrays
     /// of structs with empty or one-letter strings come near.
@@ -163,6 +166,8 @@ public struct WireReader: ~Copyable {
         guard let length = try extent(field, flexible: flexible, short: true) else { return nil }
         // A compact length could say more, but no string may be longer, or it could not be written in other versions.
         guard length <= Int(Int16.max) else { throw failure(.tooLong(length), field) }
+        overlongName = length > 255 && ["Name", "Topic", "TopicName"].contains(field.description) ? length : 0
+        if length == 0 { return "" }
         let range = UnsafeRawBufferPointer(rebasing: bytes[position..<position &+ length])
         guard let string = Self.string(range) else { throw failure(.invalidUTF8, field) }
         position &+= length
@@ -273,7 +278,7 @@ public struct WireReader: ~Copyable {
         guard count <= remaining else { throw failure(.excessiveCount(count), field) }
         // More than fit cannot be read, and the error comes from the element that ends too early.
         let fitting = min(count, remaining / Element.minimumByteCount)
-        try charge(fitting, MemoryLayout<Element>.stride, field)
+        try charge(fitting, MemoryLayout<Element>.stride &+ overlongName, field)
         var elements: [Element] = []
         elements.reserveCapacity(fitting)
         for index in 0..<count {

@@ -52,8 +52,9 @@ struct AclIndex: Sendable {
     mutating func remove(_ entry: AccessControlEntry) {
         let subject = Subject(principal: ExactText(entry.principal), resource: entry.resource)
         rules[subject, default: .init()].change(entry.pattern, entry.name) { rules in
-            let others = (rules ?? []).filter { $0 != Rule(entry) }
-            rules = others.isEmpty ? nil : others
+            // Two ACLs may be one rule, in two spellings.
+            if let index = rules?.firstIndex(of: Rule(entry)) { rules?.remove(at: index) }
+            if rules?.isEmpty == true { rules = nil }
         }
         if rules[subject]?.isEmpty == true { rules[subject] = nil }
         counts?[entry.resource, default: .init()].change(entry.pattern, entry.name) { count in

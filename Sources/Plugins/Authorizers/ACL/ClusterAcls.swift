@@ -40,12 +40,12 @@ public final class ClusterAcls: AclAuthorizer, Plugin {
 
     private let superUsers: Set<ExactText>
     private let allowsWithoutAcl: Bool
-    private let snapshot: Mutex<Snapshot>
+    /// Nil until the ACLs are known: only super users may do anything then.
+    private let snapshot = Mutex<Snapshot?>(nil)
 
     public init(_ configuration: Configuration = Configuration()) {
         superUsers = Set(Self.superUsers(configuration.superUsers).map { ExactText($0) })
         allowsWithoutAcl = configuration.allowsWithoutAcl
-        snapshot = Mutex(Snapshot(AclIndex(knowsResources: configuration.allowsWithoutAcl)))
     }
 
     private static func superUsers(_ text: String) -> [String] {
@@ -53,7 +53,7 @@ public final class ClusterAcls: AclAuthorizer, Plugin {
     }
 
     public func aclsChanged(adding added: [AccessControlEntry], removing removed: [AccessControlEntry]) {
-        var index = snapshot.withLock { $0 }.index
+        var index = snapshot.withLock { $0 }?.index ?? AclIndex(knowsResources: allowsWithoutAcl)
         for entry in removed { index.remove(entry) }
         for entry in added { index.insert(entry) }
         snapshot.withLock { $0 = Snapshot(index) }
@@ -63,7 +63,7 @@ public final class ClusterAcls: AclAuthorizer, Plugin {
         _ actions: [AuthorizableAction], for context: RequestContext
     ) -> [AuthorizationResult] {
         if superUsers.contains(ExactText(context.principal)) { return actions.map { _ in .allowed } }
-        let index = snapshot.withLock { $0 }.index
+        guard let index = snapshot.withLock({ $0 })?.index else { return actions.map { _ in .denied } }
         return actions.map { allows($0, context, index) ? .allowed : .denied }
     }
 
@@ -79,7 +79,7 @@ public final class ClusterAcls: AclAuthorizer, Plugin {
         _ operation: AclOperation, onSome resource: ResourceType, for context: RequestContext
     ) -> AuthorizationResult {
         if superUsers.contains(ExactText(context.principal)) { return .allowed }
-        let index = snapshot.withLock { $0 }.index
+        guard let index = snapshot.withLock({ $0 })?.index else { return .denied }
         // No resource has this name, so only what holds for all of them does for it.
         let any = AuthorizableAction(operation, on: resource, named: "\0")
         if allows(any, context, index) { return .allowed }

@@ -40,9 +40,9 @@ enum SubjectName {
 
     private static func escaped(_ value: String) -> String {
         var text = ""
-        for character in value {
-            if ",=+<>#;\"\\".contains(character) { text.append("\\") }
-            text.append(character)
+        for character in value.unicodeScalars {
+            if ",=+<>#;\"\\".unicodeScalars.contains(character) { text.append("\\") }
+            text.unicodeScalars.append(character)
         }
         if text.hasPrefix(" ") { text = "\\" + text }
         if text.hasSuffix(" ") { text = String(text.dropLast()) + "\\ " }

@@ -31,6 +31,7 @@ public struct AuthenticatedPrincipals: PrincipalBuilder, Plugin {
         for rule in rules {
             if let name = rule.name(of: subject) { return "User:\(name)" }
         }
-        throw .reject("No rule of ssl.principal.mapping.rules fits the certificate's name, \(subject).")
+        throw .reject(
+            "No rule of ssl.principal.mapping.rules fits the certificate's name, \(subject.debugDescription).")
     }
 }

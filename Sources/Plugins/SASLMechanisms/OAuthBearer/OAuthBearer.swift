@@ -47,7 +47,7 @@ public final class OAuthBearer: SASLMechanism, ContextualPlugin, BackgroundPlugi
             do { try await keys.read() } catch {
                 logger.error(
                     "the identity provider's keys cannot be read; those of before are used",
-                    metadata: ["url": "\(configuration.keysURL)", "problem": "\(error)"])
+                    metadata: ["config": "sasl.oauthbearer.jwks.endpoint.url", "problem": "\(error)"])
                 rest = min(rest, 10_000)
             }
             try? await Task.sleep(for: .milliseconds(max(rest, 1000)))

@@ -37,8 +37,32 @@ actor ProviderKeys {
         let keys: [Key]
     }
 
+    /// Gives JWTKit no more of a header than is needed. It reads the other fields before it has seen the signature, traps on large
+    /// numbers in them, and takes seconds for nested ones.
+    private struct WaryDecoder: JWTJSONDecoder {
+        private struct Header: Decodable {
+            var alg: String
+            var kid: String?
+            var crit: [String]?
+        }
+
+        func decode<Value: Decodable>(_ type: Value.Type, from text: Data) throws -> Value {
+            guard type == JWTHeader.self else { return try DefaultJWTParser().jsonDecoder.decode(type, from: text) }
+            let found = try JSONDecoder().decode(Header.self, from: text)
+            var header = JWTHeader()
+            (header.alg, header.kid) = (found.alg, found.kid)
+            // Whoever does not know what it names there must not take the token (RFC 7515, 4.1.11).
+            guard found.crit == nil, let header = header as? Value else {
+                throw TokenClaims.refusal("it cannot be read")
+            }
+            return header
+        }
+    }
+
+    private let parser = DefaultJWTParser(jsonDecoder: WaryDecoder())
+
     func read() async throws {
-        guard let url = URL(string: url) else { throw PluginError.reject("\(url) is no address") }
+        guard let url = URL(string: url) else { throw PluginError.reject("it is no address") }
         let text =
             url.isFileURL ? try Data(contentsOf: url) : Data(try await Download.document(at: url).readableBytesView)
         let found = try JSONDecoder().decode(KeySet.self, from: text)
@@ -47,9 +71,8 @@ actor ProviderKeys {
 
     /// What a token says, if the provider has signed it. Its key may be so new that it has to be asked for.
     func claims(of token: String, at time: Timestamp) async throws(PluginError) -> TokenClaims {
-        guard let header = try? DefaultJWTParser().parse(Array(token.utf8), as: TokenClaims.self).header,
-            // Whoever does not know what it names there must not take the token (RFC 7515, 4.1.11).
-            header.fields["crit"] == nil, let algorithm = header.alg.flatMap(JWK.Algorithm.init(rawValue:))
+        guard let header = try? parser.parse(Array(token.utf8), as: TokenClaims.self).header,
+            let algorithm = header.alg.flatMap(JWK.Algorithm.init(rawValue:))
         else { throw TokenClaims.refusal("it cannot be read") }
         if let id = header.kid, keys?.contains(where: { $0.keyIdentifier?.string == id }) == false {
             await search(at: time)
@@ -60,7 +83,9 @@ actor ProviderKeys {
             guard key.algorithm ?? algorithm == algorithm else { continue }
             key.algorithm = algorithm
             key.keyIdentifier = key.keyIdentifier ?? "1"
-            if let claims = try? await JWTKeyCollection().add(jwk: key).verify(token, as: TokenClaims.self) {
+            if let claims = try? await JWTKeyCollection(defaultJWTParser: parser).add(jwk: key).verify(
+                token, as: TokenClaims.self)
+            {
                 return claims
             }
         }

@@ -90,13 +90,13 @@ public final class FileStorageBackend: StorageBackend {
     }
 
     public func remove(_ path: String) throws(StorageError) {
-        guard let information = try status(absolute(path), followsLinks: false) else { return }
-        if information.isDirectory {
-            for name in try names(in: absolute(path)) { try remove(path + "/" + name) }
-            if rmdir(absolute(path)) != 0 && errno != ENOENT { throw storageError("rmdir", absolute(path)) }
-        } else if unlink(absolute(path)) != 0 && errno != ENOENT {
-            throw storageError("unlink", absolute(path))
-        }
+        let whole = absolute(path)
+        if unlink(whole) == 0 || errno == ENOENT { return }
+        let failure = storageError("unlink", whole)
+        guard let information = try status(whole, followsLinks: false) else { return }
+        guard information.isDirectory else { throw failure }
+        for name in try names(in: whole) { try remove(path + "/" + name) }
+        if rmdir(whole) != 0 && errno != ENOENT { throw storageError("rmdir", whole) }
     }
 
     public func synchronizeDirectory(_ directory: String) throws(StorageError) {

@@ -123,7 +123,7 @@ package struct ClassicGroup: Sendable {
             guard let current = staticMembers[instanceID] else { throw KafkaError(.unknownMemberId) }
             guard current == memberID else { throw KafkaError(.fencedInstanceId) }
         }
-        guard members[memberID] != nil else { throw KafkaError(.unknownMemberId) }
+        guard members.keys.contains(memberID) else { throw KafkaError(.unknownMemberId) }
     }
 
     // MARK: The way of assigning

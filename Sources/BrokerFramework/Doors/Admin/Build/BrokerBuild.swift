@@ -13,11 +13,15 @@ enum BuildConfiguration: String, ExpressibleByArgument, CaseIterable {
         #if os(Linux)
             let standalone = [
                 "-Xswiftc", "-static-executable", "-Xswiftc", "-enforce-exclusivity=unchecked",
+                "-Xswiftc", "-Xfrontend", "-Xswiftc", "-disable-concrete-type-metadata-mangled-name-accessors",
                 "-Xlinker", "--eh-frame-hdr", "-Xlinker", "--wrap=__register_frame_info",
                 "-Xlinker", "--wrap=__deregister_frame_info",
             ]
         #else
-            let standalone = ["-Xswiftc", "-enforce-exclusivity=unchecked"]
+            let standalone = [
+                "-Xswiftc", "-enforce-exclusivity=unchecked", "-Xswiftc", "-Xfrontend", "-Xswiftc",
+                "-disable-concrete-type-metadata-mangled-name-accessors",
+            ]
         #endif
         return ["-c", rawValue] + (self == .release ? standalone : [])
     }

@@ -65,6 +65,9 @@ struct ReplicaReport {
         if lacking.contains(where: { $0.partition.leader == nil }) {
             out.line(
                 "  Those without a leader wait for a replica that is not there, and may have more than the others.")
+            out.line(
+                "  If it is gone for good, unclean.leader.election.enable=true for the topic lets them go on without that."
+            )
         }
     }
 

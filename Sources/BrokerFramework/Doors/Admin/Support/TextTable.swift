@@ -4,8 +4,15 @@ struct TextTable {
 
     init(_ header: [String]) { rows = [header] }
 
-    /// Nil stands as a dash.
-    mutating func append(_ row: [String?]) { rows.append(row.map { $0 ?? "-" }) }
+    /// Nil stands as a dash. Names are anybody's choice, and must not speak to the terminal.
+    mutating func append(_ row: [String?]) {
+        rows.append(
+            row.map {
+                ($0 ?? "-").unicodeScalars.map {
+                    $0.properties.generalCategory == .control ? $0.escaped(asASCII: true) : String($0)
+                }.joined()
+            })
+    }
 
     /// The table on standard output, each line behind `indent` blanks.
     func write(to out: inout Output, indent: Int = 0) {

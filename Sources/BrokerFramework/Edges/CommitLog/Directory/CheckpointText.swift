@@ -19,7 +19,7 @@ package enum CheckpointText {
             guard fields.count == 3, let partition = Int32(fields[1]), partition >= 0, let offset = Int64(fields[2]),
                 offset >= 0
             else { return nil }
-            offsets[TopicPartition(topic: String(fields[0]), partition: partition)] = offset
+            offsets[TopicPartition(topic: fields[0], partition: partition)] = offset
         }
         return offsets
     }
@@ -47,10 +47,14 @@ package enum CheckpointText {
         return bytes
     }
 
-    private static func lines(of bytes: ByteBuffer) -> [[Substring]]? {
-        let text = String(buffer: bytes)
-        let lines = text.split { $0 == "\n" || $0 == "\r\n" }
-        guard lines.count >= 2, lines[0] == "0", let count = Int(lines[1]), count == lines.count - 2 else { return nil }
-        return lines.dropFirst(2).map { $0.split(separator: " ") }
+    private static func lines(of bytes: ByteBuffer) -> [[String]]? {
+        // By bytes: a start reads a line for every partition.
+        let lines = bytes.withUnsafeReadableBytes { raw in
+            raw.split { $0 == 0x0A || $0 == 0x0D }.map {
+                $0.split(separator: 0x20).map { String(decoding: $0, as: UTF8.self) }
+            }
+        }
+        guard lines.count >= 2, lines[0] == ["0"], lines[1] == [String(lines.count - 2)] else { return nil }
+        return Array(lines.dropFirst(2))
     }
 }

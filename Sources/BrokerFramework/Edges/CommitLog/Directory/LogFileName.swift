@@ -35,13 +35,15 @@ package enum LogFileName {
     /// Reads the name of a segment's file; nil for another name.
     package static func parse(_ name: String) -> (baseOffset: Offset, kind: Kind, stage: Stage?)? {
         // By bytes: a start looks at the name of every file there is.
-        let parts = name.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
-        guard parts.count == 2 || parts.count == 3, let offset = number(Substring(parts[0]), digits: 20),
-            let kind = Kind(rawValue: String(Substring(parts[1])))
-        else { return nil }
-        guard parts.count == 3 else { return (offset, kind, nil) }
-        guard let stage = Stage(rawValue: String(Substring(parts[2]))) else { return nil }
-        return (offset, kind, stage)
+        var name = name
+        return name.withUTF8 { bytes in
+            let dot = UInt8(ascii: ".")
+            guard bytes.count > 21, bytes[20] == dot, let offset = number(bytes[..<20]) else { return nil }
+            let end = bytes[21...].firstIndex(of: dot) ?? bytes.count
+            guard let kind = Kind(rawValue: String(decoding: bytes[21..<end], as: UTF8.self)) else { return nil }
+            guard end < bytes.count else { return (offset, kind, nil) }
+            return Stage(rawValue: String(decoding: bytes[(end + 1)...], as: UTF8.self)).map { (offset, kind, $0) }
+        }
     }
 
     /// A number that is not negative, with zeros in front.
@@ -57,9 +59,16 @@ package enum LogFileName {
     }
 
     static func number(_ text: Substring, digits: Int) -> Int64? {
-        guard text.utf8.count == digits, text.utf8.allSatisfy({ $0 >= UInt8(ascii: "0") && $0 <= UInt8(ascii: "9") })
-        else { return nil }
-        return Int64(text)
+        text.utf8.count == digits ? number(text.utf8) : nil
+    }
+
+    private static func number(_ digits: some Sequence<UInt8>) -> Int64? {
+        var value: Int64 = 0
+        for digit in digits.lazy.map({ Int64($0 &- UInt8(ascii: "0")) }) {
+            guard digit < 10, value <= (.max - digit) / 10 else { return nil }
+            value = 10 * value + digit
+        }
+        return value
     }
 }
 

@@ -18,7 +18,7 @@ extension StorageBackend {
         guard size <= Int64(limit) else {
             throw StorageError(.failed, "\(path) has \(size) bytes, more than the \(limit) it may have")
         }
-        do { return try file.read(at: 0, count: Int(size) + 1) } catch {
+        do { return try file.read(at: 0, count: max(1, Int(size))) } catch {
             if error.code == .notFound { return nil }
             throw error
         }

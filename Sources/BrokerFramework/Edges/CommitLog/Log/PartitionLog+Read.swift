@@ -13,6 +13,8 @@ private struct ReadPlan {
     var first: (position: Int, end: Int)?
     /// Otherwise where to look for it.
     var startHint = 0
+    /// Where to look first.
+    var guess: Int?
     /// Where the bytes that may be read end, if that is known.
     var end: Int?
     /// Otherwise a position at or before that.
@@ -95,7 +97,8 @@ extension PartitionLog {
                     return plan
                 }
                 plan.startHint = offsets.position(for: segment.relative(offset))
-                plan.endHint = offsets.position(for: segment.relative(bound))
+                plan.guess = offsets.likelyPosition(for: segment.relative(offset), beyond: 8192)
+                if plan.end == nil { plan.endHint = offsets.position(for: segment.relative(bound)) }
             }
             return plan
         }
@@ -122,7 +125,7 @@ extension PartitionLog {
     ) throws(LogError) -> LogSlice? {
         guard let file = plan.file else { return nil }
         let located: (position: Int, end: Int)? =
-            if let first = plan.first { first } else {
+            if let first = plan.first ?? guessed(offset, in: file, plan) { first } else {
                 try locate(offset, in: file, from: plan.startHint, limit: plan.size, damage: plan.damage)
             }
         guard let first = located else { return nil }
@@ -142,6 +145,16 @@ extension PartitionLog {
         return LogSlice(
             segmentBaseOffset: plan.segment, position: first.position, byteCount: max(count, 0), file: file,
             lease: plan.lease)
+    }
+
+    /// The place of the batch that holds `offset`, if it is where the plan supposes.
+    private func guessed(_ offset: Offset, in file: any StorageFile, _ plan: ReadPlan) -> (position: Int, end: Int)? {
+        guard let position = plan.guess, plan.damage.isEmpty else { return nil }
+        var scanner = BatchScanner(file, from: position, limit: plan.size, pieceSize: RecordBatchHeader.byteCount)
+        guard case .batch(let header, _)? = try? scanner.next(), header.baseOffset <= offset,
+            offset <= header.lastOffset
+        else { return nil }
+        return (position, scanner.position)
     }
 
     /// The place of the first batch that reaches to `offset` or beyond; nil if there is none up to `limit`.

@@ -79,10 +79,9 @@ extension PartitionLog {
         let files = SegmentFiles(storage: storage, directory: directory)
         let file = kept.file ?? storage.file(files.path(kept.baseOffset, .log))
         let hint = kept.offsetIndex?.position(for: kept.relative(offset)) ?? 0
-        let position =
-            kept.size == 0
-            ? 0
-            : try locate(offset, in: file, from: hint, limit: kept.size, damage: kept.damage)?.position ?? kept.size
+        // Damage goes as the batches that it was.
+        let limit = kept.damage.first { $0.offsets.upperBound > offset }?.positions.lowerBound ?? kept.size
+        let position = try locate(offset, in: file, from: hint, limit: limit, damage: kept.damage)?.position ?? limit
 
         // Newest first, so that a crash in between leaves a log without holes.
         do {

@@ -26,12 +26,9 @@ extension LogLoader {
             }
         }
         if !decided.isEmpty { try complete(decided) }
-        for entry in entries where !entry.isDirectory {
-            let isLeftover = [
-                "." + LogFileName.Stage.deleted.rawValue, "." + LogFileName.Stage.cleaned.rawValue, ".tmp",
-            ]
-            .contains(where: entry.name.hasSuffix)
-            if isLeftover { try remove(entry.name, row: .leftovers) }
+        let endings = ["." + LogFileName.Stage.deleted.rawValue, "." + LogFileName.Stage.cleaned.rawValue, ".tmp"]
+        for entry in entries where !entry.isDirectory && endings.contains(where: entry.name.hasSuffix) {
+            try remove(entry.name, row: .leftovers)
         }
         try removeOrphanIndexes()
     }

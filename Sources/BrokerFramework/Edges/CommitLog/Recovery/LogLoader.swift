@@ -167,7 +167,15 @@ struct LogLoader: ~Copyable {
         if let wrong = scan.firstWrongEpoch, !facts.wasClean, scan.segment.nextOffset > facts.recoveryPoint {
             noteGap(at: max(wrong, facts.recoveryPoint))
         }
-        if segment.size > 0 { try files.removeIndexes(of: segment.baseOffset) }
+        if next == nil, !facts.wasClean, report.bytesCut == 0, scan.segment.damage.isEmpty,
+            scan.segment.nextOffset > facts.recoveryPoint, segment.size > 0
+        {
+            // Nobody trusts them before the next flush, which removes them: that would be a third of a start with many partitions.
+            scan.segment.hasStaleIndexes = true
+            try files.storage.remove(files.path(segment.baseOffset, .transactionIndex))
+        } else if segment.size > 0 {
+            try files.removeIndexes(of: segment.baseOffset)
+        }
         if let end = rescued?.baseOffset ?? next {
             if scan.segment.nextOffset < end { noteGap(at: scan.segment.nextOffset) }
             scan.segment.seal(nextOffset: end)

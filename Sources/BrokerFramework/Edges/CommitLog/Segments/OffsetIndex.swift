@@ -65,6 +65,16 @@ package struct OffsetIndex: Hashable, Sendable {
         return index == 0 ? 0 : Int(entries[index - 1].position)
     }
 
+    /// The position of the next indexed batch that reaches to `relativeOffset`, if it lies far behind the one before: each large batch
+    /// has an entry, so it is likely the one that holds the offset.
+    func likelyPosition(for relativeOffset: Int64, beyond distance: Int32) -> Int? {
+        let index = entries.partitioningIndex { Int64($0.relativeOffset) >= relativeOffset }
+        guard index > 0, index < entries.count, entries[index].position - entries[index - 1].position > distance else {
+            return nil
+        }
+        return Int(entries[index].position)
+    }
+
     /// Drops entries of batches that reach beyond the log's new end.
     mutating func truncate(toPosition position: Int) {
         entries.removeSubrange(entries.partitioningIndex { Int($0.position) >= position }...)

@@ -151,6 +151,14 @@ struct BrokerAssembly {
         guard !roles.isEmpty, roles.allSatisfy(["broker", "controller"].contains) else {
             throw BrokerStartError("process.roles must be broker, controller, or both.")
         }
+        // The placeholder would be the password.
+        for provider in config.list("config.providers") {
+            for (name, value) in config.values where value.contains("${\(provider):") {
+                throw BrokerStartError(
+                    "\(name) has a placeholder of config.providers, which this broker does not fill in. Give the value itself, in the file or in the environment."
+                )
+            }
+        }
         if let name = config.text("authorizer.class.name"), !name.isEmpty, config.text("authorizer") != "acl" {
             throw BrokerStartError(
                 "authorizer.class.name names '\(name)', which this broker was not assembled with. "

@@ -1,3 +1,4 @@
+import Synchronization
 import BrokerCommitLog
 import BrokerCoordinators
 import BrokerMetadata
@@ -96,10 +97,14 @@ struct BrokerData: Sendable {
 
     /// Who must hear of the metadata, in this order.
     var subscribers: [MetadataPublisher.Subscriber] {
-        [
+        let isFirst = Atomic(true)
+        return [
             { [metadata] _, image in metadata.publish(image) },
             { [acls] delta, _ in
-                guard let acls, !(delta.addedAcls.isEmpty && delta.removedAcls.isEmpty) else { return }
+                guard let acls,
+                    isFirst.exchange(false, ordering: .relaxed)
+                        || !(delta.addedAcls.isEmpty && delta.removedAcls.isEmpty)
+                else { return }
                 acls.aclsChanged(adding: Array(delta.addedAcls), removing: Array(delta.removedAcls))
             },
             { [watch] delta, image in watch.metadataChanged(delta, image) },

@@ -16,7 +16,7 @@ package struct BrokerHooks: Sendable {
     package var eventLoop: MultiThreadedEventLoopGroup?
     /// With such a loop: is handed what begins each piece of work that may block, to call it when a slow disk would.
     package var beforeWork: @Sendable (@escaping @Sendable () -> Void) -> Void = { $0() }
-    package var opened: ChannelHook = { _ in }
+    package var opened: ChannelHook?
     /// The id of the cluster that a directory becomes part of that is formatted now; nil for a new cluster.
     package var clusterID: String?
 

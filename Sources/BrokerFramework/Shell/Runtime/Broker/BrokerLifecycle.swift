@@ -24,6 +24,8 @@ final class BrokerLifecycle: Sendable {
     private let epoch = Mutex<Int64>(-1)
     private let beat = Mutex<Timers.Timer?>(nil)
     private let isBeating = Atomic(false)
+    /// Of the metadata in which no election was found to wait for this broker.
+    private let settledOffset = Atomic<Offset>(-1)
     private let hasLeft = Atomic(false)
 
     init(_ basis: BrokerBasis, _ data: BrokerData, _ controller: ControllerDriver) {
@@ -60,14 +62,7 @@ final class BrokerLifecycle: Sendable {
                     name: $0.name, host: $0.host, port: UInt16(clamping: $0.port), securityProtocol: $0.securityProtocol
                 )
             }
-            registration.recovered = Dictionary(grouping: recovered, by: \.topic).map { topic, partitions in
-                .init(
-                    topicID: topic,
-                    partitions: partitions.map {
-                        .init(
-                            partitionIndex: $0.partition, leaderEpoch: $0.end.epoch, endOffset: $0.end.offset)
-                    })
-            }
+            registration.logs = recovered
         }
         do throws(KafkaError) {
             try await register()
@@ -164,6 +159,7 @@ final class BrokerLifecycle: Sendable {
 
     private func beginBeat() {
         if isSuperseded { return }
+        tellLogEnds()
         let gives = partitions.holdsUpOthers
         if gives {
             logger.error("a log has failed, has no room, or its disk does not answer; others go on without this broker")
@@ -181,6 +177,19 @@ final class BrokerLifecycle: Sendable {
                     metadata: ["error": "\(error.message)"])
                 isBeating.store(false, ordering: .releasing)
             }
+        }
+    }
+
+    /// Where the last leader has lost records, the controller waits to hear who has most.
+    private func tellLogEnds() {
+        let image = metadata.image
+        guard isServing, settledOffset.load(ordering: .relaxed) != image.offset else { return }
+        let topics = image.topics.all.filter { $0.partitions.contains { $0.awaitsLogEnd(of: nodeID) } }
+        guard !topics.isEmpty else { return settledOffset.store(image.offset, ordering: .relaxed) }
+        partitions.workers.run { [self] in
+            var request = registration.withLock { $0 }
+            request.logs = topics.flatMap(partitions.awaitedLogs)
+            controller.submit(request, within: intervalMilliseconds) { _ in }
         }
     }
 

@@ -28,10 +28,9 @@ struct HandlerList {
         table.add(ProduceHandler(partitions: partitions, metadata: metadata, endpoints: endpoints, gate: gate))
         table.add(
             FetchHandler(
-                partitions: partitions, sessions: sessions, parked: parked, metadata: metadata, endpoints: endpoints,
+                partitions: partitions, sessions: sessions, parked: parked, endpoints: endpoints,
                 inSync: InSyncReplicas(controller: controller, metadata: metadata, nodeID: config.nodeID),
                 selector: data.replicaSelector, maxResponseByteCount: config.int("fetch.max.bytes"),
-                timers: threads.timers,
                 threads: threads.side))
         table.add(ListOffsetsHandler(partitions: partitions))
         table.add(

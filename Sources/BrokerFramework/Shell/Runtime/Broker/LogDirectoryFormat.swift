@@ -119,7 +119,7 @@ package enum LogDirectoryFormat {
 
     /// Whether a directory was formatted.
     package static func isFormatted(_ storage: any StorageBackend) throws(StorageError) -> Bool {
-        try storage.list("").contains { $0.name == MetaProperties.fileName }
+        try storage.readWhole(MetaProperties.fileName) != nil
     }
 }
 

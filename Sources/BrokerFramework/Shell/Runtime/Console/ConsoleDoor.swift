@@ -29,9 +29,11 @@ struct ConsoleDoor: Sendable {
     {
         let mode = config.text("http.console") ?? "off"
         func kind(_ endpoint: Endpoint) -> SecurityProtocol? { try? config.securityProtocol(of: endpoint.name) }
+        let guarded = bound.filter { kind($0)?.usesSASL == true }
         // Where some clients log in, nobody should get around that here.
         guard mode != "off",
-            let listener = bound.first(where: { kind($0)?.usesSASL == true })
+            let listener = guarded.first(where: { $0.name != config.text("inter.broker.listener.name")?.uppercased() })
+                ?? guarded.first
                 ?? bound.first(where: { kind($0) == .plaintext && !bound.contains { kind($0) == .ssl } })
         else { return nil }
         self.listener = listener

@@ -89,7 +89,13 @@ package final class ControllerChannel: Sendable {
             let version = try? connection.version(of: EnvelopeRequest.self)
         else { return then(nil) }
         connection.submit(envelope, version: version) { result in
-            then((try? result.get()).flatMap { try? $0.response(to: Command.self, version: context.version) })
+            guard let envelope = try? result.get(), envelope.errorCode != .notController else { return then(nil) }
+            // It may have been decided, and would be again and again.
+            let failure = KafkaError(
+                .unknownServerError, "The active controller has no answer for this broker (\(envelope.errorCode)).")
+            then(
+                (try? envelope.response(to: Command.self, version: context.version))
+                    ?? command.response(to: failure, version: context.version))
         }
     }
 }

@@ -44,7 +44,7 @@ extension EnvelopeResponse {
                 at: frame.bytes.readerIndex + 4, length: frame.bytes.readableBytes - 4))
     }
 
-    /// The answer inside; nil if the request has to be sent again, to another controller.
+    /// The answer inside; nil if there is none.
     func response<Request: WireRequest>(to request: Request.Type, version: Int16) throws -> Request.Response? {
         guard errorCode == .none, var body = responseData else { return nil }
         let version = Request.nearest(to: version)

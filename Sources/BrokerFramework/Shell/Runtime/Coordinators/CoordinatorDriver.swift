@@ -35,6 +35,8 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
 
     private struct State {
         var slots: [PartitionIndex: Slot] = [:]
+        /// The topic's, when the slots were made.
+        var partitionCount = 0
         /// Partitions that this broker leads and cannot open.
         var unopenable: Set<PartitionIndex> = []
         /// Whether what failed will be tried again: one timer for all of it.
@@ -128,9 +130,10 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     private var slots: [Slot] { state.withLock { $0.slots }.sorted { $0.key < $1.key }.map(\.value) }
 
     private func slot(of key: String) throws(KafkaError) -> Slot {
-        guard let image = metadata.image.topics[topic] else { throw KafkaError(.coordinatorNotAvailable) }
-        let partition = CoordinatorPartitioning.partition(of: key, count: image.partitions.count)
-        guard let slot = state.withLock({ $0.slots[partition] }) else { throw KafkaError(.notCoordinator) }
+        let slot = state.withLock { $0.slots[CoordinatorPartitioning.partition(of: key, count: $0.partitionCount)] }
+        guard let slot else {
+            throw KafkaError(metadata.image.topics[topic] == nil ? .coordinatorNotAvailable : .notCoordinator)
+        }
         return slot
     }
 
@@ -221,6 +224,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
                 // Stopped meanwhile: who was there has been told.
                 guard state.isStarted else { return ([], []) }
                 // What is left is another topic's, led by somebody else, or gone.
+                state.partitionCount = image?.partitions.count ?? 0
                 for number in left.keys { state.slots[number] = nil }
                 for slot in begun { state.slots[slot.number] = slot }
                 state.unopenable = unopenable

@@ -9,7 +9,7 @@ import BrokerWorld
 import NIOCore
 
 /// Reads records; waits for them if there are too few (KIP-227 sessions, KIP-320 truncation detection).
-struct FetchHandler: APIHandler {
+final class FetchHandler: APIHandler {
     let partitions: ReplicaManager
     let sessions: FetchSessions
     let parked: FetchPurgatory
@@ -23,6 +23,16 @@ struct FetchHandler: APIHandler {
     let timers: Timers
     /// For fetches of many partitions.
     let threads: any WorkThreads
+
+    init(
+        partitions: ReplicaManager, sessions: FetchSessions, parked: FetchPurgatory, endpoints: Endpoints,
+        inSync: InSyncReplicas, selector: ContainedReplicaSelector?, maxResponseByteCount: Int, threads: any WorkThreads
+    ) {
+        (self.partitions, self.sessions, self.parked, self.endpoints) = (partitions, sessions, parked, endpoints)
+        (self.inSync, self.selector, self.threads) = (inSync, selector, threads)
+        (metadata, timers) = (partitions.metadata, partitions.timers)
+        self.maxResponseByteCount = maxResponseByteCount
+    }
 
     func actions(for request: FetchRequest) -> [AuthorizableAction] {
         if request.follower >= 0 { return [.cluster(.clusterAction)] }

@@ -29,7 +29,9 @@ struct JoinGroupHandler: APIHandler {
         }
         let client = GroupClient(id: call.context.clientID ?? "", address: call.context.host)
         var generator = world.generator
-        let newMemberID = "\(request.groupInstanceID ?? client.id)-\(KafkaUUID.random(using: &generator).hyphenated)"
+        // It has to fit into a string of the protocol.
+        let prefix = String((request.groupInstanceID ?? client.id).unicodeScalars.prefix(1024))
+        let newMemberID = "\(prefix)-\(KafkaUUID.random(using: &generator).hyphenated)"
         do throws(KafkaError) {
             try groups.submit(request.groupID) { reply in
                 guard case .join(let response) = reply else { return }

@@ -62,7 +62,12 @@ struct DeleteRecordsHandler: APIHandler {
                 (Checkpoint(), try partitions.place(of: partition.id, partition.topic.partition))
             }
         }
-        round.finish(partitions.timers) { call.respond($0.response) }
+        round.finish(partitions.timers) { secured in
+            let topics = secured.response.topics.filter { $0.partitions.contains { $0.errorCode == .none } }.map {
+                "topic \($0.name)"
+            }
+            call.respond(secured.response, changing: topics.isEmpty ? nil : { topics })
+        }
     }
 
     private struct Deletion: PartitionWork {

@@ -26,9 +26,9 @@ struct DescribeDelegationTokenHandler: APIHandler {
             return call.respond(DescribeDelegationTokenResponse(errorCode: KafkaError.noTokens.code))
         }
         let (now, asker) = (world.wallTime(), call.context.principal)
-        let owners = request.owners.map { $0.map { "\($0.principalType):\($0.principalName)" } }
+        let owners = request.owners.map { Set($0.map { "\($0.principalType):\($0.principalName)" }) }
         let wanted = metadata.image.delegationTokens.all.filter { token in
-            !token.isOver(at: now) && owners?.contains(where: token.belongs) ?? true
+            !token.isOver(at: now) && owners?.isDisjoint(with: [token.requester, token.owner] + token.renewers) != true
         }
         let foreign = wanted.filter { !$0.belongs(to: asker) }
         let rights = foreign.isEmpty ? call.rights : call.rights { foreign.flatMap(\.views) }
@@ -36,15 +36,16 @@ struct DescribeDelegationTokenHandler: APIHandler {
         call.respond(
             DescribeDelegationTokenResponse(
                 tokens: seen.sorted { $0.tokenID < $1.tokenID }.map {
-                    Token($0, secret: secrets.secret(of: $0.tokenID))
+                    Token($0, secret: secrets.secret(of: $0.tokenID), version: call.version)
                 }
             ))
     }
 }
 
 extension DescribeDelegationTokenResponse.DescribedDelegationToken {
-    fileprivate init(_ token: DelegationTokenRecord, secret: [UInt8]) {
-        let (owner, requester) = (PrincipalName.parts(of: token.owner), PrincipalName.parts(of: token.requester))
+    fileprivate init(_ token: DelegationTokenRecord, secret: [UInt8], version: Int16) {
+        let owner = PrincipalName.parts(of: token.owner)
+        let requester = version >= 3 ? PrincipalName.parts(of: token.requester) : (type: "", name: "")
         self.init(
             principalType: owner.type, principalName: owner.name, tokenRequesterPrincipalType: requester.type,
             tokenRequesterPrincipalName: requester.name, issueTimestamp: token.issueTimestamp,

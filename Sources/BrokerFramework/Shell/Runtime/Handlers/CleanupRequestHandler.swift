@@ -17,11 +17,12 @@ struct CleanupRequestHandler<Request: CleanupRequest>: APIHandler {
     let desk: CleanupDesk
 
     func actions(for request: Request) -> [AuthorizableAction] {
-        [.topic(request.operation, request.topicName)]
+        // What plug-ins say of records under configs of one's own choice tells what is in them.
+        ([request.operation] + (request.tried.isEmpty ? [] : [.read])).map { .topic($0, request.topicName) }
     }
 
     func handle(_ request: Request, _ call: Call<Request>) {
-        guard call.rights.allows(.topic(request.operation, request.topicName)) else {
+        guard actions(for: request).allSatisfy({ call.rights.allows($0) }) else {
             return refuse(PartitionError(.topicAuthorizationFailed), call)
         }
         guard desk.isTaken.exchange(true, ordering: .acquiring) == false else {

@@ -27,11 +27,13 @@ struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
         let quota = Request.strictQuotaVersion.flatMap { call.mutationQuota(strictSince: $0) }
         // Clients hear why nothing is decided before they give up.
         let wait = min(25_000, request.timeoutMs > 0 ? Int64(request.timeoutMs) : .max)
+        // What is deleted has no name afterwards.
+        let image = metadata.image
         controller.submit(request, for: ControllerRequestContext(call, quota), within: wait) { result in
             switch result {
             case .success(let response):
                 call.respond(response, throttleMilliseconds: quota?.throttleMilliseconds ?? 0) {
-                    request.subjects(in: metadata.image)
+                    request.subjects(in: image)
                 }
             case .failure(let error): call.respond(request.response(to: error, version: call.version))
             }

@@ -71,7 +71,11 @@ extension DirectoryLogs {
         let entries = state.withLock { $0.entries }
         return (wasInOrder ? missing(image) : [])
             + owned.compactMap { name, topic in
-                let end = entries[name]?.log.map { $0.end(at: $0.recovery.firstGap ?? $0.logEndOffset) } ?? .none
+                // What cannot be opened may have everything.
+                guard let log = entries[name]?.log else {
+                    return wasInOrder ? nil : RecoveredLog(topic.id, name.partition, end: .unknown)
+                }
+                let end = log.end(at: log.recovery.firstGap ?? log.logEndOffset)
                 let partition = topic.partitions[Int(name.partition)]
                 let countedOn = partition.isr + partition.eligibleLeaderReplicas
                 // Where all depends on one other replica, the controller has to know who comes next.

@@ -107,9 +107,9 @@ extension Partition {
         }
     }
 
-    /// From which size on records go to the socket as a part of a file. That takes an answer three writes instead of one, and
-    /// is dearer than copying below 128 KiB; but the records of many partitions must not all be in memory.
-    private static func smallestRegion(isFirst: Bool) -> Int { isFirst ? 128 << 10 : 16 << 10 }
+    /// From which size on records go to the socket as a part of a file. That takes an answer three writes instead of one;
+    /// but the records of many partitions must not all be in memory.
+    private static func smallestRegion(isFirst: Bool) -> Int { isFirst ? 48 << 10 : 16 << 10 }
 
     private func records(in slice: LogSlice, isFirst: Bool) throws(LogError) -> FetchedPartition.Records {
         do {

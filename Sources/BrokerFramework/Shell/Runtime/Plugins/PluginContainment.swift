@@ -114,6 +114,7 @@ package final class PluginContainment: Sendable {
 
     package func lookForStalls() {
         let now = world.monotonicNanoseconds()
+        let monitors = state.withLock { Array($0.monitors.values) }
         for monitor in monitors {
             for use in monitor.stalled(at: now) { use.stalled() }
         }

@@ -41,7 +41,7 @@ package struct MetadataBootstrap {
     /// The records of `bootstrap.checkpoint`; those of today if there is no such file.
     package static func records(storage: any StorageBackend) throws -> [MetadataRecord] {
         let root = MetadataSnapshots(storage: storage, directory: "")
-        guard try storage.list("").contains(where: { $0.name == fileName }) else {
+        guard try storage.readWhole(fileName) != nil else {
             return Controller.bootstrapRecords(metadataVersion: Controller.latestMetadataVersion)
         }
         var records: [MetadataRecord] = []

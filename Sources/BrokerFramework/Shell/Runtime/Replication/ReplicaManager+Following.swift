@@ -1,3 +1,5 @@
+import BrokerPrimitives
+import BrokerController
 import BrokerWorld
 import BrokerCommitLog
 import BrokerMetadata
@@ -77,6 +79,15 @@ extension ReplicaManager {
         }
     }
 
+    /// Where the logs of a topic end that an election waits to hear of. May block.
+    func awaitedLogs(of topic: TopicImage) -> [RecoveredLog] {
+        topic.partitions.enumerated().filter { $0.element.awaitsLogEnd(of: nodeID) }.map { number, image in
+            let key = Key(topic: topic.id, partition: PartitionIndex(number))
+            let log = try? makePartition(key, topic, image).log
+            return RecoveredLog(topic.id, key.partition, end: log.map { $0.end(at: $0.logEndOffset) } ?? .unknown)
+        }
+    }
+
     /// Tries again to keep the replicas whose logs could not be opened. May block.
     func retryFollowing() {
         let keys = state.withLock { state in
@@ -91,7 +102,10 @@ extension ReplicaManager {
             let key = Key(topic: topic.id, partition: PartitionIndex(number))
             do throws(PartitionError) { try follow(key, topic, partition) } catch {
                 logger.error(
-                    "a replica cannot be kept", metadata: ["partition": "\(topic.name)-\(number)", "error": "\(error)"])
+                    "a replica cannot be kept",
+                    metadata: [
+                        "partition": "\(topic.name)-\(number)", "error": "\(error.message ?? error.code.description)",
+                    ])
             }
         }
     }

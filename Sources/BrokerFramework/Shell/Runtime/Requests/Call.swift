@@ -62,8 +62,8 @@ package final class Call<Request: WireRequest>: Sender {
     /// Sends the answer. `regions` are the file ranges for the deferred payloads in it, in their order.
     ///
     /// If the client is over a quota, the answer tells it for how long to wait, and so long the connection takes no more
-    /// requests (KIP-219); `throttleMilliseconds` is the wait for what only the handler knows of. Where the request has changed
-    /// the cluster, `subjects` tells what, for who audits.
+    /// requests (KIP-219); `throttleMilliseconds` is the wait for what only the handler knows of. Where the request may have
+    /// changed the cluster, `subjects` tells what, for who audits.
     package func respond(
         _ response: Request.Response, regions: [StorageRegion] = [], throttleMilliseconds: Int64 = 0,
         changing subjects: (() -> [String])? = nil
@@ -100,8 +100,9 @@ package final class Call<Request: WireRequest>: Sender {
             metrics.failed(encoded.errorCodes)
             dispatcher.answered(Request.apiKey, with: encoded.errorCodes, peer)
             dispatcher.audit?.answered(Request.apiKey, encoded.errorCodes, context)
-        } else if let subjects {
-            dispatcher.audit?.changed(Request.apiKey, subjects(), context)
+        }
+        if let subjects {
+            dispatcher.audit?.changed(Request.apiKey, subjects(), errors: encoded.errorCodes, context)
         }
         return OutboundFrame(encoded, regions: regions)
     }

@@ -31,14 +31,20 @@ struct AuditLog: Sendable {
             .notice, "denied", Self.metadata(api, client()).merging(["error": "\(error)"]) { $1 }, to: logger)
     }
 
-    /// Notes a change, or the trial of one, that was granted.
-    func changed(_ api: APIKey, _ subjects: [String], _ client: RequestContext) {
+    /// Notes a change, or the trial of one, that was granted, be it in part.
+    func changed(_ api: APIKey, _ subjects: [String], errors: [ErrorCode], _ client: RequestContext) {
         var metadata = Self.metadata(api, client)
-        let all = Set(subjects)
-        let named = all.sorted().prefix(Self.longestList)
-        let rest = all.count - named.count
-        metadata["what"] = "\(named.joined(separator: ", "))\(rest > 0 ? " and \(rest) more" : "")"
-        logger.notice("granted", metadata: metadata)
+        if !errors.isEmpty { metadata["errors"] = "\(Set(errors.map(\.description)).sorted().joined(separator: ", "))" }
+        let all = Set(subjects).sorted()
+        for start in stride(from: 0, to: all.count, by: Self.longestList) {
+            metadata["what"] = "\(all[start...].prefix(Self.longestList).joined(separator: ", "))"
+            // Anybody can ask for what fails.
+            if errors.count < all.count {
+                logger.notice("granted", metadata: metadata)
+            } else {
+                denials.log(.notice, "refused", metadata, to: logger)
+            }
+        }
     }
 
     private static func metadata(_ api: APIKey, _ client: RequestContext) -> Logger.Metadata {

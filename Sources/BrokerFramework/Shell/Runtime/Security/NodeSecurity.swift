@@ -78,6 +78,7 @@ struct NodeSecurity: Sendable {
         for listener: String, _ config: BrokerConfig, _ plugins: BrokerPlugins
     ) throws(PluginError) -> [String: any SASLMechanism] {
         let names = ConfigDefinition.items(of: config.text("sasl.enabled.mechanisms", listener: listener) ?? "")
+        guard !names.isEmpty else { throw .reject("sasl.enabled.mechanisms is empty: nobody could log in.") }
         var mechanisms: [String: any SASLMechanism] = [:]
         for name in names.map({ $0.uppercased() }) {
             let mechanism = try mechanism(name, "sasl.enabled.mechanisms", plugins)

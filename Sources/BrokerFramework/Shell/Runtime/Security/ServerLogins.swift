@@ -104,7 +104,8 @@ struct ServerLogins: LoginHandler {
                 return refuse("\(request.mechanism) cannot be begun: it fails, or failed before", connection)
             }
             progress.exchange = .init(
-                mechanism: request.mechanism, server: server, isBare: header.requestApiVersion == 0)
+                mechanism: request.mechanism, server: server, isBare: header.requestApiVersion == 0,
+                deadline: world.monotonicMilliseconds + 60_000)
         } catch { return refuse("\(request.mechanism) is not configured well: \(error.message)", connection) }
         return Self.frame(response, header).map { .answer($0) } ?? .refusal(nil)
     }
@@ -125,7 +126,12 @@ struct ServerLogins: LoginHandler {
     ) async -> LoginStep {
         var exchange = exchange
         do throws(PluginError) {
+            // The mechanism goes by the time and the credentials of when it began.
+            guard world.monotonicMilliseconds <= exchange.deadline else { throw .reject("The login took too long.") }
             let reply = try await exchange.server.respond(to: message)
+            if case .success(_, _, let expiry?, _) = reply, expiry < world.wallTime() {
+                throw .reject("Authentication failed: the token has expired.")
+            }
             guard let frame = answer(.success(reply)) else { return .refusal(nil) }
             guard case .success(let user, _, let expiry, let isDelegated) = reply else {
                 progress.exchange = exchange

@@ -18,7 +18,7 @@ struct BrokerThreads: Sendable {
 
     /// Whether the event loops go on without this broker.
     let areShared: Bool
-    private let opened: ChannelHook
+    private let opened: ChannelHook?
     private let security: NodeSecurity
 
     init(_ config: BrokerConfig, _ security: NodeSecurity, _ hooks: BrokerHooks, _ world: World) {
@@ -49,7 +49,7 @@ struct BrokerThreads: Sendable {
         outbound.group = network
         // Only where nothing runs beside the clock can it not overtake an answer.
         if areShared { outbound.timers = timers }
-        outbound.opened = opened
+        if let opened { outbound.opened = opened }
         return outbound
     }
 

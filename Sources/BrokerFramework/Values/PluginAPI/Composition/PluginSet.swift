@@ -63,7 +63,9 @@ public struct PluginSet: Sendable {
     }
 
     /// The plug-ins of a kind.
-    public func all(_ kind: PluginKind) -> [PluginRegistration] { registrations.filter { $0.kind == kind } }
+    public func all(_ kind: PluginKind) -> [PluginRegistration] {
+        registrations.indices.filter { registrations[$0].kind == kind }.map { registrations[$0] }
+    }
 
     /// The plug-in of that kind and name.
     public subscript(kind: PluginKind, name: String) -> PluginRegistration? {

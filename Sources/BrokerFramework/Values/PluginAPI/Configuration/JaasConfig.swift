@@ -26,6 +26,10 @@ public struct JaasConfig: Sendable {
         var quote: Character?
         while let next = text.first {
             if quote == nil, next == ";" || next.isWhitespace { return word }
+            // Taken for options, it would let in whom it was meant to keep out.
+            guard quote != nil || !text.hasPrefix("/*") && !(word.isEmpty && text.hasPrefix("//")) else {
+                throw error("must have no comments")
+            }
             text.removeFirst()
             if next == quote {
                 quote = nil

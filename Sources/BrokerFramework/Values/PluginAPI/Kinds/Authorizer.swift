@@ -36,8 +36,10 @@ extension Authorizer {
 
 /// An authorizer that goes by the cluster's ACLs, which clients create, describe and delete. With any other there are none.
 public protocol AclAuthorizer: Authorizer {
-    /// Takes up a committed change of the ACLs. Called with all there are before the first request is judged, and then change by
-    /// change, one at a time, while other threads go on asking. Each ACL is added once before it is removed.
+    /// Takes up a committed change of the ACLs. Called with all there are, also if there are none, when the node has caught up with the
+    /// cluster, and then change by change, one at a time, while other threads go on asking. Each ACL is added once before it is removed.
+    ///
+    /// The controllers' listener is served before the first call: until then deny all but the nodes themselves.
     func aclsChanged(adding added: [AccessControlEntry], removing removed: [AccessControlEntry])
 }
 

@@ -38,8 +38,9 @@ extension BrokerKeys {
             "controlled.shutdown.enable", .boolean, "true", "Whether a stopping broker hands its partitions over first."
         ),
         inert("server.max.startup.time.ms", .long, "9223372036854775807", "How long a start may take.", .notNegative),
-        inert(
-            "config.providers", .list, "", "The plug-ins that values of the form ${provider:path:key} are read with."),
+        key(
+            "config.providers", .list, "",
+            "None is there yet: a broker with a value of the form ${provider:key} does not start."),
         inert("unstable.api.versions.enable", .boolean, "false", "Whether versions of APIs in development are served."),
         inert(
             "unstable.feature.versions.enable", .boolean, "false",
