@@ -100,6 +100,21 @@ struct LimitTests {
         }
     }
 
+    @Test func `a connection is closed whose answer lies in a file that was cut`() async throws {
+        let file = try #require(tmpfile())
+        defer { fclose(file) }
+        let region = StorageRegion(descriptor: StorageDescriptor(number: fileno(file)) { _ in }, offset: 0, count: 10)
+        let handler = TestHandler { _, _, reply in
+            reply.send(OutboundFrame(ByteBuffer(integer: Int32(10)), [.region(region)]))
+        }
+        try await withServer(handler) { _, port in
+            let connection = try await RawConnection.open(port: port)
+            try await connection.send(framed("x"))
+            let answer = await connection.frame()
+            #expect(answer == nil)
+        }
+    }
+
     @Test func `requests wait while the bytes in hand are used up by others`() async throws {
         let order = Mutex<[String]>([])
         let handler = TestHandler { frame, _, _ in order.withLock { $0.append(String(buffer: frame)) } }

@@ -10,7 +10,6 @@ import Synchronization
 /// many bytes are in hand, or the client does not take its answers; so a client can only exhaust itself.
 final class ConnectionHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
-    typealias OutboundOut = IOData
 
     let id: UInt64
     var session: Session
@@ -50,18 +49,10 @@ final class ConnectionHandler: ChannelInboundHandler {
     private var isWaitingForTurn = false
     /// The event loop, while frames of a client that has left are still to be carried out.
     private var restLoop: (any EventLoop)?
-    /// Nil where something stands between this handler and the socket.
-    private let socket: PlainSocket?
-    /// How many writes wait in the channel, as far as they are watched: all of them where there is a `socket`.
-    private var queuedCount = 0
-    private var needsFlush = false
-    /// Short answers that go out together: as one write, and one record of TLS.
-    private var gathered: ByteBuffer?
-    private static let gatheredByteCount = 16 << 10
+    private let writer: ReplyWriter
     let timers: Timers
     private var pause: ConnectionPause
     private var halfRead: HalfReadFrame
-    private var untaken: UntakenAnswers
     /// When bytes came last, in the timers' nanoseconds.
     var lastRead: Int64
     private var idleCheck: Timers.Timer?
@@ -71,10 +62,10 @@ final class ConnectionHandler: ChannelInboundHandler {
     ///   - identify: says who a client is that has shown what its listener wants to see; nil if it is not to be served.
     init(
         id: UInt64, session: Session, security: ListenerSecurity, encryption: (any TLSEndpoint)?,
-        handshake: HandshakeTurn?, socket: PlainSocket?,
+        handshake: HandshakeTurn?, writer: ReplyWriter,
         identify: @escaping (AuthenticationContext) -> String?, handler: any FrameHandler,
         limits: ConnectionLimits, budget: InFlightBudget,
-        halfReadBudget: InFlightBudget, strangerBudget: InFlightBudget, untakenBudget: InFlightBudget, turns: LoopTurns,
+        halfReadBudget: InFlightBudget, strangerBudget: InFlightBudget, turns: LoopTurns,
         timers: Timers
     ) {
         self.id = id
@@ -82,7 +73,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         self.encryption = encryption
         isEncrypted = encryption != nil
         self.handshake = handshake
-        self.socket = socket
+        self.writer = writer
         turnedAway = security.turnedAway
         login = session.facts.securityProtocol.usesSASL ? security.logins.map(ConnectionLogin.init) : nil
         self.identify = identify
@@ -98,15 +89,14 @@ final class ConnectionHandler: ChannelInboundHandler {
         self.halfReadBudget = halfReadBudget
         // Strangers have room of their own, so that they take none from others.
         halfRead = HalfReadFrame(budget: login == nil ? halfReadBudget : strangerBudget, now: lastRead)
-        untaken = UntakenAnswers(budget: untakenBudget)
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
-        self.context = context
+        (self.context, writer.context) = (context, context)
         bound = NIOLoopBound(self, eventLoop: context.eventLoop)
     }
 
-    func handlerRemoved(context: ChannelHandlerContext) { (self.context, bound) = (nil, nil) }
+    func handlerRemoved(context: ChannelHandlerContext) { (self.context, writer.context, bound) = (nil, nil, nil) }
 
     func channelActive(context: ChannelHandlerContext) {
         guard openSession() else { return context.close(promise: nil) }
@@ -139,7 +129,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
-        flushIfNeeded()
+        writer.flush()
         halfRead.stamp(timers.now())
         watchHalfReadFrame()
         wantsRead = true
@@ -150,7 +140,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         isWritable = context.channel.isWritable
         guard isWritable else { return }
         handleFrames()
-        flushIfNeeded()
+        writer.flush()
         readIfAllowed()
     }
 
@@ -314,7 +304,7 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     private func resume() {
         handleFrames()
-        flushIfNeeded()
+        writer.flush()
         readIfAllowed()
     }
 
@@ -372,115 +362,24 @@ final class ConnectionHandler: ChannelInboundHandler {
     /// Hands on an answer whose turn it is.
     private func give(_ outcome: ReplyOutcome, _ requestByteCount: Int) {
         budget.release(requestByteCount)
-        guard let context else { return }
         switch outcome {
-        case .send(let frame): write(frame, context)
+        case .send(let frame): writer.write(frame)
         case .sendLast(let frame):
-            write(frame, context)
-            closeAfterFlush(context)
+            writer.write(frame)
+            closeAfterFlush()
         case .nothing: break
-        case .close: closeAfterFlush(context)
+        case .close: closeAfterFlush()
         }
     }
 
-    private func write(_ frame: OutboundFrame, _ context: ChannelHandlerContext) {
-        if frame.rest.isEmpty, frame.head.readableBytes + (gathered?.readableBytes ?? 0) <= Self.gatheredByteCount {
-            if gathered?.writeImmutableBuffer(frame.head) == nil { gathered = frame.head }
-            return
-        }
-        writeGathered(context)
-        write(frame.head, isLast: frame.rest.isEmpty, context)
-        for (index, piece) in frame.rest.enumerated() {
-            switch piece {
-            case .bytes(let bytes): write(bytes, isLast: index == frame.rest.count - 1, context)
-            case .region(let region): write(region, context)
-            }
-        }
-    }
-
-    private func writeGathered(_ context: ChannelHandlerContext) {
-        if let bytes = gathered.take() { write(bytes, context) }
-    }
-
-    private func write(_ bytes: ByteBuffer, isLast: Bool = true, _ context: ChannelHandlerContext) {
-        let sent = queuedCount == 0 ? socket?.send(bytes, isLast: isLast) ?? 0 : 0
-        guard sent < bytes.readableBytes else { return }
-        var rest = bytes
-        rest.moveReaderIndex(forwardBy: sent)
-        // The part that is left holds all of the memory.
-        let held = bytes.readableBytes > UntakenAnswers.small ? bytes.readableBytes : 0
-        if held > 0 {
-            guard untaken.mayAdd(held) else { return context.close(promise: nil) }
-            if untaken.add(held) { watchUntaken() }
-        } else if socket == nil {
-            needsFlush = true
-            return context.write(wrapOutboundOut(.byteBuffer(rest)), promise: nil)
-        }
-        queue(.byteBuffer(rest), context) { [self] in untaken.remove(held) }
-    }
-
-    /// Leaves something to the channel. `done` is called when it is sent, or never will be.
-    private func queue(_ data: IOData, _ context: ChannelHandlerContext, done: @escaping () -> Void) {
-        needsFlush = true
-        queuedCount += 1
-        context.write(wrapOutboundOut(data)).assumeIsolated().whenComplete { [self] _ in
-            queuedCount -= 1
-            done()
-        }
-    }
-
-    private func watchUntaken() {
-        guard let bound else { return }
-        _ = timers.schedule(afterMilliseconds: UntakenAnswers.watchMilliseconds) {
-            bound.eventLoop.execute { bound.value.judgeUntaken() }
-        }
-    }
-
-    private func judgeUntaken() {
-        guard let context else { return }
-        let waiting = try? context.channel.syncOptions?.getOption(.bufferedWritableBytes)
-        switch untaken.judge(waiting: waiting ?? 0) {
-        case .isDone: return
-        case .isWatched: watchUntaken()
-        case .isGivenUp: context.close(promise: nil)
-        }
-    }
-
-    /// By sendfile, unless the bytes are encrypted on their way: see `RegionReader`.
-    private func write(_ region: StorageRegion, _ context: ChannelHandlerContext) {
-        let sent = queuedCount == 0 ? socket?.send(region) ?? 0 : 0
-        guard sent < region.count else { return }
-        // The descriptor belongs to the region, so NIO's handle on it must be emptied, not closed, when it is sent.
-        let handle = NIOFileHandle(_deprecatedTakingOwnershipOfDescriptor: region.descriptor.number)
-        let file = FileRegion(
-            fileHandle: handle, readerIndex: Int(region.offset) + sent, endIndex: Int(region.offset) + region.count)
-        queue(.fileRegion(file), context) {
-            _ = try? handle.takeDescriptorOwnership()
-            withExtendedLifetime(region) {}
-        }
-    }
-
-    private func flushIfNeeded() {
-        guard let context else { return }
-        writeGathered(context)
-        if exchange(&needsFlush, with: false) { context.flush() }
-    }
-
-    private func closeAfterFlush(_ context: ChannelHandlerContext) {
+    private func closeAfterFlush() {
         isClosing = true
-        // A connection that is not active yet has nothing to flush, and no flush would end.
-        guard context.channel.isActive else { return context.close(promise: nil) }
-        let bound = NIOLoopBound(context, eventLoop: context.eventLoop)
-        writeGathered(context)
-        needsFlush = false
-        context.writeAndFlush(wrapOutboundOut(.byteBuffer(ByteBuffer()))).whenComplete { _ in
-            bound.value.close(promise: nil)
-        }
+        writer.closeAfterFlush()
     }
 
     private func closeIfDrained() {
-        guard isDraining, !isClosing, replies.count == 0, let context else { return }
-        closeAfterFlush(context)
+        guard isDraining, !isClosing, replies.count == 0 else { return }
+        closeAfterFlush()
     }
 }
 

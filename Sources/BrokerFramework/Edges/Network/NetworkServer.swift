@@ -164,10 +164,12 @@ package final class NetworkServer: Sendable {
             try channel.pipeline.syncOperations.addHandler(
                 ConnectionHandler(
                     id: id, session: Session(facts), security: security, encryption: encryption, handshake: handshake,
-                    socket: encryption == nil && config.opened == nil ? PlainSocket(channel) : nil, identify: identify,
+                    writer: ReplyWriter(
+                        socket: encryption == nil && config.opened == nil ? PlainSocket(channel) : nil,
+                        untakenBudget: untakenBudget, timers: timers), identify: identify,
                     handler: handler, limits: config.limits,
                     budget: budget,
-                    halfReadBudget: halfReadBudget, strangerBudget: strangerBudget, untakenBudget: untakenBudget,
+                    halfReadBudget: halfReadBudget, strangerBudget: strangerBudget,
                     turns: turns[ObjectIdentifier(channel.eventLoop)] ?? LoopTurns(channel.eventLoop), timers: timers))
         }
     }

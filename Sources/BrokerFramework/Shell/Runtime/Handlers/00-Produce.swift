@@ -46,11 +46,15 @@ struct ProduceHandler: APIHandler {
             if call.eventLoop.inEventLoop { call.holdNext() }
             return
         }
+        let mayTransact = request.transactionalID.map {
+            call.rights.allows(.init(.write, on: .transactionalID, named: $0))
+        }
         var round = PartitionRound(Answers(request), room: Self.quickDecompressedByteCount)
         for (topicIndex, topic) in request.topicData.enumerated() {
             for (index, data) in topic.partitionData.enumerated() {
                 round.ask(for: .init(topic: topicIndex, partition: index)) { () throws(PartitionError) in
-                    try work(data, topic, request, call)
+                    if mayTransact == false { throw PartitionError(.transactionalIdAuthorizationFailed) }
+                    return try work(data, topic, request, call)
                 }
             }
         }
@@ -66,7 +70,7 @@ struct ProduceHandler: APIHandler {
         _ data: ProduceRequest.PartitionProduceData, _ topic: ProduceRequest.TopicProduceData,
         _ request: ProduceRequest, _ call: Call<ProduceRequest>
     ) throws(PartitionError) -> (work: ProducedBatch, place: PartitionPlace) {
-        let place = try place(of: data.index, topic, request, call)
+        let place = try place(of: data.index, topic, call)
         guard let acks = Acks(rawValue: request.acks) else { throw PartitionError(.invalidRequiredAcks) }
         let batch = ProducedBatch(
             data.records?.buffer, version: call.version, isTransactional: request.transactionalID != nil, acks: acks,
@@ -138,12 +142,9 @@ struct ProduceHandler: APIHandler {
 
     /// Where the partition is, if it may be written to.
     private func place(
-        of index: PartitionIndex, _ topic: ProduceRequest.TopicProduceData, _ request: ProduceRequest,
+        of index: PartitionIndex, _ topic: ProduceRequest.TopicProduceData,
         _ call: Call<ProduceRequest>
     ) throws(PartitionError) -> PartitionPlace {
-        if let id = request.transactionalID, !call.rights.allows(.init(.write, on: .transactionalID, named: id)) {
-            throw PartitionError(.transactionalIdAuthorizationFailed)
-        }
         let place: PartitionPlace
         if call.version >= 13 {
             place = try partitions.place(of: topic.topicID, index)

@@ -38,12 +38,8 @@ struct AuditLog: Sendable {
         let all = Set(subjects).sorted()
         for start in stride(from: 0, to: all.count, by: Self.longestList) {
             metadata["what"] = "\(all[start...].prefix(Self.longestList).joined(separator: ", "))"
-            // Anybody can ask for what fails.
-            if errors.count < all.count {
-                logger.notice("granted", metadata: metadata)
-            } else {
-                denials.log(.notice, "refused", metadata, to: logger)
-            }
+            // Without a limit: whoever could use it up could hide a change.
+            logger.notice(errors.isEmpty ? "granted" : "decided, with errors", metadata: metadata)
         }
     }
 

@@ -1,0 +1,132 @@
+import BrokerPluginAPI
+import BrokerWorld
+import NIOCore
+
+/// Writes the answers of a connection, and closes it where they cannot get on. On the connection's event loop.
+final class ReplyWriter {
+    /// The connection's handler's, while that is in its pipeline.
+    var context: ChannelHandlerContext?
+    private let socket: PlainSocket?
+    private let timers: Timers
+    /// How many writes wait in the channel, as far as they are watched: all of them where there is a `socket`.
+    private var queuedCount = 0
+    /// The ranges of files among them.
+    private var regions: CircularBuffer<StorageRegion> = []
+    private var areRegionsWatched = false
+    private var needsFlush = false
+    /// Short answers that go out together: as one write, and one record of TLS.
+    private var gathered: ByteBuffer?
+    private static let gatheredByteCount = 16 << 10
+    private var untaken: UntakenAnswers
+
+    /// - Parameter socket: nil where something stands between the handler and the socket.
+    init(socket: PlainSocket?, untakenBudget: InFlightBudget, timers: Timers) {
+        self.socket = socket
+        self.timers = timers
+        untaken = UntakenAnswers(budget: untakenBudget)
+    }
+
+    func write(_ frame: OutboundFrame) {
+        if frame.rest.isEmpty, frame.head.readableBytes + (gathered?.readableBytes ?? 0) <= Self.gatheredByteCount {
+            if gathered?.writeImmutableBuffer(frame.head) == nil { gathered = frame.head }
+            return
+        }
+        writeGathered()
+        write(frame.head, isLast: frame.rest.isEmpty)
+        for (index, piece) in frame.rest.enumerated() {
+            switch piece {
+            case .bytes(let bytes): write(bytes, isLast: index == frame.rest.count - 1)
+            case .region(let region): write(region)
+            }
+        }
+    }
+
+    func flush() {
+        writeGathered()
+        if exchange(&needsFlush, with: false) { context?.flush() }
+    }
+
+    func closeAfterFlush() {
+        // A connection that is not active yet has nothing to flush, and no flush would end.
+        guard context?.channel.isActive == true else { return close() }
+        writeGathered()
+        queue(.byteBuffer(ByteBuffer()), done: close)
+        flush()
+    }
+
+    private func close() { context?.close(promise: nil) }
+
+    private func writeGathered() {
+        if let bytes = gathered.take() { write(bytes, isLast: true) }
+    }
+
+    private func write(_ bytes: ByteBuffer, isLast: Bool) {
+        let sent = queuedCount == 0 ? socket?.send(bytes, isLast: isLast) ?? 0 : 0
+        guard sent < bytes.readableBytes, let context else { return }
+        var rest = bytes
+        rest.moveReaderIndex(forwardBy: sent)
+        // The part that is left holds all of the memory.
+        let held = bytes.readableBytes > UntakenAnswers.small ? bytes.readableBytes : 0
+        if held > 0 {
+            guard untaken.mayAdd(held) else { return close() }
+            if untaken.add(held) { later { $0.judgeUntaken() } }
+        } else if socket == nil {
+            needsFlush = true
+            return context.write(NIOAny(IOData.byteBuffer(rest)), promise: nil)
+        }
+        queue(.byteBuffer(rest)) { [self] in untaken.remove(held) }
+    }
+
+    /// By sendfile, unless the bytes are encrypted on their way: see `RegionReader`.
+    private func write(_ region: StorageRegion) {
+        let sent = queuedCount == 0 ? socket?.send(region) ?? 0 : 0
+        guard sent < region.count else { return }
+        // The descriptor belongs to the region, so NIO's handle on it must be emptied, not closed, when it is sent.
+        let handle = NIOFileHandle(_deprecatedTakingOwnershipOfDescriptor: region.descriptor.number)
+        let file = FileRegion(
+            fileHandle: handle, readerIndex: Int(region.offset) + sent, endIndex: Int(region.offset) + region.count)
+        regions.append(region)
+        if !exchange(&areRegionsWatched, with: true) { later { $0.judgeRegions() } }
+        queue(.fileRegion(file)) { [self] in
+            _ = try? handle.takeDescriptorOwnership()
+            regions.removeFirst()
+        }
+    }
+
+    /// Leaves something to the channel. `done` is called when it is sent, or never will be.
+    private func queue(_ data: IOData, done: @escaping () -> Void) {
+        guard let context else { return done() }
+        needsFlush = true
+        queuedCount += 1
+        context.write(NIOAny(data)).assumeIsolated().whenComplete { [self] _ in
+            queuedCount -= 1
+            done()
+        }
+    }
+
+    // MARK: What does not get on
+
+    private func later(_ look: @escaping @Sendable (ReplyWriter) -> Void) {
+        guard let context else { return }
+        let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
+        _ = timers.schedule(afterMilliseconds: UntakenAnswers.watchMilliseconds) {
+            bound.eventLoop.execute { look(bound.value) }
+        }
+    }
+
+    private func judgeUntaken() {
+        let waiting = try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)
+        switch untaken.judge(waiting: waiting ?? 0) {
+        case .isDone: return
+        case .isWatched: later { $0.judgeUntaken() }
+        case .isGivenUp: close()
+        }
+    }
+
+    /// A replica that has got another leader cuts its log, and the channel would ask for the missing bytes without end.
+    private func judgeRegions() {
+        guard let first = regions.first else { return areRegionsWatched = false }
+        let last = StorageRegion(descriptor: first.descriptor, offset: first.offset + Int64(first.count) - 1, count: 1)
+        if last.bytes() == nil { close() } else { later { $0.judgeRegions() } }
+    }
+}
