@@ -37,9 +37,8 @@ chaos: dist
 	Scripts/setup.sh tests
 	.venv/bin/python Tests/Interop/chaos.py --minutes $(or $(MINUTES),20)
 
-bench: setup
-	$(SWIFT) build -c release --product broker
-	Benchmarks/run.sh $(ARGS)
+bench: dist
+	BROKER=dist/broker Benchmarks/run.sh $(ARGS)
 	Benchmarks/dispatch.sh $(ARGS)
 
 fuzz: setup

@@ -126,6 +126,9 @@ final class ConnectionHandler: ChannelInboundHandler {
         lastRead = timers.now()
         accumulator.append(unwrapInboundIn(data))
         handleFrames()
+        if accumulator.heldByteCount > 0, let socket = writer.socket, accumulator.extend(by: socket.receive) {
+            handleFrames()
+        }
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {

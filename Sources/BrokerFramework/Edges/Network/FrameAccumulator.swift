@@ -3,7 +3,7 @@ package import NIOCore
 /// Cuts a stream of bytes into frames of Kafka's form: a 32-bit length, then as many bytes.
 ///
 /// A frame that lies whole in what was read is handed out where it lies. One that comes in pieces is gathered in a
-/// buffer of its own, so each of its bytes is copied once; that buffer grows with what has come: a length alone
+/// buffer of its own, so each of its bytes is copied once at most; that buffer grows with what has come: a length alone
 /// reserves at most `eagerLimit`.
 package struct FrameAccumulator {
     /// What can come out of `next()`.
@@ -37,6 +37,17 @@ package struct FrameAccumulator {
     }
 
     package mutating func next() -> Step { partial.readableBytes > 0 ? gather() : cut() }
+
+    /// Lets `read` go on with a frame that was begun, as far as there is room for it: those bytes are not copied. Answers whether it got any.
+    mutating func extend(by read: (UnsafeMutableRawBufferPointer) -> Int) -> Bool {
+        guard unread.readableBytes == 0, let length = partial.getInteger(at: partial.readerIndex, as: Int32.self),
+            isAllowed(length)
+        else { return false }
+        let room = min(partial.writableBytes, Self.lengthByteCount + Int(length) - partial.readableBytes)
+        return room > 0
+            && partial.writeWithUnsafeMutableBytes(minimumWritableBytes: room) { read(.init(rebasing: $0[..<room])) }
+                > 0
+    }
 
     /// The next frame out of what was read.
     private mutating func cut() -> Step {

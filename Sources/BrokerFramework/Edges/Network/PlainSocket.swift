@@ -5,7 +5,7 @@ internal import NIOCore
 /// The socket of a channel whose bytes go out as they are. It is offered them at once, and only what it does not take is left to the
 /// channel: that cannot say that more follows, so an answer's head and its records would each be a packet and a wake-up of the client.
 ///
-/// On the channel's event loop, and only while nothing waits in the channel. An error counts as nothing sent: the channel meets it, too.
+/// On the channel's event loop; it sends only while nothing waits in the channel. An error counts as no bytes: the channel meets it, too.
 struct PlainSocket {
     private let core: any NIOTransportAccessibleChannelCore<NIOBSDSocket.Handle>
 
@@ -38,6 +38,11 @@ struct PlainSocket {
         #else
             0
         #endif
+    }
+
+    /// Reads what has come, straight to where it is needed. Answers how many bytes that were.
+    func receive(into memory: UnsafeMutableRawBufferPointer) -> Int {
+        taken { recv($0, memory.baseAddress, memory.count, 0) }
     }
 
     private func taken(by call: (NIOBSDSocket.Handle) -> Int) -> Int {

@@ -6,7 +6,7 @@ import NIOCore
 final class ReplyWriter {
     /// The connection's handler's, while that is in its pipeline.
     var context: ChannelHandlerContext?
-    private let socket: PlainSocket?
+    let socket: PlainSocket?
     private let timers: Timers
     /// How many writes wait in the channel, as far as they are watched: all of them where there is a `socket`.
     private var queuedCount = 0
