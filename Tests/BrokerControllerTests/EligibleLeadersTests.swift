@@ -27,8 +27,8 @@ struct EligibleLeadersTests {
         let topic = try cluster.topic("t").id
         _ = try cluster.decide { controller, _ in
             controller.register(
-                image, nextOffset: 500, recovered: end.map { [RecoveredLog(topic, 0, end: $0)] } ?? [],
-                isDamaged: isDamaged)
+                image, nextOffset: 500,
+                recovered: end.map { [RecoveredLog(topic, 0, end: $0, isDamaged: isDamaged)] } ?? [])
         }
     }
 
@@ -86,7 +86,7 @@ struct EligibleLeadersTests {
         let ends: [NodeID: LogEnd] = [1: left, 2: LogEnd(epoch: 0, offset: 9), 3: LogEnd(epoch: 0, offset: 5)]
         for broker in order {
             #expect(try partition(cluster).leader == -1)
-            try register(broker, end: ends[broker], isDamaged: true, &cluster)
+            try register(broker, end: ends[broker], isDamaged: broker == 1, &cluster)
         }
         #expect(try partition(cluster).leader == 2)
     }

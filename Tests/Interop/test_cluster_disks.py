@@ -36,7 +36,8 @@ def in_sync(nodes):
 
 
 def empty(node):
-    shutil.rmtree(node.data)
+    # As operators do it: hidden files stay.
+    subprocess.run("rm -r ./*", shell=True, cwd=node.data, check=True)
     subprocess.run([node.executable, "format", node.properties, "--cluster-id", "three"], check=True, capture_output=True)
 
 
@@ -72,6 +73,19 @@ def test_the_last_leader_that_has_lost_its_log_takes_nothing_from_the_others(clu
     assert [value for value, _ in read(cluster, "t", 10)] == list(range(10))
     until(lambda: len({b"".join(file.read_bytes() for file in sorted(node.data.glob("t-0/*.log"))) for node in cluster.values()}) == 1,
           what="equal replicas")
+
+
+def test_replicas_that_are_all_cut_within_their_last_batch_go_on_before_it(cluster):  # noqa: F811
+    create(cluster)
+    write(cluster, range(10))
+    write(cluster, [99])
+    for node in cluster.values():
+        node.stop(30)
+        (segment,) = node.data.glob("t-0/*.log")
+        os.truncate(segment, segment.stat().st_size - 5)
+    start_together(cluster.values())
+    write(cluster, [10])
+    assert [value for value, _ in read(cluster, "t", 11)] == list(range(11))
 
 
 def test_a_voter_with_an_empty_disk_does_not_elect_one_that_is_behind(cluster):  # noqa: F811

@@ -12,11 +12,10 @@ extension Controller {
     ///   - nextOffset: the offset of the first record decided here, which becomes the broker's epoch.
     ///   - recovered: partitions whose log was recovered after a crash. They get a new leader epoch, so that readers
     ///     can tell what was written after the crash from what may have been lost in it.
-    ///   - isDamaged: whether those logs lack more than a crash takes: the disk is new or restored, or somebody was at it.
     ///   - isCaughtUp: whether the broker knows all of the metadata, so that it may be told to clients at once.
     package func register(
         _ broker: BrokerImage, nextOffset: Offset, recovered: [RecoveredLog],
-        isDamaged: Bool = false, isCaughtUp: Bool = true
+        isCaughtUp: Bool = true
     ) -> Decision<Int64> {
         var broker = broker
         broker.epoch = nextOffset
@@ -29,7 +28,7 @@ extension Controller {
         records += partitionChanges { topic, number, partition in
             guard partition.replicas.contains(broker.id) else { return nil }
             if let log = logs[Replica(topic: topic.id, partition: number)] {
-                return planner.withdrawal(of: broker.id, from: number, of: topic, leaving: log, isDamaged: isDamaged)
+                return planner.withdrawal(of: broker.id, from: number, of: topic, leaving: log)
             }
             return isCaughtUp && partition.leader == -1 ? planner.change(number, of: topic) : nil
         }
@@ -139,17 +138,18 @@ extension Controller {
 
     /// The logs that a broker may have lost records of: those it tells, or all if it did not stop in order.
     fileprivate func recovered(by request: BrokerRegistrationRequest) -> [RecoveredLog] {
-        let told = request.logs
-        guard image.brokers[request.brokerID]?.epoch != request.previousBrokerEpoch else {
-            return told
-        }
+        let known = image.brokers[request.brokerID]
+        // The mark of an orderly stop is a hidden file, which outlives `rm *`.
+        let isNewDisk = !request.logDirs.isEmpty && Set(known?.logDirectories ?? []).isDisjoint(with: request.logDirs)
+        guard known?.epoch != request.previousBrokerEpoch || isNewDisk else { return request.logs }
         // Then a broker of ours tells of every log that is left.
-        let untold: LogEnd = request.recovered != nil ? .none : .unknown
-        return told
-            + image.topics.all.flatMap { topic in
-                topic.partitions.indices.filter { topic.partitions[$0].replicas.contains(request.brokerID) }
-                    .map { RecoveredLog(topic.id, PartitionIndex($0), end: untold) }
-            }
+        let isOurs = request.recovered != nil
+        let untold = image.topics.all.flatMap { topic in
+            topic.partitions.indices.filter { topic.partitions[$0].replicas.contains(request.brokerID) }
+                .map { RecoveredLog(topic.id, PartitionIndex($0), end: isOurs ? .none : .unknown) }
+        }
+        guard isOurs, isNewDisk || request.previousBrokerEpoch != -1 else { return request.logs + untold }
+        return (request.logs + untold).map { RecoveredLog($0.topic, $0.partition, end: $0.end, isDamaged: true) }
     }
 }
 
@@ -160,7 +160,8 @@ extension BrokerRegistrationRequest: ControllerCommand {
             (recovered ?? []).flatMap { topic in
                 topic.partitions.map {
                     RecoveredLog(
-                        topic.topicID, $0.partitionIndex, end: LogEnd(epoch: $0.leaderEpoch, offset: $0.endOffset))
+                        topic.topicID, $0.partitionIndex, end: LogEnd(epoch: $0.leaderEpoch, offset: $0.endOffset),
+                        isDamaged: $0.isDamaged)
                 }
             }
         }
@@ -169,7 +170,9 @@ extension BrokerRegistrationRequest: ControllerCommand {
                 .init(
                     topicID: topic,
                     partitions: logs.map {
-                        .init(partitionIndex: $0.partition, leaderEpoch: $0.end.epoch, endOffset: $0.end.offset)
+                        .init(
+                            partitionIndex: $0.partition, leaderEpoch: $0.end.epoch, endOffset: $0.end.offset,
+                            isDamaged: $0.isDamaged)
                     })
             }
         }
@@ -189,7 +192,6 @@ extension BrokerRegistrationRequest: ControllerCommand {
         let registration = input.controller.register(
             BrokerImage(self), nextOffset: input.controller.image.offset + 1,
             recovered: input.controller.recovered(by: self),
-            isDamaged: recovered != nil && (previousBrokerEpoch != -1 || known?.logDirectories != logDirs),
             isCaughtUp: input.context.isLocal)
         return Decision(
             records: registration.records, reply: BrokerRegistrationResponse(brokerEpoch: registration.reply))

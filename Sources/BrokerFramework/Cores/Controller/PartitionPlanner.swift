@@ -63,12 +63,9 @@ struct PartitionPlanner {
 
     /// What becomes of a partition when a broker goes that may be in sync or lead.
     ///
-    /// - Parameters:
-    ///   - log: what it has when it comes back and may lack records.
-    ///   - isDamaged: whether that is less than a crash leaves.
+    /// - Parameter log: what it has when it comes back and may lack records.
     func withdrawal(
-        of broker: NodeID, from number: PartitionIndex, of topic: TopicImage, leaving log: RecoveredLog? = nil,
-        isDamaged: Bool = false
+        of broker: NodeID, from number: PartitionIndex, of topic: TopicImage, leaving log: RecoveredLog? = nil
     ) -> PartitionChangeRecord? {
         let partition = topic.partitions[Int(number)]
         guard partition.replicas.count > 1, usesEligibleLeaders || partition.isr != [broker] else {
@@ -80,13 +77,9 @@ struct PartitionPlanner {
         }
         // An epoch that never was is damage, and makes no log the newest.
         let end = log.map { $0.end.epoch > partition.leaderEpoch ? LogEnd(epoch: -1, offset: $0.end.offset) : $0.end }
-        // A storage of the topic's choice may be meant to forget.
-        let wasCountedOn =
-            (partition.isr + partition.eligibleLeaderReplicas).contains(broker)
-            && image.config(of: ConfigResource(.topic, topic.name))["storage"] == nil
         return change(
             number, of: topic, fallen: end.map { FallenReplica(broker, logEnd: $0) },
-            isDamaged: isDamaged && wasCountedOn
+            isDamaged: log?.isDamaged == true
         ) {
             $0.isr.removeAll { $0 == broker }
         }
@@ -170,7 +163,8 @@ struct PartitionPlanner {
     private func heirs(of last: NodeID?, in partition: PartitionImage) -> [NodeID] {
         let others = partition.replicas.filter { $0 != last && image.brokers[$0] != nil }
         guard let last else {
-            return others.allSatisfy { partition.logEnd(of: $0) != nil } ? partition.longest(of: others) : []
+            return others.allSatisfy { partition.logEnd(of: $0) ?? .unknown != .unknown }
+                ? partition.longest(of: others) : []
         }
         let heard = others.filter { live.contains($0) || partition.logEnd(of: $0) != nil }
         guard let end = partition.logEnd(of: last), end != .unknown else { return [last] }
@@ -186,10 +180,11 @@ extension PartitionImage {
     var replicasBeforeReassignment: [NodeID] { replicas.filter { !addingReplicas.contains($0) } }
     var replicasAfterReassignment: [NodeID] { replicas.filter { !removingReplicas.contains($0) } }
 
-    /// Whether nobody can be elected before a replica has told where its log ends.
+    /// Whether an election may have to go by where a replica's log ends, which that has not told.
     package func awaitsLogEnd(of replica: NodeID) -> Bool {
-        isr.isEmpty && eligibleLeaderReplicas.isEmpty && !fallenReplicas.isEmpty && replicas.contains(replica)
-            && logEnd(of: replica) == nil
+        isr.isEmpty && !eligibleLeaderReplicas.contains(replica) && !fallenReplicas.isEmpty
+            && replicas.contains(replica)
+            && logEnd(of: replica) ?? .unknown == .unknown
     }
 
     /// Where a replica's log ended when its broker came back; nil if it has not told.

@@ -23,8 +23,10 @@ package struct RecoveredLog: Hashable, Sendable {
     package var topic: TopicID
     package var partition: PartitionIndex
     package var end: LogEnd
+    /// Whether it is known to lack some: it ends before its checkpoints, or its disk is new or restored.
+    package var isDamaged: Bool
 
-    package init(_ topic: TopicID, _ partition: PartitionIndex, end: LogEnd) {
-        (self.topic, self.partition, self.end) = (topic, partition, end)
+    package init(_ topic: TopicID, _ partition: PartitionIndex, end: LogEnd, isDamaged: Bool = false) {
+        (self.topic, self.partition, self.end, self.isDamaged) = (topic, partition, end, isDamaged)
     }
 }

@@ -104,6 +104,7 @@ struct BrokerAssembly {
         if isBroker {
             try await life.begin(endpoints: listeners.endpoints(bound), recovered: recovered)
             warnOfVoidConfig(data.metadata.image)
+            for logs in data.storages.open { try? logs.checkpointIfNeeded() }
             data.partitions.beginLeading()
             data.groups.start()
             data.transactions.start()

@@ -39,7 +39,7 @@ final class BrokerLifecycle: Sendable {
                 features: BrokerFeatures.supported.map {
                     .init(name: $0.name, minSupportedVersion: $0.minimum, maxSupportedVersion: $0.maximum)
                 }, rack: config.text("broker.rack"), logDirs: [directory.id],
-                previousBrokerEpoch: directory.opened.previousBrokerEpoch))
+                previousBrokerEpoch: directory.opened.vouchedEpoch))
         intervalMilliseconds = config.long("broker.heartbeat.interval.ms")
         timeoutMilliseconds = config.long("initial.broker.registration.timeout.ms")
         sessionMilliseconds = config.long("broker.session.timeout.ms")

@@ -58,6 +58,10 @@ struct ActiveController {
         for record in records { try image.apply(record, to: &delta) }
         image.offset = end - 1
         controller.image = image
+        // Who allows unclean elections is waiting for one.
+        for case .config(let config) in records where config.name == "unclean.leader.election.enable" {
+            leaderlessDue = .min
+        }
     }
 
     /// Something that is not of the metadata was appended below `end`.

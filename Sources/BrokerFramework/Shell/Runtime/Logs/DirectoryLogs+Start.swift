@@ -69,28 +69,38 @@ extension DirectoryLogs {
             await recover(owned, threads: threads, progress: progress, configuration: configuration)
         }
         let entries = state.withLock { $0.entries }
-        return (wasInOrder ? missing(image) : [])
+        return missing(image)
             + owned.compactMap { name, topic in
-                // What cannot be opened may have everything.
+                // What cannot be opened may have everything, or nothing.
                 guard let log = entries[name]?.log else {
-                    return wasInOrder ? nil : RecoveredLog(topic.id, name.partition, end: .unknown)
+                    return RecoveredLog(topic.id, name.partition, end: .unknown, isDamaged: true)
                 }
                 let end = log.end(at: log.recovery.firstGap ?? log.logEndOffset)
                 let partition = topic.partitions[Int(name.partition)]
+                if partition.replicas.count > 1 { cutDamagedEnd(of: log) }
                 let countedOn = partition.isr + partition.eligibleLeaderReplicas
+                let isDamaged = isShort(name, endingAt: end.offset)
                 // Where all depends on one other replica, the controller has to know who comes next.
                 let isTold =
-                    !wasInOrder || isShort(name, endingAt: end.offset)
-                    || countedOn.count <= 1 && !countedOn.contains(broker)
-                return isTold ? RecoveredLog(topic.id, name.partition, end: end) : nil
+                    !wasInOrder || isDamaged || countedOn.count <= 1 && !countedOn.contains(broker)
+                return isTold ? RecoveredLog(topic.id, name.partition, end: end, isDamaged: isDamaged) : nil
             }
     }
 
-    /// Whether a log has less than when the broker stopped in order.
+    /// If it is elected all the same, no follower could get as far as it is. The checkpoints tell of the loss until the controller knows.
+    private func cutDamagedEnd(of log: PartitionLog) {
+        guard let lost = log.recovery.damage.last?.offsets, lost.upperBound == log.logEndOffset else { return }
+        // A failure takes the log offline.
+        _ = try? log.truncate(to: lost.lowerBound, now: world.wallTime())
+        needCheckpoint()
+    }
+
+    /// Whether a log has less than its checkpoints say.
     private func isShort(_ partition: TopicPartition, endingAt end: Offset) -> Bool {
-        guard let before = opened.recoveryPoints[partition], end < before else { return false }
+        let before = max(opened.recoveryPoints[partition] ?? 0, opened.highWatermarks[partition] ?? 0)
+        guard end < before else { return false }
         logger.warning(
-            "a log has less than when the broker stopped; other replicas bring back what they have",
+            "a log has less than it had; other replicas bring back what they have",
             metadata: ["partition": "\(partition)", "offsets": "\(end..<before)"])
         return true
     }
@@ -99,7 +109,7 @@ extension DirectoryLogs {
     private func missing(_ image: MetadataImage) -> [RecoveredLog] {
         state.withLock { $0.outdated }.sorted().compactMap { partition in
             guard let topic = image.topics[partition.topic], isShort(partition, endingAt: 0) else { return nil }
-            return RecoveredLog(topic.id, partition.partition, end: .none)
+            return RecoveredLog(topic.id, partition.partition, end: .none, isDamaged: true)
         }
     }
 
@@ -164,4 +174,9 @@ extension DirectoryLogs {
         guard let id = try? directory.topicID(of: name) else { return topic }
         return id == topic.id ? topic : nil
     }
+}
+
+extension LogDirectory.Opened {
+    /// The broker's epoch when it stopped in order; −1 if it did not, or without the checkpoint that shows what is missing since.
+    var vouchedEpoch: Int64 { recoveryPoints.isEmpty ? -1 : previousBrokerEpoch }
 }

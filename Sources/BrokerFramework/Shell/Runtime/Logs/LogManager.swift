@@ -201,7 +201,10 @@ package final class LogManager: Sendable {
         configuration: @escaping @Sendable (TopicImage) -> LogConfiguration
     ) async -> [RecoveredLog] {
         main.sweep(image) { self.chosen(by: $0) == nil && self.isReplica($1) }
-        let isCurrent = image.brokers[owner.nodeID]?.epoch == main.opened.previousBrokerEpoch
+        let known = image.brokers[owner.nodeID]
+        let isCurrent =
+            known?.epoch == main.opened.vouchedEpoch
+            && known?.logDirectories.contains { $0 == owner.directoryID } == true
         var lost = await main.recover(
             image, of: owner.nodeID, isCurrent: isCurrent, threads: workers, progress: progress,
             configuration: configuration)

@@ -69,11 +69,26 @@ extension Partition {
                 }
             }
         } catch {
+            // Nobody had what a leader has lost, and followers need what comes after it.
+            if wanted.follower != nil, case .corrupt = error, let records = records(behindDamage: wanted, below: limit)
+            {
+                fetched.records = records
+                return fetched
+            }
             let failure = PartitionError(error)
             if failure.code == .kafkaStorageError { state.withLock { $0.traffic.failedFetchRequests &+= 1 } }
             throw failure
         }
         return fetched
+    }
+
+    private func records(behindDamage wanted: FetchRead, below limit: Offset) -> FetchedPartition.Records? {
+        guard let lost = log.recovery.damage.first(where: { $0.offsets.contains(wanted.offset) }),
+            let slice = try? log.read(
+                from: lost.offsets.upperBound, maxBytes: wanted.maxBytes, upperBound: limit,
+                minimumOneBatch: wanted.minOneBatch)
+        else { return nil }
+        return try? records(in: slice, isFirst: false)
     }
 
     /// A follower has everything below `offset`, since it asks for what follows.

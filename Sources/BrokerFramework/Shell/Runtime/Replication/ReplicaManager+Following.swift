@@ -79,12 +79,14 @@ extension ReplicaManager {
         }
     }
 
-    /// Where the logs of a topic end that an election waits to hear of. May block.
+    /// Where the logs of a topic end that an election waits to hear of, as far as they can be opened. May block.
     func awaitedLogs(of topic: TopicImage) -> [RecoveredLog] {
-        topic.partitions.enumerated().filter { $0.element.awaitsLogEnd(of: nodeID) }.map { number, image in
+        topic.partitions.enumerated().filter { $0.element.awaitsLogEnd(of: nodeID) }.compactMap { number, image in
             let key = Key(topic: topic.id, partition: PartitionIndex(number))
-            let log = try? makePartition(key, topic, image).log
-            return RecoveredLog(topic.id, key.partition, end: log.map { $0.end(at: $0.logEndOffset) } ?? .unknown)
+            guard let log = try? makePartition(key, topic, image).log else { return nil }
+            // One that has fallen could not be opened before.
+            let gap = image.fallenReplicas.contains { $0.id == nodeID } ? log.recovery.firstGap : nil
+            return RecoveredLog(topic.id, key.partition, end: log.end(at: gap ?? log.logEndOffset))
         }
     }
 

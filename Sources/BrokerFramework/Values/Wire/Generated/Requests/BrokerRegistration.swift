@@ -100,15 +100,19 @@ public struct BrokerRegistrationRequest: WireRequest {
         public var partitionIndex: Int32
         public var leaderEpoch: Int32
         public var endOffset: Int64
+        /// Tag 0.
+        public var isDamaged: Bool
 
         public init(
             partitionIndex: Int32 = 0,
             leaderEpoch: Int32 = 0,
-            endOffset: Int64 = 0
+            endOffset: Int64 = 0,
+            isDamaged: Bool = false
         ) {
             self.partitionIndex = partitionIndex
             self.leaderEpoch = leaderEpoch
             self.endOffset = endOffset
+            self.isDamaged = isDamaged
         }
     }
 
@@ -249,7 +253,16 @@ extension BrokerRegistrationRequest.Log: WireElement {
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.leaderEpoch = try reader.int32("LeaderEpoch")
         self.endOffset = try reader.int64("EndOffset")
-        try reader.skipTags()
+        var tags = try reader.beginTags()
+        while let tag = try reader.nextTag(&tags) {
+            switch tag {
+            case 0:
+                self.isDamaged = try reader.bool("IsDamaged")
+            default:
+                reader.skipTag()
+            }
+            try reader.endTag(&tags)
+        }
     }
 
     @inline(never)
@@ -257,7 +270,13 @@ extension BrokerRegistrationRequest.Log: WireElement {
         writer.int32(self.partitionIndex)
         writer.int32(self.leaderEpoch)
         writer.int64(self.endOffset)
-        writer.noTags()
+        var tags = writer.beginTags()
+        if self.isDamaged {
+            let mark = writer.beginTag(0, &tags)
+            writer.bool(self.isDamaged)
+            writer.endTag(mark)
+        }
+        try writer.endTags(&tags)
     }
 }
 
