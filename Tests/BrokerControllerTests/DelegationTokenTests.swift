@@ -29,14 +29,14 @@ struct DelegationTokenTests {
         init() throws { cluster = try Cluster() }
 
         mutating func ask<Request: ControllerRequest>(
-            _ request: Request, as user: String, allowed: Set<AuthorizableAction> = []
+            _ request: Request, as user: String, version: Int16 = 3, allowed: Set<AuthorizableAction> = []
         ) throws -> Request.Response {
             var settings = cluster.controller.settings
             settings.tokenSecrets = secrets
             settings.wallTime = { [now] in now }
             cluster.controller = Controller(image: cluster.controller.image, settings: settings)
             let context = ControllerRequestContext(
-                version: 3,
+                version: version,
                 client: RequestContext(principal: "User:\(user)", host: "", listener: "", clientID: nil),
                 rights: Rights { allowed.contains($0) }
             ) { _ in nil }
@@ -62,6 +62,16 @@ struct DelegationTokenTests {
         #expect(short.maxTimestampMs == tokens.now.milliseconds + 50 && short.expiryTimestampMs == short.maxTimestampMs)
         #expect(try tokens.ask(period, as: "bob").errorCode == .delegationTokenNotFound)
         #expect(tokens.cluster.controller.image.delegationTokens.all.map(\.tokenID) == [short.tokenID])
+    }
+
+    @Test func `a token can be answered in every version, and is of a bounded size`() throws {
+        var tokens = try Tokens()
+        for version in CreateDelegationTokenRequest.validVersions {
+            _ = try tokens.ask(CreateDelegationTokenRequest(), as: "alice", version: version).encode(version: version)
+        }
+        let many = CreateDelegationTokenRequest(
+            renewers: (0..<1000).map { .init(principalType: "User", principalName: "\($0)") })
+        #expect(try tokens.ask(many, as: "alice").errorCode == .invalidRequest)
     }
 
     @Test func `a token ends when its owner says so, at once or later`() throws {

@@ -83,4 +83,11 @@ BUGS = [
      "BUG ? data.metadata.image.brokers[basis.config.nodeID]?.epoch : hasServed ? life.brokerEpoch : nil", "cluster"),
     ("a former leader's answer is carried out", f"{RUNTIME}/Replication/Partition+Following.swift",
      "if let asked, asked", "if let asked, !BUG, asked", "cluster"),
+    ("an EndTxn that is repeated is refused", TRANSACTIONS, "                    isSame\n", "                    isSame && !BUG\n", "cluster"),
+    ("a new follower cuts its log at its high watermark (before KIP-101)", f"{RUNTIME}/Replication/ReplicaManager+Following.swift",
+     "let made = try makePartition(key, topic, image)",
+     "if BUG, let log = try? makePartition(key, topic, image).log { _ = try? log.truncate(to: log.highWatermark, now: world.wallTime()) }\n"
+     "let made = try makePartition(key, topic, image)", "cluster"),
+    ("producers keep the sequence numbers of what was cut", f"{LOG}/Log/PartitionLog+Truncate.swift",
+     "state.producers = producers", "if !BUG { state.producers = producers }", "cluster"),
 ]

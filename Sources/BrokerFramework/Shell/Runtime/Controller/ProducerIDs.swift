@@ -42,7 +42,10 @@ package final class ProducerIDs: Sendable {
 
     private func ask() {
         let epoch = metadata.image.brokers[broker]?.epoch ?? -1
-        controller.submit(AllocateProducerIdsRequest(brokerID: broker, brokerEpoch: epoch)) { [self] in arrived($0) }
+        controller.submit(AllocateProducerIdsRequest(brokerID: broker, brokerEpoch: epoch)) { [self] result in
+            // Another node's controller tells its errors in the answer.
+            arrived(result.flatMap { $0.errorCode == .none ? .success($0) : .failure(KafkaError($0.errorCode)) })
+        }
     }
 
     private func arrived(_ block: Result<AllocateProducerIdsResponse, KafkaError>) {

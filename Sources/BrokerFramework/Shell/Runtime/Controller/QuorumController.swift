@@ -321,7 +321,9 @@ final class QuorumController {
             }
             self.active?.whenCommitted { error in then(error.map { .failure($0) } ?? .success(decision.reply)) }
         } catch let error as KafkaError { then(.failure(error)) } catch {
-            logger.error("a change of the metadata could not be written", metadata: ["error": "\(error)"])
+            remarks.log(
+                .error, "a change of the metadata could not be written",
+                ["api": "\(Command.apiKey.name)", "error": "\(error)"], to: logger)
             then(.failure(KafkaError(.kafkaStorageError, "The metadata log cannot be written: \(error)")))
         }
         tell { _ in }
