@@ -107,6 +107,15 @@ struct EligibleLeadersTests {
         #expect(try partition(cluster).leader == 3)
     }
 
+    @Test func `a leader that falls and is elected in one change begins an epoch`() throws {
+        var cluster = try cluster(least: 1)
+        for broker: NodeID in [3, 2] { try cluster.commit(cluster.controller.fence(broker)) }
+        let before = try partition(cluster)
+        try register(1, end: LogEnd(epoch: 0, offset: 3), &cluster)
+        let after = try partition(cluster)
+        #expect(after.leader == 1 && after.leaderEpoch > before.leaderEpoch)
+    }
+
     @Test func `a partition that two replicas know to be empty does not wait for the third`() throws {
         var cluster = try cluster(least: 1)
         for broker: NodeID in [3, 2, 1] { try cluster.commit(cluster.controller.fence(broker)) }

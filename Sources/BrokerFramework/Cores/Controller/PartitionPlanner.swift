@@ -79,7 +79,9 @@ struct PartitionPlanner {
         let end = log.map { $0.end.epoch > partition.leaderEpoch ? LogEnd(epoch: -1, offset: $0.end.offset) : $0.end }
         return change(
             number, of: topic, fallen: end.map { FallenReplica(broker, logEnd: $0) },
-            isDamaged: log?.isDamaged == true
+            isDamaged: log?.isDamaged == true,
+            // It may be elected again at once, and would write other records where followers have those that it has lost.
+            beginsEpoch: log != nil && partition.leader == broker
         ) {
             $0.isr.removeAll { $0 == broker }
         }
