@@ -1,5 +1,5 @@
-import BrokerPrimitives
 import ArgumentParser
+import BrokerPrimitives
 import Foundation
 import Testing
 

@@ -1,7 +1,7 @@
-import BrokerPrimitives
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPluginTesting
+import BrokerPrimitives
 import DefaultPlugins
 import NIOCore
 import Testing

@@ -1,5 +1,5 @@
-import BrokerPrimitives
 import BrokerClient
+import BrokerPrimitives
 import NIOCore
 import Testing
 

@@ -1,5 +1,5 @@
-import BrokerPrimitives
 import BrokerPluginAPI
+import BrokerPrimitives
 import Testing
 
 @testable import BrokerAdmin

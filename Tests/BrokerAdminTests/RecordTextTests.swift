@@ -1,6 +1,6 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerModel
+import BrokerPrimitives
 import BrokerTestKit
 import NIOCore
 import Testing

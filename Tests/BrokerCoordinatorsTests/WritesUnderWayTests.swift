@@ -1,8 +1,8 @@
 import BrokerCoordinators
 import BrokerPrimitives
+import BrokerTestKit
 import BrokerWire
 import NIOCore
-import BrokerTestKit
 import Testing
 
 /// What happens between a decision and the disk's answer, where the topic waits for its disk.

@@ -1,5 +1,5 @@
-import BrokerTestKit
 import BrokerModel
+import BrokerTestKit
 import NIOCore
 import Testing
 

@@ -1,5 +1,5 @@
-import BrokerTestKit
 import BrokerModel
+import BrokerTestKit
 import NIOCore
 
 /// Batches at random: null, empty and large fields, headers, timestamps near and far, holes between offsets.

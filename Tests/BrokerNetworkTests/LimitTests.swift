@@ -1,7 +1,7 @@
-import Foundation
-import BrokerPluginAPI
 import BrokerNetwork
+import BrokerPluginAPI
 import BrokerTestKit
+import Foundation
 import NIOCore
 import Synchronization
 import Testing

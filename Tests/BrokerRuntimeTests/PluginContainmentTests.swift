@@ -1,10 +1,10 @@
 import BrokerPluginAPI
 import BrokerRuntime
+import BrokerWorld
 import Dispatch
 import FileStorage
 import Logging
 import NIOCore
-import BrokerWorld
 import Synchronization
 import Testing
 

@@ -1,6 +1,6 @@
-import BrokerTestKit
 import BrokerModel
 import BrokerPrimitives
+import BrokerTestKit
 import Testing
 
 @testable import BrokerClient

@@ -1,6 +1,6 @@
-import Foundation
 import BrokerModel
 import BrokerTestKit
+import Foundation
 import Testing
 
 /// Whatever happens to the nodes of a cluster and between them, what was acknowledged is there once and in order.

@@ -1,6 +1,6 @@
 package import BrokerMetadata
-package import BrokerPluginAPI
 package import BrokerModel
+package import BrokerPluginAPI
 internal import BrokerPrimitives
 package import BrokerWire
 

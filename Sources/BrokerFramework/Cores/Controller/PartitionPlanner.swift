@@ -1,5 +1,5 @@
-package import BrokerModel
 import BrokerMetadata
+package import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire

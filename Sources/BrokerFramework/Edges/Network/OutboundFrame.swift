@@ -1,5 +1,5 @@
-package import BrokerWire
 package import BrokerPluginAPI
+package import BrokerWire
 package import NIOCore
 
 /// A reply on its way to a socket: bytes, and ranges of files among them, which a connection sends by sendfile if it can.

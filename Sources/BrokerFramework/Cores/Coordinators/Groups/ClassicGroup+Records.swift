@@ -1,7 +1,7 @@
 internal import BrokerModel
 internal import BrokerWire
-internal import OrderedCollections
 internal import NIOCore
+internal import OrderedCollections
 
 extension ClassicGroup {
     /// The group as it is written down.

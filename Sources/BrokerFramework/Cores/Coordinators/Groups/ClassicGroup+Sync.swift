@@ -1,7 +1,7 @@
 internal import BrokerPrimitives
 internal import BrokerWire
-internal import OrderedCollections
 internal import NIOCore
+internal import OrderedCollections
 
 extension ClassicGroup {
     /// Takes the leader's assignment, or tells a member its share: now, or when the leader has come.

@@ -1,6 +1,6 @@
 package import BrokerWire
-internal import OrderedCollections
 internal import NIOCore
+internal import OrderedCollections
 
 extension GroupShard {
     /// The kind of group that is served here, as ListGroups names it.

@@ -1,5 +1,5 @@
-internal import BrokerPrimitives
 internal import ArgumentParser
+internal import BrokerPrimitives
 
 /// What to build for.
 enum BuildConfiguration: String, ExpressibleByArgument, CaseIterable {

@@ -1,7 +1,7 @@
-import BrokerPrimitives
-import BrokerCLibrary
 import ArgumentParser
+import BrokerCLibrary
 import BrokerPluginAPI
+import BrokerPrimitives
 import FileStorage
 
 /// `build`.

@@ -1,7 +1,7 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerClient
 import BrokerModel
+import BrokerPrimitives
 
 /// `log-dirs`: what partitions take on the brokers' disks.
 struct LogDirsCommand: AsyncParsableCommand {

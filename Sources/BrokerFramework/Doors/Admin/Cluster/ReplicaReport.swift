@@ -1,6 +1,6 @@
-internal import BrokerPrimitives
 internal import BrokerClient
 internal import BrokerModel
+internal import BrokerPrimitives
 
 /// Which partitions of a cluster lack a leader or replicas in sync, and why.
 struct ReplicaReport {

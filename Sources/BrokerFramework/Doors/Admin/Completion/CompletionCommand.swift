@@ -1,5 +1,5 @@
-import BrokerPrimitives
 import ArgumentParser
+import BrokerPrimitives
 
 /// `broker completion`: prints what makes a shell complete this command's words.
 struct CompletionCommand<Composition: BrokerComposition>: AsyncParsableCommand {

@@ -1,9 +1,9 @@
-internal import BrokerPrimitives
 internal import ArgumentParser
 internal import BrokerClient
 internal import BrokerMetadata
 internal import BrokerModel
 internal import BrokerPluginAPI
+internal import BrokerPrimitives
 
 /// Whose configuration is meant: exactly one of the options.
 struct ConfigTarget: ParsableArguments {

@@ -1,8 +1,8 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerClient
 import BrokerMetadata
 import BrokerPluginAPI
+import BrokerPrimitives
 
 /// `configs set`.
 struct SetConfigsCommand: AsyncParsableCommand {

@@ -1,5 +1,5 @@
-import BrokerPrimitives
 import ArgumentParser
+import BrokerPrimitives
 import BrokerRuntime
 import Logging
 import ServiceLifecycle

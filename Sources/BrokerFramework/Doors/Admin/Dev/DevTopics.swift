@@ -1,7 +1,7 @@
-internal import BrokerPrimitives
 internal import BrokerClient
 internal import BrokerModel
 internal import BrokerPluginAPI
+internal import BrokerPrimitives
 internal import NIOCore
 
 /// The topics that `broker dev` begins with, as a file says.

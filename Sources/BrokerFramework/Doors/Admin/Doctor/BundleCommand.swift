@@ -1,7 +1,7 @@
-import BrokerMetadata
-import BrokerPrimitives
 import ArgumentParser
 import BrokerClient
+import BrokerMetadata
+import BrokerPrimitives
 
 /// `broker bundle`: what a bug report needs.
 struct BundleCommand: AsyncParsableCommand {

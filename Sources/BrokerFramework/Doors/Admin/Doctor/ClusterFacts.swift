@@ -1,7 +1,7 @@
-import BrokerPrimitives
 internal import BrokerClient
 internal import BrokerMetadata
 internal import BrokerModel
+import BrokerPrimitives
 internal import BrokerWorld
 
 /// What there is to know from here of the nodes that a broker works with.

@@ -1,8 +1,8 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerClient
 import BrokerModel
 import BrokerPluginAPI
+import BrokerPrimitives
 import NIOCore
 
 /// `explain route`.

@@ -1,6 +1,6 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerClient
+import BrokerPrimitives
 
 /// `groups list`.
 struct ListGroupsCommand: AsyncParsableCommand {

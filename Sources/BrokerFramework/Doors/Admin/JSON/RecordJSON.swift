@@ -1,6 +1,6 @@
-internal import BrokerPrimitives
 internal import BrokerClient
 internal import BrokerModel
+internal import BrokerPrimitives
 internal import NIOCore
 
 /// Records as lines of JSON, written by `consume` and read by `produce`.

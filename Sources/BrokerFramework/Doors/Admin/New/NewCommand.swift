@@ -1,5 +1,5 @@
-import BrokerPrimitives
 import ArgumentParser
+import BrokerPrimitives
 
 /// `new`: packages to begin with.
 struct NewCommand: AsyncParsableCommand {

@@ -1,7 +1,7 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerPluginAPI
 import BrokerPluginTesting
+import BrokerPrimitives
 
 /// `plugins check`.
 struct CheckPluginsCommand: AsyncParsableCommand {

@@ -1,7 +1,7 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerModel
 import BrokerPluginAPI
+import BrokerPrimitives
 
 /// `plugins describe`.
 struct DescribePluginCommand: AsyncParsableCommand {

@@ -1,6 +1,6 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerPluginAPI
+import BrokerPrimitives
 
 /// `plugins list`.
 struct ListPluginsCommand: AsyncParsableCommand {

@@ -1,5 +1,5 @@
-internal import BrokerPrimitives
 internal import BrokerClient
+internal import BrokerPrimitives
 internal import Synchronization
 
 /// Counts what became of the records of a `produce`.

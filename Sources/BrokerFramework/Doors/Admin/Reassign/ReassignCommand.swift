@@ -1,7 +1,7 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerClient
 import BrokerModel
+import BrokerPrimitives
 
 /// `reassign`: which brokers have the partitions.
 struct ReassignCommand: AsyncParsableCommand {

@@ -1,6 +1,6 @@
-internal import BrokerPrimitives
 internal import BrokerClient
 internal import BrokerModel
+internal import BrokerPrimitives
 
 /// What the commands that move partitions do with a cluster.
 struct ReassignmentDesk {

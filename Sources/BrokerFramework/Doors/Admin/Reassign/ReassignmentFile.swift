@@ -1,5 +1,5 @@
-internal import BrokerPrimitives
 internal import BrokerModel
+internal import BrokerPrimitives
 
 /// The file of `kafka-reassign-partitions`, which says where partitions' replicas are to be.
 enum ReassignmentFile {

@@ -1,5 +1,5 @@
-internal import BrokerPrimitives
 internal import BrokerPluginAPI
+internal import BrokerPrimitives
 
 /// ACLs for people and for programs.
 enum AclReport {

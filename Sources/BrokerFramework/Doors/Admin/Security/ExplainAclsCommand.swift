@@ -1,7 +1,7 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerClient
 import BrokerPluginAPI
+import BrokerPrimitives
 import DefaultPlugins
 
 /// `acls explain`.

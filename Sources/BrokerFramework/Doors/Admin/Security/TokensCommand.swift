@@ -1,7 +1,7 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerClient
 import BrokerModel
+import BrokerPrimitives
 
 /// `tokens`: delegation tokens.
 struct TokensCommand: AsyncParsableCommand {

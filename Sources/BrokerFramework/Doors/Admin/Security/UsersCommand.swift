@@ -1,7 +1,7 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerClient
 import BrokerPluginAPI
+import BrokerPrimitives
 
 /// `users`: who can log in by SCRAM.
 struct UsersCommand: AsyncParsableCommand {

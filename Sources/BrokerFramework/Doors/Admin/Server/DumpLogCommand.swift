@@ -1,9 +1,9 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
+import BrokerPrimitives
 import BrokerRuntime
 import BrokerWire
 import NIOCore

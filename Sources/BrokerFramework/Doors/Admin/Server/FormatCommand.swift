@@ -1,6 +1,6 @@
-import BrokerPrimitives
-import BrokerMetadata
 import ArgumentParser
+import BrokerMetadata
+import BrokerPrimitives
 import BrokerRuntime
 
 /// `broker format`: makes a directory ready to be a broker's.

@@ -1,4 +1,3 @@
-import UnixSignals
 import ArgumentParser
 import BrokerMetadata
 import BrokerRuntime
@@ -6,6 +5,7 @@ import BrokerWorld
 import Logging
 import ServiceLifecycle
 import Synchronization
+import UnixSignals
 
 /// `broker start`: runs a broker until it is told to end.
 struct StartCommand<Composition: BrokerComposition>: AsyncParsableCommand {

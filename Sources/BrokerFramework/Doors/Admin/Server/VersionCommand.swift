@@ -1,6 +1,6 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerPluginAPI
+import BrokerPrimitives
 import BrokerRuntime
 
 /// `broker version`: what this executable is made of.

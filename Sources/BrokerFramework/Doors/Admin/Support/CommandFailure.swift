@@ -1,5 +1,5 @@
-internal import BrokerPrimitives
 internal import ArgumentParser
+internal import BrokerPrimitives
 
 /// What kind of failure ends a command: a word for programs, and the exit code that belongs to it.
 ///

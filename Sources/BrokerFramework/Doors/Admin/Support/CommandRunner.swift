@@ -1,5 +1,5 @@
-internal import BrokerCLibrary
 public import ArgumentParser
+internal import BrokerCLibrary
 internal import BrokerClient
 internal import BrokerPluginAPI
 internal import Synchronization

@@ -1,5 +1,5 @@
-internal import BrokerPrimitives
 internal import BrokerClient
+internal import BrokerPrimitives
 
 /// The answer of a command that deletes several things: a line for each; what failed is told as `Failures` does.
 struct DeletionReport: ~Copyable {

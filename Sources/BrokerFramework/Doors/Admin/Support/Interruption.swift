@@ -1,5 +1,5 @@
-internal import BrokerCLibrary
 internal import ArgumentParser
+internal import BrokerCLibrary
 internal import Synchronization
 
 /// The signal that came; 0 if none. Outside of the type, so that a C function can reach it.

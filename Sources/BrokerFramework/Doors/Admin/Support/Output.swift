@@ -1,6 +1,6 @@
-import BrokerPrimitives
-import BrokerCLibrary
 import ArgumentParser
+import BrokerCLibrary
+import BrokerPrimitives
 import NIOCore
 
 /// How a command writes its answer.

@@ -1,5 +1,5 @@
-internal import BrokerPrimitives
 internal import BrokerModel
+internal import BrokerPrimitives
 
 /// Points in time as people write them, without a calendar library: UTC, and the Gregorian calendar at all times.
 enum Timestamps {

@@ -1,7 +1,7 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerClient
 import BrokerModel
+import BrokerPrimitives
 
 /// `topics delete-records`.
 struct DeleteRecordsCommand: AsyncParsableCommand {

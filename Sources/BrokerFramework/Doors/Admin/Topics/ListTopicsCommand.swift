@@ -1,6 +1,6 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerClient
+import BrokerPrimitives
 
 /// `topics list`.
 struct ListTopicsCommand: AsyncParsableCommand {

@@ -1,7 +1,7 @@
-import BrokerPrimitives
 import ArgumentParser
 import BrokerClient
 import BrokerModel
+import BrokerPrimitives
 
 /// `transactions`: everything about transactions.
 struct TransactionsCommand: AsyncParsableCommand {

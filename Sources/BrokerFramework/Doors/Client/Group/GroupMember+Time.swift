@@ -1,5 +1,5 @@
-import BrokerPrimitives
 import BrokerModel
+import BrokerPrimitives
 import BrokerWire
 
 extension GroupMember {

@@ -1,5 +1,5 @@
-public import BrokerPluginAPI
 public import Authorizers
+public import BrokerPluginAPI
 
 /// Runs `body` with a broker of its own, and ends the broker whatever becomes of `body`.
 ///

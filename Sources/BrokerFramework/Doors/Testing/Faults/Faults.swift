@@ -1,6 +1,6 @@
 public import BrokerPrimitives
-public import BrokerWire
 internal import BrokerRuntime
+public import BrokerWire
 internal import Synchronization
 
 /// What a test broker lets go wrong.

@@ -1,5 +1,5 @@
-package import BrokerWorld
 package import BrokerPluginAPI
+package import BrokerWorld
 package import NIOCore
 internal import NIOPosix
 

@@ -1,5 +1,5 @@
-import BrokerWorld
 import BrokerPluginAPI
+import BrokerWorld
 import NIOCore
 
 /// What waits for an answer: its correlation id, and what to do with the body or the failure. Called once, on the

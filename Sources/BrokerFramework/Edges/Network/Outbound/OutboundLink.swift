@@ -1,7 +1,7 @@
-import BrokerWorld
 import BrokerCLibrary
 import BrokerPluginAPI
 import BrokerWire
+import BrokerWorld
 import NIOCore
 import NIOPosix
 import Synchronization

@@ -2,8 +2,8 @@ internal import BrokerMetadata
 public import BrokerModel
 internal import BrokerPluginAPI
 public import BrokerPrimitives
-public import NIOCore
 internal import BrokerWorld
+public import NIOCore
 internal import NIOPosix
 internal import Synchronization
 

@@ -1,4 +1,3 @@
-import Synchronization
 import BrokerCommitLog
 import BrokerController
 import BrokerMetadata
@@ -7,6 +6,7 @@ import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWorld
 import Logging
+import Synchronization
 
 /// Puts a broker together and starts it, part by part, in the order in which they need each other. Each part says how it
 /// ends; that is done in the reverse order, whether the start fails or the broker stops.

@@ -1,4 +1,3 @@
-import Synchronization
 import BrokerCommitLog
 import BrokerCoordinators
 import BrokerMetadata
@@ -7,6 +6,7 @@ import BrokerNetwork
 import BrokerPluginAPI
 import BrokerWorld
 import Logging
+import Synchronization
 
 /// What requests work on: the cluster's metadata as this broker knows it, its partitions, and what stands on them.
 struct BrokerData: Sendable {

@@ -1,5 +1,5 @@
-internal import NIOCore
 internal import BrokerWorld
+internal import NIOCore
 
 /// Why a socket could not be opened.
 package enum ListenFailure {

@@ -1,5 +1,5 @@
-package import BrokerConsensus
 package import BrokerCommitLog
+package import BrokerConsensus
 package import BrokerMetadata
 package import BrokerModel
 package import BrokerPluginAPI

@@ -1,5 +1,5 @@
-import BrokerMetadata
 internal import BrokerController
+import BrokerMetadata
 package import BrokerModel
 package import BrokerPrimitives
 internal import BrokerWire

@@ -1,10 +1,10 @@
+internal import BrokerCommitLog
 package import BrokerCoordinators
 package import BrokerMetadata
 package import BrokerModel
-package import BrokerWorld
-internal import BrokerCommitLog
 package import BrokerPrimitives
 internal import BrokerWire
+package import BrokerWorld
 package import Logging
 internal import Synchronization
 

@@ -1,6 +1,6 @@
-package import BrokerMetadata
 internal import BrokerConsensus
 internal import BrokerController
+package import BrokerMetadata
 internal import BrokerModel
 package import BrokerPrimitives
 internal import BrokerWire

@@ -1,8 +1,8 @@
-import BrokerWorld
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
+import BrokerWorld
 
 /// Raises partitions' log start offsets: what lies below is gone.
 struct DeleteRecordsHandler: APIHandler {

@@ -2,8 +2,8 @@ internal import BrokerMetadata
 package import BrokerModel
 package import BrokerNetwork
 internal import BrokerPrimitives
-package import BrokerWorld
 internal import BrokerWire
+package import BrokerWorld
 internal import Synchronization
 
 /// Notices at once when the process of another broker ends, and not only when it has been silent for long: this node has a

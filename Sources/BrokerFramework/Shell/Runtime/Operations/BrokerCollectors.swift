@@ -1,15 +1,15 @@
-import Synchronization
-import BrokerReplication
-import BrokerController
 import BrokerCommitLog
+import BrokerController
 import BrokerCoordinators
 import BrokerMetadata
 import BrokerMetrics
 import BrokerModel
 import BrokerNetwork
 import BrokerPluginAPI
+import BrokerReplication
 import BrokerWorld
 import NIOCore
+import Synchronization
 
 /// Takes the metrics out of the parts of a running broker, when somebody scrapes.
 struct BrokerCollectors: Sendable {

@@ -1,6 +1,6 @@
-internal import BrokerPrimitives
 package import BrokerMetadata
 package import BrokerPluginAPI
+internal import BrokerPrimitives
 internal import BrokerQuotas
 package import BrokerWorld
 internal import Synchronization

@@ -1,10 +1,10 @@
-import BrokerPrimitives
-import BrokerController
-import BrokerWorld
 import BrokerCommitLog
+import BrokerController
 import BrokerMetadata
 import BrokerModel
+import BrokerPrimitives
 import BrokerReplication
+import BrokerWorld
 import Logging
 import Synchronization
 

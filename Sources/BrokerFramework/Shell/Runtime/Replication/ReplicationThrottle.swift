@@ -1,6 +1,6 @@
-import BrokerPrimitives
 import BrokerMetadata
 import BrokerModel
+import BrokerPrimitives
 import BrokerQuotas
 import BrokerWorld
 import Synchronization

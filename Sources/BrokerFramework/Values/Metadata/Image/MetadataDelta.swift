@@ -1,6 +1,6 @@
-internal import HashTreeCollections
 public import BrokerModel
 public import BrokerPluginAPI
+internal import HashTreeCollections
 
 /// What a run of records changed in the cluster's metadata: the news that publishers get beside the new image.
 public struct MetadataDelta: Sendable {
