@@ -79,7 +79,8 @@ if [ $# -eq 0 ]; then
     # The static executable is built in the time that the other parts leave. If that fails, `cost` does it again, and says why.
     swift package resolve
     set -m
-    nice -n 19 Scripts/dist.sh </dev/null >/dev/null 2>&1 &
+    # Not by nice, which SwiftPM takes back.
+    chrt --idle 0 Scripts/dist.sh </dev/null >/dev/null 2>&1 &
     set +m
     trap 'kill -- -$! 2>/dev/null || true' EXIT
 fi
