@@ -133,8 +133,9 @@ def test_a_partition_whose_only_broker_is_gone_has_no_leader(cluster):
     """Clients that are told of one that is on no list ask for it without end."""
     def told():
         with cluster[1].connect() as wire:
-            partition, = wire.call(METADATA, 9, topics=[{"name": "t"}]).topics[0].partitions
-            return partition.error, partition.leader
+            # None until this node has heard of the topic.
+            partitions = wire.call(METADATA, 9, topics=[{"name": "t"}]).topics[0].partitions
+            return next(((partition.error, partition.leader) for partition in partitions), None)
 
     with cluster[1].connect() as wire:
         topic = {"name": "t", "partitions": -1, "replication": -1, "assignments": [{"index": 0, "brokers": [3]}]}
