@@ -170,7 +170,7 @@ struct LogLoader: ~Copyable {
         if next == nil, !facts.wasClean, report.bytesCut == 0, scan.segment.damage.isEmpty,
             scan.segment.nextOffset > facts.recoveryPoint, segment.size > 0
         {
-            // Nobody trusts them before the next flush, which removes them: that would be a third of a start with many partitions.
+            // Nobody trusts them before the next flush, which removes them: a start with many partitions need not wait for that.
             scan.segment.hasStaleIndexes = true
             try files.storage.remove(files.path(segment.baseOffset, .transactionIndex))
         } else if segment.size > 0 {

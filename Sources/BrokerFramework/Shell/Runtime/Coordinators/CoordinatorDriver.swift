@@ -223,8 +223,8 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
             return state.withLock { state in
                 // Stopped meanwhile: who was there has been told.
                 guard state.isStarted else { return ([], []) }
-                // What is left is another topic's, led by somebody else, or gone.
                 state.partitionCount = image?.partitions.count ?? 0
+                // What is left is another topic's, led by somebody else, or gone.
                 for number in left.keys { state.slots[number] = nil }
                 for slot in begun { state.slots[slot.number] = slot }
                 state.unopenable = unopenable

@@ -9,6 +9,8 @@ import BrokerWorld
 import NIOCore
 
 /// Reads records; waits for them if there are too few (KIP-227 sessions, KIP-320 truncation detection).
+///
+/// A class, since every fetch keeps it.
 final class FetchHandler: APIHandler {
     let partitions: ReplicaManager
     let sessions: FetchSessions

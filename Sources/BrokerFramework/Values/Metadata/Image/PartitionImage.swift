@@ -121,7 +121,7 @@ public struct PartitionImage: Hashable, Sendable {
     }
 }
 
-/// A replica whose broker has not stopped in order.
+/// A replica that may lack committed records, and has told how far it is.
 package struct FallenReplica: Hashable, Sendable {
     package var id: NodeID
     /// Where its log ended when its broker came back.

@@ -64,6 +64,7 @@ public struct PluginSet: Sendable {
 
     /// The plug-ins of a kind.
     public func all(_ kind: PluginKind) -> [PluginRegistration] {
+        // By index: `filter` copies each of them, and a start asks often.
         registrations.indices.filter { registrations[$0].kind == kind }.map { registrations[$0] }
     }
 
