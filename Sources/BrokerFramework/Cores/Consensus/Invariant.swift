@@ -5,7 +5,6 @@ enum Invariant: String {
     case appendsWhatItMay
     case epochsNeverDecrease
     case truncatesInsideTheLog
-    case highWatermarkNeverGoesBack
     case snapshotAtMostAtHighWatermark
     case logStartsAtSnapshot
     case startsOnce

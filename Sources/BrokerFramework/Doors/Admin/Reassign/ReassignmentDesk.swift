@@ -4,13 +4,9 @@ internal import BrokerPrimitives
 
 /// What the commands that move partitions do with a cluster.
 struct ReassignmentDesk {
-    private let cluster: Cluster
     private let admin: AdminClient
 
-    init(_ cluster: Cluster) {
-        self.cluster = cluster
-        admin = AdminClient(cluster: cluster)
-    }
+    init(_ cluster: Cluster) { admin = AdminClient(cluster: cluster) }
 
     /// - Parameter brokers: nil for all that are there.
     /// - Parameter holder: the broker that it is about: what others have that are away stays with them.

@@ -120,11 +120,6 @@ package final class LogDirectory: Sendable {
         try storage.replaceWhole(MetaProperties.fileName, with: meta.encoded)
     }
 
-    /// The partitions' directories, by name.
-    package func partitions() throws(StorageError) -> [PartitionDirectoryName] {
-        Self.partitions(among: try storage.list(""))
-    }
-
     private static func partitions(among entries: [StorageEntry]) -> [PartitionDirectoryName] {
         entries.filter(\.isDirectory).compactMap { PartitionDirectoryName($0.name) }
     }
@@ -176,11 +171,5 @@ package final class LogDirectory: Sendable {
     /// Replaces the quorum state, durably.
     package func write(_ state: QuorumStateFile, in directory: String) throws(StorageError) {
         try storage.replaceWhole(directory + "/" + QuorumStateFile.fileName, with: state.encoded)
-    }
-
-    /// The complete snapshots in a partition's directory, oldest first.
-    package func snapshots(in directory: String) throws(StorageError) -> [MetadataSnapshotName] {
-        try storage.list(directory).compactMap { MetadataSnapshotName.parse($0.name) }
-            .filter { $0.stage == .complete }.map(\.id).sorted()
     }
 }

@@ -10,9 +10,6 @@ struct ProducerAppend {
 
     private var changes: [Change] = []
 
-    /// The transactions that ended in this append.
-    var endedTransactions: [ProducerStateTable.EndedTransaction] { changes.compactMap(\.ended) }
-
     /// Takes the changes over. Returns the transactions that were aborted, for the transaction index.
     func commit(to table: inout ProducerStateTable) -> [AbortedTransaction] {
         var aborted: [AbortedTransaction] = []

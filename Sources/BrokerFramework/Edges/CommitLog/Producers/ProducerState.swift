@@ -78,13 +78,6 @@ package struct ProducerState: Hashable, Sendable {
 
 /// Up to five batches, oldest first, without memory of their own.
 package struct BatchWindow: Hashable, Sendable {
-    package static let capacity = 5
-
-    private var slots: (Slot, Slot, Slot, Slot, Slot) {
-        get { (slot0, slot1, slot2, slot3, slot4) }
-        set { (slot0, slot1, slot2, slot3, slot4) = newValue }
-    }
-    private typealias Slot = ProducerState.Batch?
     private var slot0: ProducerState.Batch?
     private var slot1: ProducerState.Batch?
     private var slot2: ProducerState.Batch?
@@ -100,7 +93,7 @@ package struct BatchWindow: Hashable, Sendable {
     package var all: [ProducerState.Batch] { [slot0, slot1, slot2, slot3, slot4].compactMap(\.self) }
 
     mutating func append(_ batch: ProducerState.Batch) {
-        slots = (slot1, slot2, slot3, slot4, batch)
+        (slot0, slot1, slot2, slot3, slot4) = (slot1, slot2, slot3, slot4, batch)
     }
 
     func first(where matches: (ProducerState.Batch) -> Bool) -> ProducerState.Batch? {
