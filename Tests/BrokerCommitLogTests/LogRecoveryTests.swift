@@ -306,7 +306,6 @@ struct LogRecoveryTests {
         try put(directory + "/partition.metadata")
         let log = try reopen(clean: true)
         #expect(log.recovery.rows == [.badMetadata])
-        #expect(log.recovery.storedTopicIDIsMissing)
     }
 
     /// Puts what a failed write may leave behind a segment's end: a whole batch that was not acknowledged, and half of one.

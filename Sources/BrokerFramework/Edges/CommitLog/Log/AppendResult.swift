@@ -57,8 +57,6 @@ package struct AppendResult: Hashable, Sendable {
     package var logStartOffset: Offset
     /// The batch was there already; nothing was appended, and the offsets are those of the first time.
     package var isDuplicate: Bool
-    /// A segment was sealed: `flush(upTo: activeBaseOffset)` has work, off the event loop.
-    package var rolled: Bool
     /// `flush.messages` wants the records on the disk before they are acknowledged.
     package var mustFlush: Bool
 }

@@ -16,10 +16,6 @@ package struct LogConfiguration: Hashable, Sendable {
     package var segmentIndexBytes = 10 << 20
     /// `max.message.bytes`: the largest batch a client may append.
     package var maxMessageBytes = 1_048_588
-    /// `retention.bytes`; −1 for no limit.
-    package var retentionBytes: Int64 = -1
-    /// `retention.ms`; −1 for no limit.
-    package var retentionMilliseconds: Int64 = 7 * 24 * 3_600_000
     /// `flush.messages`: flushing is due after so many records.
     package var flushMessages = Int64.max
     /// `flush.ms`: flushing is due after so long.

@@ -120,7 +120,7 @@ extension LogState {
         if !aborted.isEmpty { active.aborted?.append(contentsOf: aborted) }
         return AppendResult(
             baseOffset: first.baseOffset, lastOffset: headers.lastOffset, logAppendTime: logAppendTime,
-            logStartOffset: logStartOffset, isDuplicate: false, rolled: rolls, mustFlush: mustFlush)
+            logStartOffset: logStartOffset, isDuplicate: false, mustFlush: mustFlush)
     }
 
     /// Whether `flush.messages` asks for a flush before the newest records are acknowledged.
@@ -191,7 +191,7 @@ extension LogState {
         guard let batch = found else { return nil }
         return AppendResult(
             baseOffset: batch.firstOffset, lastOffset: batch.lastOffset, logAppendTime: batch.timestamp,
-            logStartOffset: logStartOffset, isDuplicate: true, rolled: false, mustFlush: mustFlush)
+            logStartOffset: logStartOffset, isDuplicate: true, mustFlush: mustFlush)
     }
 
     private func add(

@@ -78,15 +78,11 @@ extension LogLoader {
 
     mutating func readMetadata() throws(StorageError) {
         foundMetadata = entries.contains { $0.name == LogFileName.partitionMetadata }
-        guard foundMetadata else {
-            report.storedTopicIDIsMissing = true
-            return
-        }
+        guard foundMetadata else { return }
         let bytes = try files.storage.readWhole(files.directory + "/" + LogFileName.partitionMetadata, limit: 1 << 16)
         state.topicID = bytes.flatMap(PartitionMetadata.decode)
         if state.topicID == nil {
             report.rows.insert(.badMetadata)
-            report.storedTopicIDIsMissing = true
             foundMetadata = false
         }
     }

@@ -65,6 +65,4 @@ package struct LogRecoveryReport: Hashable, Sendable {
     package var damage: [DamagedRange] = []
     /// Where something may be missing, or wrong, that has other records behind it.
     package var firstGap: Offset?
-    /// The file held no topic id that could be read, or another one than the caller expects.
-    package var storedTopicIDIsMissing = false
 }

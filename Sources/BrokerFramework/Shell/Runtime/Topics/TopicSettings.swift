@@ -53,8 +53,6 @@ extension TopicConfig {
         log.indexIntervalBytes = indexIntervalBytes
         log.segmentIndexBytes = segmentIndexBytes
         log.maxMessageBytes = maxMessageBytes
-        log.retentionBytes = retentionBytes
-        log.retentionMilliseconds = retentionMilliseconds
         log.flushMessages = flushMessages
         log.flushMilliseconds = flushMilliseconds
         log.preallocate = preallocate
