@@ -40,7 +40,7 @@ struct ConcurrencyTests {
                 while !done.isRaised {
                     let end = log.recoveryPoint
                     guard end > 400 else { continue }
-                    try log.unlink(try log.deleteSegments(below: end - 400, now: 0))
+                    try log.unlink(try log.deleteSegments(below: end - 400))
                     try log.removeOldSnapshots()
                     log.dropIndexes()
                 }

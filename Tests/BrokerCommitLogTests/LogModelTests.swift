@@ -180,7 +180,7 @@ struct LogModelTests {
             oracle.start = try log.advanceLogStart(to: offset)
             oracle.epochs.truncate(toStart: oracle.start)
             guard generator.number(0...1) == 0 else { return }
-            let files = try log.deleteSegments(below: oracle.start, now: now)
+            let files = try log.deleteSegments(below: oracle.start)
             if generator.number(0...1) == 0 { try log.unlink(files) }
         }
 

@@ -103,10 +103,10 @@ struct RewriteTests {
         try log.roll(now: 0)
         let killed = storage.reopened()
         let again = try open(killed)
-        #expect(try again.deleteSegments(below: 1, now: 0).isEmpty, "nothing else tells of the producer yet")
+        #expect(try again.deleteSegments(below: 1).isEmpty, "nothing else tells of the producer yet")
         #expect(again.hasUnflushedSegments)
         try again.flush(now: 0)
-        #expect(try !again.deleteSegments(below: 1, now: 0).isEmpty)
+        #expect(try !again.deleteSegments(below: 1).isEmpty)
         let last = try open(killed.reopened(), facts: LogRecoveryFacts(wasClean: false, recoveryPoint: 1))
         #expect(last.logStartOffset == 1 && last.activeProducers.map(\.lastSequence) == [0])
     }

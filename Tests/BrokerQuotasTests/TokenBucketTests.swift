@@ -7,9 +7,9 @@ struct TokenBucketTests {
 
     @Test func `a window's worth may be taken at once, and overdrawn once`() {
         var bucket = TokenBucket()
-        bucket.take(22, rate: 2, at: 0, in: window)
+        bucket.take(22, rate: 2, at: 0)
         #expect(bucket.debtMilliseconds(rate: 2, at: 0, in: window) == 0)
-        bucket.take(10, rate: 2, at: 0, in: window)
+        bucket.take(10, rate: 2, at: 0)
         #expect(bucket.debtMilliseconds(rate: 2, at: 0, in: window) == 5000)
         #expect(bucket.debtMilliseconds(rate: 2, at: 4000, in: window) == 1000)
         #expect(bucket.debtMilliseconds(rate: 2, at: 5000, in: window) == 0)
@@ -30,7 +30,7 @@ struct TokenBucketTests {
             #expect(abs(Double(debt) - max(0, -tokens / rate * 1000)) <= 1, "seed \(seed)")
             guard debt == 0 else { continue }
             let count = Double(Int.random(in: 0...20, using: &generator))
-            bucket.take(count, rate: rate, at: now, in: window)
+            bucket.take(count, rate: rate, at: now)
             tokens -= count
         }
     }
@@ -38,7 +38,7 @@ struct TokenBucketTests {
     @Test func `it is as new when it is full again`() {
         var bucket = TokenBucket()
         #expect(bucket.isFresh(at: 0, in: window))
-        bucket.take(50, rate: 2, at: 0, in: window)
+        bucket.take(50, rate: 2, at: 0)
         #expect(!bucket.isFresh(at: 24_999, in: window))
         #expect(bucket.isFresh(at: 25_000, in: window))
     }

@@ -9,7 +9,7 @@ package struct TokenBucket: QuotaSensor {
     package init() {}
 
     /// Takes tokens at `now`, in milliseconds; `rate` is how many come back in a second.
-    package mutating func take(_ count: Double, rate: Double, at now: Int64, in window: QuotaWindow) {
+    package mutating func take(_ count: Double, rate: Double, at now: Int64) {
         refill(rate: rate, at: now)
         taken += count
     }

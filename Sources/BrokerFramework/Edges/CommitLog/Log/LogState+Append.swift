@@ -52,8 +52,7 @@ extension LogState {
         if headers.byteCount > limit, origin != .router {
             throw .recordListTooLarge(byteCount: headers.byteCount, limit: limit)
         }
-        return try write(
-            records, headers, producerAppend, leaderEpoch: leaderEpoch, logAppendTime: stampsTime ? now : -1, now: now)
+        return try write(records, headers, producerAppend, logAppendTime: stampsTime ? now : -1, now: now)
     }
 
     /// Appends what another replica has: offsets and epochs stay as they are.
@@ -84,13 +83,13 @@ extension LogState {
             nextOffset = header.nextOffset
         }
         let whole = records.getSlice(at: records.readerIndex, length: position) ?? records
-        return try write(whole, headers, producerAppend, leaderEpoch: nil, logAppendTime: -1, now: now)
+        return try write(whole, headers, producerAppend, logAppendTime: -1, now: now)
     }
 
     /// Rolls if due, writes, and only then changes what is known.
     private mutating func write(
         _ records: ByteBuffer, _ headers: AppendedHeaders, _ producerAppend: ProducerAppend,
-        leaderEpoch: LeaderEpoch?, logAppendTime: Timestamp, now: Timestamp
+        logAppendTime: Timestamp, now: Timestamp
     ) throws(LogError) -> AppendResult {
         guard let first = headers.first else {
             throw .invalidBatch(.truncated(needed: RecordBatchHeader.byteCount, available: records.readableBytes))

@@ -56,7 +56,7 @@ extension PartitionLog {
     /// last snapshot of them, which the next flush writes. May block.
     ///
     /// - Returns: the files, for `unlink(_:)` after the delay for readers that still use them.
-    package func deleteSegments(below offset: Offset, now: Timestamp) throws(LogError) -> DeletedFiles {
+    package func deleteSegments(below offset: Offset) throws(LogError) -> DeletedFiles {
         var all = DeletedFiles(paths: [], byteCount: 0)
         while true {
             let some: DeletedFiles
@@ -104,7 +104,7 @@ extension PartitionLog {
         do { return try rename(segments, files) } catch { throw state.withLock { $0.fail(error) } }
     }
 
-    /// Unlinks what `deleteSegments(below:now:)` renamed. May block.
+    /// Unlinks what `deleteSegments(below:)` renamed. May block.
     package func unlink(_ files: DeletedFiles) throws(LogError) {
         do throws(StorageError) {
             for path in files.paths { try storage.remove(path) }

@@ -55,7 +55,7 @@ extension PartitionLog {
             let segment = rewriting.segment
             try holdPlace()
             return try flusher.withLock { _ throws(LogError) in
-                guard try install(segment, for: old, generation: generation, files) else {
+                guard try install(segment, for: old, generation: generation) else {
                     do throws(StorageError) { try storage.remove(rewriting.path + ".swap") } catch {
                         throw state.withLock { $0.fail(error) }
                     }
@@ -78,9 +78,7 @@ extension PartitionLog {
     }
 
     /// Readers take the new segment from here on, under its temporary name.
-    private func install(
-        _ segment: Segment, for old: [Segment], generation: UInt64, _ files: SegmentFiles
-    ) throws(LogError) -> Bool {
+    private func install(_ segment: Segment, for old: [Segment], generation: UInt64) throws(LogError) -> Bool {
         try state.withLock { state throws(LogError) in
             try state.checkUsable()
             guard state.generation == generation,

@@ -23,7 +23,7 @@ extension PartitionLog {
                 try restart(at: offset, now: now)
                 return offset
             }
-            return try flusher.withLock { _ throws(LogError) in try cut(to: offset, now: now) }
+            return try flusher.withLock { _ throws(LogError) in try cut(to: offset) }
         }
     }
 
@@ -71,7 +71,7 @@ extension PartitionLog {
 
     // MARK: Cutting
 
-    private func cut(to offset: Offset, now: Timestamp) throws(LogError) -> Offset {
+    private func cut(to offset: Offset) throws(LogError) -> Offset {
         let (index, bases) = state.withLock { state in
             (state.segmentIndex(for: offset), state.sealed.map(\.baseOffset) + [state.active.baseOffset])
         }

@@ -108,7 +108,7 @@ package struct Cleaner: Sendable {
     }
 
     private func delete(below offset: Offset, of partition: Partition) throws {
-        let files = try partition.log.deleteSegments(below: offset, now: world.wallTime())
+        let files = try partition.log.deleteSegments(below: offset)
         guard !files.isEmpty else { return }
         logger.info(
             "deleted old segments",

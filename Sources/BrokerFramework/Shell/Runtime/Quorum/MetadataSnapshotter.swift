@@ -60,7 +60,7 @@ package struct MetadataSnapshotter {
 
     /// Drops old snapshots and the records before the newest one, if all together are too large; answers where the
     /// log begins then.
-    func dropPrefixIfDue(now: Timestamp) throws -> OffsetAndEpoch? {
+    func dropPrefixIfDue() throws -> OffsetAndEpoch? {
         guard policy.retentionByteCount >= 0, let newest = try log.snapshots.list().last, newest.endOffset > 0 else {
             return nil
         }
@@ -68,7 +68,7 @@ package struct MetadataSnapshotter {
         guard log.log.byteCount + snapshots.reduce(0, { $0 + $1.size }) > policy.retentionByteCount else { return nil }
         for (name, _) in snapshots where name < newest { try log.snapshots.remove(name) }
         _ = try log.log.advanceLogStart(to: newest.endOffset)
-        let files = try log.log.deleteSegments(below: newest.endOffset, now: now)
+        let files = try log.log.deleteSegments(below: newest.endOffset)
         if !files.isEmpty { try log.log.unlink(files) }
         return OffsetAndEpoch(offset: newest.endOffset, epoch: newest.epoch)
     }

@@ -185,7 +185,7 @@ package final class QuorumDriver {
     package func snapshotIfDue(_ image: MetadataImage) throws {
         guard let written = try snapshotter.writeIfDue(image, replica.voterHistory, world: world) else { return }
         try step(.snapshotCreated(written))
-        guard let dropped = try snapshotter.dropPrefixIfDue(now: world.wallTime()) else { return }
+        guard let dropped = try snapshotter.dropPrefixIfDue() else { return }
         try step(.logPrefixDropped(before: dropped))
     }
 

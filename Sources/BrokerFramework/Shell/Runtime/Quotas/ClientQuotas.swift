@@ -158,7 +158,7 @@ package final class ClientQuotas: Sendable {
             sensors.buckets.with(key, isNamed: limit.isNamed, at: now) { bucket in
                 let debt = bucket.debtMilliseconds(rate: limit.value, at: now, in: mutationWindow)
                 if isStrict, debt > 0 { return debt }
-                bucket.take(Double(count), rate: limit.value, at: now, in: mutationWindow)
+                bucket.take(Double(count), rate: limit.value, at: now)
                 return isStrict ? 0 : bucket.debtMilliseconds(rate: limit.value, at: now, in: mutationWindow)
             }
         }
