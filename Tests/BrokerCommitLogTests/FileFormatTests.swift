@@ -72,7 +72,9 @@ struct FileFormatTests {
         #expect(producer.batches.last?.firstSequence == 40)
         #expect(producer.coordinatorEpoch == 5)
         #expect(producer.transactionStart == 80)
-        #expect(table.firstOpenOffset == 80)
+        var restored = table
+        let stable = restored.lastStableOffset(highWatermark: 100)
+        #expect(stable == 80)
         #expect(ProducerSnapshot.encode(table) == golden)
         var damaged = golden
         damaged.setInteger(UInt8(0xFF), at: 30)

@@ -65,7 +65,7 @@ struct ProducerStateTests {
         let log = try open(MemoryStorageBackend())
         try log.append(batch())
         try log.append(idempotent(0, transactional: true))
-        #expect(log.hasOpenTransaction(7, epoch: 0))
+        #expect(log.activeProducers.first?.transactionStart == 1)
         try log.append(batch())
         #expect(log.lastStableOffset(highWatermark: 3) == 1)
         #expect(log.lastStableOffset(highWatermark: 1) == 1)

@@ -255,10 +255,6 @@ package final class PartitionLog: Sendable {
         state.withLock { $0.producers[producer]?.hasPassed(epoch: epoch, sequence: sequence) ?? false }
     }
 
-    package func hasOpenTransaction(_ producerID: ProducerID, epoch: ProducerEpoch) -> Bool {
-        state.withLock { $0.producers.hasOpenTransaction(producerID, epoch: epoch) }
-    }
-
     /// All producers the log remembers, by id.
     package var activeProducers: [ProducerState] { state.withLock { $0.producers }.list }
 

@@ -36,9 +36,6 @@ package struct ProducerStateTable: Hashable, Sendable {
 
     package init() {}
 
-    /// Where the first open transaction begins.
-    package var firstOpenOffset: Offset? { openTransactions.first?.firstOffset }
-
     /// All producers, by id.
     package var list: [ProducerState] { producers.values.sorted { $0.producerID < $1.producerID } }
 
