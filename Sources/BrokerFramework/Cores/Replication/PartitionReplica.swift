@@ -12,8 +12,6 @@ package struct PartitionReplica: Sendable {
         /// Ask the controller to make these the replicas in sync, if nothing has changed since `partitionEpoch`; then tell
         /// what it said by `assigned` or `alterationRefused`.
         case alterISR([NodeID], partitionEpoch: Int32)
-        /// Fetch from that broker from now on, beginning at the log's end.
-        case follow(NodeID, epoch: LeaderEpoch)
         /// Cut the log there: what is beyond was never committed.
         case truncate(to: Offset)
     }
@@ -126,7 +124,7 @@ package struct PartitionReplica: Sendable {
         guard partition.leader == id else {
             role = .follower
             followers = []
-            return isNewEpoch ? [.follow(partition.leader, epoch: partition.leaderEpoch)] : []
+            return []
         }
         if isNewEpoch || role != .leader {
             epochStart = logEnd
