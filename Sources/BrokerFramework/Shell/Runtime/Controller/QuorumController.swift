@@ -79,11 +79,7 @@ final class QuorumController {
     }
 
     /// Whoever waits in `join` is told that it was given up.
-    func endJoining() {
-        let waiting = whenJoined
-        whenJoined = []
-        for then in waiting { then(KafkaError(.notController, "The start was given up.")) }
-    }
+    func endJoining() { tellJoined(KafkaError(.notController, "The start was given up.")) }
 
     /// Hands the lead over, if this node has it, and calls `then` when the metadata log is left in order.
     func stop(then: @escaping () -> Void) {
