@@ -159,7 +159,7 @@ import Testing
         let done = Gate()
         threads.run { done.open() }
         #expect(!done.isOpen)
-        threads.stuck(4)
+        threads.setStuckCount(4)
         done.wait()
         gate.open()
         await threads.idle()

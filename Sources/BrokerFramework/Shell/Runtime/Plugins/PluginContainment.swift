@@ -120,9 +120,9 @@ package final class PluginContainment: Sendable {
         }
         // Other plug-ins run on a storage's threads, too: for its topics.
         let stuck = monitors.reduce(0) { $0 + ($1.kind == .storage ? 0 : $1.stuckCount) }
-        threads.stuck(stuck)
+        threads.setStuckCount(stuck)
         for (name, threads) in state.withLock({ $0.storageThreads }) {
-            threads.stuck(stuck + monitor(.storage, name).stuckCount)
+            threads.setStuckCount(stuck + monitor(.storage, name).stuckCount)
         }
     }
 

@@ -55,7 +55,7 @@ package final class SideThreads: WorkThreads {
     }
 
     /// So many of the threads are held up now.
-    package func stuck(_ count: Int) {
+    package func setStuckCount(_ count: Int) {
         state.withLock { state in
             state.stuckCount = min(count, Self.stuckLimit)
             for _ in 0..<state.queue.count + state.longQueue.count { addRunnerIfThereIsRoom(&state) }
