@@ -90,7 +90,7 @@ struct LogDirsCommand: AsyncParsableCommand {
             table.write(to: &out, indent: 2)
         }
         let hidden = replicas.count - shown.count
-        if hidden > 0 { out.line("  \(hidden) empty partition\(hidden == 1 ? "" : "s") left out; see with --all.") }
+        if hidden > 0 { out.line("  \(HumanUnits.count(hidden, "empty partition")) left out; see with --all.") }
     }
 
     static func shown(

@@ -54,7 +54,7 @@ enum NetworkChecks {
                     advice: "Another broker has the port: choose another one in listeners or with --port.")
             ]
         }
-        let brokers = told.brokerCount == 1 ? "1 broker" : "\(told.brokerCount) brokers"
+        let brokers = HumanUnits.count(told.brokerCount, "broker")
         return [.ok("listener", "A broker of cluster \(cluster) (\(brokers)) answers at \(address).")]
             + advertised(told, facts)
     }

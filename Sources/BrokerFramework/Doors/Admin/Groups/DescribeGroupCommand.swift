@@ -65,7 +65,7 @@ struct DescribeGroupCommand: AsyncParsableCommand {
 
     private func write(_ group: GroupDescription, _ lags: Lags, to out: inout Output) {
         let how = group.assignor.isEmpty ? "" : ", shared out by \(group.assignor)"
-        let members = "\(group.members.count) member\(group.members.count == 1 ? "" : "s")"
+        let members = HumanUnits.count(group.members.count, "member")
         out.line(
             "Group '\(group.id)': \(group.state), \(members)\(how); coordinator \(group.coordinator.id) at \(group.coordinator.address)"
         )

@@ -146,7 +146,7 @@ struct ProduceCommand: AsyncParsableCommand {
         guard isNew else { return }
         let count = found.partitions.count
         Output.note(
-            "Created topic '\(topic)' (\(count) partition\(count == 1 ? "" : "s"))."
+            "Created topic '\(topic)' (\(HumanUnits.count(count, "partition")))."
                 + (near.map { " Did you mean '\($0)'?" } ?? ""))
     }
 

@@ -52,6 +52,6 @@ final class Tally: Sendable {
             throw failure
         }
         if let lost { throw lost }
-        if !isListing { Output.note("\(delivered) record\(delivered == 1 ? "" : "s") delivered to '\(topic)'.") }
+        if !isListing { Output.note("\(HumanUnits.count(delivered, "record")) delivered to '\(topic)'.") }
     }
 }

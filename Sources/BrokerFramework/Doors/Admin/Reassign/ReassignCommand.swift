@@ -95,7 +95,7 @@ struct ApplyReassignmentCommand: AsyncParsableCommand {
             if let rate { try await limit.begin(rate, for: targets) }
             try await desk.apply(targets)
             Output.note(
-                "\(targets.count) partition\(targets.count == 1 ? "" : "s") on the way; see 'broker reassign status'.")
+                "\(HumanUnits.count(targets.count, "partition")) on the way; see 'broker reassign status'.")
             if watch { try await desk.waitForTheEnd(of: Set(targets.map(\.partition))) }
             guard rate != nil else { return }
             if watch { return try await limit.end() }
@@ -162,7 +162,7 @@ struct CancelReassignmentCommand: AsyncParsableCommand {
             let moves = try await AdminClient(cluster: cluster).listReassignments().map(\.partition)
                 .filter { topics.isEmpty || topics.contains($0.topic) }
             try await ReassignmentDesk(cluster).apply(moves.map { ($0, nil) })
-            Output.note("\(moves.count) partition\(moves.count == 1 ? "" : "s") left where they were.")
+            Output.note("\(HumanUnits.count(moves.count, "partition")) left where they were.")
         }
     }
 }

@@ -132,7 +132,7 @@ struct ReassignmentDesk {
             }
             table.write(to: &out)
             out.line(
-                "\(plan.changes.count) partition\(plan.changes.count == 1 ? "" : "s") would change; "
+                "\(HumanUnits.count(plan.changes.count, "partition")) would change; "
                     + "\(HumanUnits.size(plan.copiedByteCount)) to copy.")
         }
     }

@@ -8,6 +8,11 @@ enum HumanUnits {
         ("MB", 1_000_000), ("GB", 1_000_000_000), ("TB", 1_000_000_000_000),
     ]
 
+    /// `1 partition`, `2 partitions`.
+    static func count(_ number: some BinaryInteger, _ noun: String) -> String {
+        number == 1 ? "1 \(noun)" : "\(number) \(noun)s"
+    }
+
     /// Milliseconds of `7d`, `90m`, `1h30m`, `250ms`; nil for anything else, a number without a unit too.
     static func milliseconds(_ text: String) -> Int64? {
         var total: Int64 = 0

@@ -66,7 +66,7 @@ struct CreateTopicCommand: AsyncParsableCommand {
             ? nil : PartitionCount.needed(throughput: bytesPerSecond, consumers: consumers)
         if let needed, output == .text {
             var out = Output()
-            out.line("\(needed.count) partition\(needed.count == 1 ? "" : "s"): \(needed.reason).")
+            out.line("\(HumanUnits.count(needed.count, "partition")): \(needed.reason).")
         }
         try await connection.withCluster { cluster in
             let configs = Dictionary(config.map { ($0.key, $0.value) }, uniquingKeysWith: { $1 })
@@ -107,7 +107,7 @@ struct CreateTopicCommand: AsyncParsableCommand {
         case .text:
             let shape =
                 topic.partitionCount > 0
-                ? " with \(topic.partitionCount) partition\(topic.partitionCount == 1 ? "" : "s"), replication factor \(topic.replicationFactor)"
+                ? " with \(HumanUnits.count(topic.partitionCount, "partition")), replication factor \(topic.replicationFactor)"
                 : ""
             out.line(dryRun ? "'\(topic.name)' could be created\(shape)." : "Created '\(topic.name)'\(shape).")
             let (replicas, needed) = (
