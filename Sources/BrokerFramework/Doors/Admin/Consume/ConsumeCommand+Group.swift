@@ -49,7 +49,7 @@ extension ConsumeCommand {
 }
 
 /// An assignor by its name.
-enum GroupAssignor: String, ExpressibleByArgument, CaseIterable, Sendable {
+enum AssignorName: String, ExpressibleByArgument, CaseIterable, Sendable {
     case range
     case roundrobin
     case sticky

@@ -91,7 +91,7 @@ struct ConsumeCommand: AsyncParsableCommand {
         help: ArgumentHelp(
             "How the group shares out partitions: range, roundrobin, sticky or cooperative-sticky; may be repeated, the most wanted one first. All members need one in common; Kafka's clients know range and cooperative-sticky.",
             valueName: "name"))
-    var assignor: [GroupAssignor] = []
+    var assignor: [AssignorName] = []
     @Option(help: "How to write records: text, or json for a line each that 'produce --input json' reads.")
     var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions

@@ -28,7 +28,7 @@ extension AdminClient {
         _ group: String, of partitions: [TopicPartition]? = nil
     ) async throws(ClientError) -> [TopicPartition: CommittedOffset] {
         try await withCoordinator(of: group) { connection, _ throws(ClientError) in
-            try await GroupOffsets.fetch(partitions, of: group, over: connection, isStable: false)
+            try await OffsetRequests.fetch(partitions, of: group, over: connection, isStable: false)
         }
     }
 
@@ -40,9 +40,9 @@ extension AdminClient {
     ) async throws(ClientError) {
         guard !offsets.isEmpty else { return }
         try await withCoordinator(of: group) { connection, _ throws(ClientError) in
-            let request = GroupOffsets.commitRequest(group: group, offsets)
+            let request = OffsetRequests.commitRequest(group: group, offsets)
             let response = try await connection.send(request, within: 2...9)
-            guard let (partition, error) = GroupOffsets.firstFailure(in: response) else { return }
+            guard let (partition, error) = OffsetRequests.firstFailure(in: response) else { return }
             let isMembered = error == .unknownMemberId || error == .rebalanceInProgress || error == .illegalGeneration
             throw .server(
                 error, "offset of \(partition) in group '\(group)'",

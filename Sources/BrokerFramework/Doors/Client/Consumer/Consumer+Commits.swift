@@ -110,7 +110,7 @@ extension Consumer {
         _ offsets: [TopicPartition: CommittedOffset], as identity: GroupMember.Identity, until deadline: Int64,
         _ group: GroupSession
     ) async throws(ClientError) {
-        let request = GroupOffsets.commitRequest(
+        let request = OffsetRequests.commitRequest(
             group: group.configuration.groupID, memberID: identity.memberID, generation: identity.generation,
             instanceID: identity.instanceID, offsets)
         try await cluster.retrying(timeoutMilliseconds: max(0, deadline - now)) { () async throws(ClientError) in
@@ -137,7 +137,7 @@ extension Consumer {
     private func check(
         _ response: OffsetCommitResponse, _ group: GroupSession, _ identity: GroupMember.Identity
     ) async throws(ClientError) {
-        guard let (partition, error) = GroupOffsets.firstFailure(in: response) else { return }
+        guard let (partition, error) = OffsetRequests.firstFailure(in: response) else { return }
         if error == .notCoordinator || error == .coordinatorNotAvailable { await group.coordinator.forget() }
         if group.choice != nil { step(.commitRefused(identity, error)) }
         throw GroupMember.explained(error, "commit of \(partition) to group '\(group.configuration.groupID)'")
@@ -152,7 +152,7 @@ extension Consumer {
         do throws(ClientError) {
             // Members that process in transactions commit in them. Brokers that are older have no such offsets.
             let tellsStable = connection.versions[.offsetFetch].map { $0.upperBound >= 7 } ?? false
-            return try await GroupOffsets.fetch(
+            return try await OffsetRequests.fetch(
                 partitions, of: group.configuration.groupID, over: connection, isStable: tellsStable)
         } catch {
             if error.server == .notCoordinator || error.server == .coordinatorNotAvailable {

@@ -79,7 +79,7 @@ public final class Producer: Sendable {
     public func send(
         contentsOf records: some Sequence<ProducerRecord>
     ) async -> [Result<RecordMetadata, ClientError>] {
-        let results = Gathering<Result<RecordMetadata, ClientError>>()
+        let results = AwaitedResults<Result<RecordMetadata, ClientError>>()
         for record in records {
             let index = results.expect()
             do throws(ClientError) {

@@ -1,7 +1,7 @@
 import Synchronization
 
 /// Results that come in any order, for one who waits for all of them.
-final class Gathering<Value: Sendable>: Sendable {
+final class AwaitedResults<Value: Sendable>: Sendable {
     private struct State {
         var values: [Value?] = []
         var missingCount = 0

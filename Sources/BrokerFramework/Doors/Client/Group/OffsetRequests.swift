@@ -3,7 +3,7 @@ import BrokerPrimitives
 import BrokerWire
 
 /// The requests about a group's offsets, for members and administrators alike.
-enum GroupOffsets {
+enum OffsetRequests {
     static func commitRequest(
         group: String, memberID: String = "", generation: Int32 = -1, instanceID: String? = nil,
         _ offsets: [TopicPartition: CommittedOffset]
