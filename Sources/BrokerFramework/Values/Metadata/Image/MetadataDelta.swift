@@ -22,8 +22,6 @@ public struct MetadataDelta: Sendable {
             && !quotasChanged && addedAcls.isEmpty && removedAcls.isEmpty
     }
 
-    mutating func created(_ id: TopicID) { changedTopics.insert(id) }
-
     mutating func changed(_ id: TopicID) { changedTopics.insert(id) }
 
     mutating func removed(_ topic: TopicImage) {

@@ -74,7 +74,7 @@ public struct MetadataImage: Sendable {
         switch record {
         case .topic(let record):
             topics.insert(TopicImage(name: record.name, id: record.topicID, partitions: []))
-            delta.created(record.topicID)
+            delta.changed(record.topicID)
         case .partition(let record):
             let image = PartitionImage(record)
             guard topics.set(image, number: record.partitionID, of: record.topicID) else {
