@@ -60,6 +60,14 @@ struct IntakesTests {
         #expect(try (partition.leader, intake.leader) == (2, 2))
     }
 
+    @Test mutating func `an unclean election gives the intake a leader, too`() throws {
+        let name = TopicName.intake(of: try cluster.topic("t").id)
+        try commit([change("t", isr: [], leader: -1), change(name, isr: [], leader: -1)])
+        let request = ElectLeadersRequest(electionType: 1, topicPartitions: [.init(topic: "t", partitions: [0])])
+        _ = try cluster.decide { controller, _ in controller.electLeaders(request) }
+        #expect(try (partition.leader, intake.leader) == (1, 1))
+    }
+
     @Test mutating func `an intake moves with its partition`() throws {
         let request = AlterPartitionReassignmentsRequest(topics: [
             .init(name: "t", partitions: [.init(partitionIndex: 0, replicas: [4, 2, 3])])

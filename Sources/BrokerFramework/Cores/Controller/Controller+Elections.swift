@@ -16,7 +16,8 @@ extension Controller {
         }
         let wanted =
             request.topicPartitions?.map { ($0.topic, $0.partitions) }
-            ?? image.topics.all.sorted { $0.name < $1.name }.map { topic in
+            ?? image.topics.all.filter { TopicName.owner(ofIntake: $0.name) == nil }.sorted { $0.name < $1.name }.map {
+                topic in
                 (topic.name, topic.partitions.indices.map { PartitionIndex($0) })
             }
         let planner = PartitionPlanner(self)
@@ -25,7 +26,7 @@ extension Controller {
             for number in partitions {
                 var result = ElectLeadersResponse.PartitionResult(partitionID: number, errorMessage: nil)
                 do throws(KafkaError) {
-                    decision.records.append(.partitionChange(try elect(kind, topic, number, planner)))
+                    decision.records += try elect(kind, topic, number, planner).map { .partitionChange($0) }
                 } catch {
                     if error.code == .electionNotNeeded, request.topicPartitions == nil { continue }
                     result.errorCode = error.code
@@ -42,7 +43,7 @@ extension Controller {
 
     private func elect(
         _ kind: ElectionKind, _ topic: String, _ number: PartitionIndex, _ planner: PartitionPlanner
-    ) throws(KafkaError) -> PartitionChangeRecord {
+    ) throws(KafkaError) -> [PartitionChangeRecord] {
         let (found, partition) = try self.partition(number, of: topic)
         switch kind {
         case .preferred:
@@ -55,15 +56,19 @@ extension Controller {
                     .preferredLeaderNotAvailable,
                     "The preferred leader, broker \(preferred), is not in sync or not there.")
             }
-            return change
+            return [change]
         case .unclean:
-            guard partition.leader == -1 else {
-                throw KafkaError(.electionNotNeeded, "Broker \(partition.leader) leads.")
+            // Nothing is taken in while the partition's intake has no leader.
+            let leaderless = [found, image.topics[TopicName.intake(of: found.id)]].compactMap { $0 }
+                .filter { $0.partitions.dropFirst(Int(number)).first?.leader == -1 }
+            guard !leaderless.isEmpty else { throw KafkaError(.electionNotNeeded, "Broker \(partition.leader) leads.") }
+            let changes = leaderless.compactMap { planner.change(number, of: $0, by: .unclean) }.filter {
+                $0.leader >= 0
             }
-            guard let change = planner.change(number, of: found, by: .unclean), change.leader >= 0 else {
+            guard !changes.isEmpty else {
                 throw KafkaError(.eligibleLeadersNotAvailable, "No broker with a replica is there.")
             }
-            return change
+            return changes
         }
     }
 
