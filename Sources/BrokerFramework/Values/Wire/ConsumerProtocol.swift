@@ -37,6 +37,7 @@ public enum ConsumerProtocol {
         guard version >= Message.validVersions.lowerBound else {
             throw WireError(.unsupportedVersion, message: Message.messageName, version: version)
         }
-        return try Message.decode(consuming: &body, version: min(version, Message.validVersions.upperBound))
+        return try Message.decode(
+            consuming: &body, version: min(version, Message.validVersions.upperBound), isUntrusted: true)
     }
 }

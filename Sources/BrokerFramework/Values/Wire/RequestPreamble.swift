@@ -29,7 +29,8 @@ public enum RequestPreamble: Equatable, Sendable {
         guard version >= key.firstVersion, version <= key.lastVersion else {
             return .unsupportedVersion(key, version: version, correlationID: correlationID)
         }
-        let header = try RequestHeader.decode(consuming: &buffer, version: key.requestHeaderVersion(version))
+        let header = try RequestHeader.decode(
+            consuming: &buffer, version: key.requestHeaderVersion(version), isUntrusted: true)
         return .supported(key, header)
     }
 }

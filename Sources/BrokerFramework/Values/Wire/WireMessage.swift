@@ -62,12 +62,17 @@ extension WireMessage {
     }
 
     /// Reads a message from the front of `buffer` and moves its reader index behind it.
+    ///
+    /// - Parameter isUntrusted: refuses more than 500,000 elements of arrays, and strings with more than 30 combining marks in a row.
     @inlinable
-    public static func decode(consuming buffer: inout ByteBuffer, version: Int16) throws(WireError) -> Self {
+    public static func decode(consuming buffer: inout ByteBuffer, version: Int16, isUntrusted: Bool = false)
+        throws(WireError) -> Self
+    {
         try checkVersion(version)
         var byteCount = 0
         do {
             let message = try WireReader.read(buffer) { reader throws(WireError) in
+                reader.isUntrusted = isUntrusted
                 let message = try Self(from: &reader, version: version)
                 byteCount = reader.position
                 return message

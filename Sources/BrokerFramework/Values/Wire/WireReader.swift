@@ -13,6 +13,10 @@ public struct WireReader: ~Copyable {
     var end: Int
     /// How much memory the decoded message may still take for array elements and tagged fields.
     var memoryBudget: Int
+    /// Whether a client has written it, which is held to what takes the broker a bounded time.
+    @usableFromInline var isUntrusted = false
+    /// How many more elements the arrays of an untrusted message may have in all: each is looked up and answered.
+    private var elementBudget = 500_000
     /// The length of the last string, if that is a name longer than any topic's. It counts for each element of the array behind it: a
     /// topic's name is hashed and judged for each of its partitions.
     private var overlongName = 0
@@ -169,17 +173,31 @@ public struct WireReader: ~Copyable {
         overlongName = length > 255 && ["Name", "Topic", "TopicName"].contains(field.description) ? length : 0
         if length == 0 { return "" }
         let range = UnsafeRawBufferPointer(rebasing: bytes[position..<position &+ length])
-        guard let string = Self.string(range) else { throw failure(.invalidUTF8, field) }
+        guard let string = string(of: range) else { throw failure(.invalidUTF8, field) }
         position &+= length
         return string
     }
 
     /// Names are ASCII as a rule, which is a tenth of the work to validate.
-    private static func string(_ bytes: UnsafeRawBufferPointer) -> String? {
-        guard isASCII(bytes) else { return String(validating: bytes, as: UTF8.self) }
+    private func string(of bytes: UnsafeRawBufferPointer) -> String? {
+        guard Self.isASCII(bytes) else {
+            guard let text = String(validating: bytes, as: UTF8.self) else { return nil }
+            return !isUntrusted || Self.isStreamSafe(text) ? text : nil
+        }
         return String(unsafeUninitializedCapacity: bytes.count) { memory in
             UnsafeMutableRawBufferPointer(memory).copyMemory(from: bytes)
             return bytes.count
+        }
+    }
+
+    /// Whether at most 30 marks stand in a row (UAX #15). To hash or compare a string sorts each such row, in quadratic time.
+    private static func isStreamSafe(_ text: String) -> Bool {
+        var count = 0
+        return text.unicodeScalars.allSatisfy { scalar in
+            let isMark =
+                scalar.properties.isGraphemeExtend || scalar.properties.canonicalCombiningClass != .notReordered
+            count = isMark ? count + 1 : 0
+            return count <= 30
         }
     }
 
@@ -294,7 +312,8 @@ public struct WireReader: ~Copyable {
     @inline(never)
     mutating func charge(_ count: Int, _ size: Int, _ field: StaticString) throws(WireError) {
         let (cost, overflow) = count.multipliedReportingOverflow(by: size)
-        guard !overflow, cost <= memoryBudget else { throw failure(.excessiveMemory, field) }
+        if isUntrusted { elementBudget &-= count }
+        guard !overflow, cost <= memoryBudget, elementBudget >= 0 else { throw failure(.excessiveMemory, field) }
         memoryBudget &-= cost
     }
 }

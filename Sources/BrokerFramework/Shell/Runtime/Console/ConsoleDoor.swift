@@ -100,7 +100,8 @@ struct ConsoleDoor: Sendable {
             case .supported(let key, let header)? = try? RequestPreamble.decode(consuming: &body)
         else { return false }
         guard key == .metadata else { return questions.contains(key) }
-        let request = try? MetadataRequest.decode(consuming: &body, version: header.requestApiVersion)
+        let request = try? MetadataRequest.decode(
+            consuming: &body, version: header.requestApiVersion, isUntrusted: true)
         return request?.allowAutoTopicCreation == false
     }
 

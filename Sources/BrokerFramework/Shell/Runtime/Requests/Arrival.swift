@@ -13,7 +13,7 @@ struct Arrival: Sendable {
     /// Bytes behind the request are left alone, as Kafka does: librdkafka sends some after Metadata.
     func decode<Request: WireRequest>(_ body: ByteBuffer) throws(WireError) -> Request {
         var body = body
-        return try Request.decode(consuming: &body, version: header.requestApiVersion)
+        return try Request.decode(consuming: &body, version: header.requestApiVersion, isUntrusted: true)
     }
 
     var context: RequestContext {

@@ -56,7 +56,8 @@ struct ServerLogins: LoginHandler {
         let version = header.requestApiVersion
         switch key {
         case .saslHandshake:
-            guard let request = try? SaslHandshakeRequest.decode(body, version: version) else { break }
+            guard let request = try? SaslHandshakeRequest.decode(consuming: &body, version: version, isUntrusted: true)
+            else { break }
             return handshake(request, header, connection, &progress)
         case .saslAuthenticate:
             guard let request = try? SaslAuthenticateRequest.decode(body, version: version) else { break }

@@ -1,0 +1,22 @@
+import BrokerWire
+import NIOCore
+import Testing
+
+struct UntrustedTests {
+    private func isTaken(_ groups: [String]) throws -> Bool {
+        var bytes = try DescribeGroupsRequest(groups: groups).encode(version: 5)
+        #expect(try DescribeGroupsRequest.decode(bytes, version: 5).groups.count == groups.count)
+        return (try? DescribeGroupsRequest.decode(consuming: &bytes, version: 5, isUntrusted: true)) != nil
+    }
+
+    @Test(arguments: ["\u{301}", "\u{F73}", "\u{1D16D}"])
+    func `a client's text has thirty marks in a row at most`(mark: String) throws {
+        let row = "a" + String(repeating: mark, count: 30)
+        #expect(try isTaken([row + row]))
+        #expect(try !isTaken([row + mark]))
+    }
+
+    @Test func `a client names half a million things at most`() throws {
+        #expect(try !isTaken(Array(repeating: "name", count: 500_001)))
+    }
+}
