@@ -48,15 +48,15 @@ def loads():
     # What is produced stays within a segment of 1 GiB, so that no roll and its fsync falls into a measurement.
     return [
         Load("produce-64k", "Produce, 64 KiB batches of 1 KiB records, 1 connection × 5", "produce", 14_400,
-             batch=64 * KIB, depth=5, aim=("MB/s", ">=", 0.7)),
+             batch=64 * KIB, depth=5, aim=("MB/s", ">=", 0.85)),
         Load("produce-1m", "Produce, 1 MiB batches of 1 KiB records, 1 connection × 5", "produce", 900,
-             batch=MIB, depth=5, aim=("MB/s", ">=", 0.7)),
+             batch=MIB, depth=5, aim=("MB/s", ">=", 0.85)),
         Load("fetch-1m", "Fetch, 1 MiB at a time, 1 connection", "fetch", 2_000,
-             batch=64 * KIB, fetch_bytes=MIB, aim=("MB/s", ">=", 0.7)),
+             batch=64 * KIB, fetch_bytes=MIB, aim=("MB/s", ">=", 0.85)),
         Load("fetch-64k", "Fetch, 64 KiB at a time, 1 connection", "fetch", 16_000,
-             batch=64 * KIB, fetch_bytes=64 * KIB, aim=("MB/s", ">=", 0.7)),
+             batch=64 * KIB, fetch_bytes=64 * KIB, aim=("MB/s", ">=", 0.85)),
         Load("latency", "Produce of 100 B, 1 connection × 1, against a TCP echo of the same sizes", "produce", 20_000,
-             echo=True, aim=("p99 µs", "<=", 3)),
+             echo=True, aim=("p99 µs", "<=", 1.5)),
         Load("small", "Produce of 100 B, 16 connections × 4, 16 partitions", "produce", 200_000,
              connections=16, depth=4, partitions=16, aim=("requests/s", ">=", 0.7)),
         # An answer comes when the record can be read where the partitioner wants it.

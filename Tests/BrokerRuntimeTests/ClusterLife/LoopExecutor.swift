@@ -1,3 +1,4 @@
+import BrokerCLibrary
 import NIOCore
 import NIOPosix
 import Synchronization
@@ -18,6 +19,7 @@ final class LoopExecutor: TaskExecutor {
 /// Shows that a loop has looked at all of its sockets: what it sends to itself arrives after what was there before.
 final class LoopPing: Sendable {
     private let (near, far): (any Channel, any Channel)
+    private let socket: CInt
     private let waiting = Mutex<CheckedContinuation<Void, Never>?>(nil)
 
     static func make(on group: any EventLoopGroup) async throws -> LoopPing {
@@ -30,18 +32,24 @@ final class LoopPing: Sendable {
         let address = try SocketAddress(ipAddress: "127.0.0.1", port: server.localAddress?.port ?? 0)
         let near = try await ClientBootstrap(group: group).channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .connect(to: address).get()
-        let ping = LoopPing(near, try await accepted.futureResult.get())
+        let socket = try await near.eventLoop.submit {
+            try (near as? any NIOTransportAccessibleChannelCore<NIOBSDSocket.Handle>)?.withUnsafeTransport { $0 } ?? -1
+        }.get()
+        let ping = LoopPing(near, try await accepted.futureResult.get(), socket: socket)
         try await ping.far.pipeline.addHandler(Bell(ping)).get()
         try await server.close()
         return ping
     }
 
-    private init(_ near: any Channel, _ far: any Channel) { (self.near, self.far) = (near, far) }
+    private init(_ near: any Channel, _ far: any Channel, socket: CInt) {
+        (self.near, self.far, self.socket) = (near, far, socket)
+    }
 
     func callAsFunction() async {
         await withCheckedContinuation { continuation in
             waiting.withLock { $0 = continuation }
-            near.writeAndFlush(ByteBuffer(integer: UInt8(0)), promise: nil)
+            // Not by way of the channel, which would be a tenth of a life's time.
+            _ = write(socket, "!", 1)
         }
     }
 
