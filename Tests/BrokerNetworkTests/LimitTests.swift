@@ -137,6 +137,20 @@ struct LimitTests {
         }
     }
 
+    @Test func `requests that wait with all of the budget keep nobody from a small one`() async throws {
+        let handler = TestHandler { _, _, _ in }
+        try await withServer(handler, .test(inFlight: 640)) { _, port in
+            let hoarder = try await RawConnection.open(port: port)
+            try await hoarder.send(framed(ByteBuffer(repeating: 0, count: 640)))
+            let held = await handler.requests.first(1)
+            let other = try await RawConnection.open(port: port)
+            try await other.send(framed("small"))
+            await handler.requests.first(1).first?.reply.send("served")
+            #expect(await other.frame() == ByteBuffer(string: "served"))
+            held.first?.reply.sendNothing()
+        }
+    }
+
     @Test func `what a client has left behind takes its memory until it is done`() async throws {
         let order = Mutex<[String]>([])
         let handler = TestHandler { frame, _, _ in order.withLock { $0.append(String(buffer: frame)) } }

@@ -84,3 +84,15 @@ def test_nobody_times_out_who_waits_only_for_the_brokers_own_disk(broker, topic)
                 {"name": name, "partitions": [{"index": 0, "records": batch()}]}])
         answers = [wire.receive(PRODUCE, 9)[1].topics[0].partitions[0] for _ in range(count)]
     assert [(row.error, row.base_offset) for row in answers] == [(0, offset) for offset in range(count)]
+
+
+def test_an_answer_behind_a_waiting_fetch_tells_of_no_earlier_time(broker, topic):
+    """Java's consumer takes the difference for its lag, and Kafka Streams stands still when that is negative."""
+    name = topic()
+    with broker.connect() as wire, broker.connect() as other:
+        wire.send(FETCH, 11, max_wait=20_000, min_bytes=1, topics=[place(name)])
+        wire.send(LIST_OFFSETS, 7, topics=[{"name": name, "partitions": [{"index": 0, "timestamp": -1}]}])
+        assert end_offset(other, name) == 0
+        produce(other, name)
+        wire.receive(FETCH, 11)
+        assert wire.receive(LIST_OFFSETS, 7)[1].topics[0].partitions[0].offset == 1

@@ -11,6 +11,7 @@ from broker import until
 from conftest import REPORT, create_topic
 from groups import fresh, serving
 from processor import Processor
+from talk import fetch
 from test_restart import Flow
 
 
@@ -198,3 +199,36 @@ def test_each_record_is_processed_once_though_the_broker_is_killed(start_broker,
     processor.finish()
     assert [int(value) for value in seen] == list(range(flow.sent)), "each once and in order"
     request.config.stash[REPORT].append(f"{kills} kills: {flow.sent} records processed exactly once")
+
+
+def test_a_fetch_names_the_aborted_transactions_of_its_records_and_not_all_that_follow(broker, topic, connection):
+    topic = topic()
+    producer = confluent_kafka.Producer({"bootstrap.servers": broker.address, "transactional.id": fresh()})
+    producer.init_transactions(20)
+    for _ in range(30):
+        producer.begin_transaction()
+        producer.produce(topic, "x" * 5000)
+        producer.flush()
+        producer.abort_transaction(20)
+    row = fetch(connection, topic, 20, fields={"max_bytes": 11_000}, isolation=1)
+    assert {20, 22} <= {entry.first_offset for entry in row.aborted} <= {20, 22, 24, 26}
+
+
+def test_hundreds_of_logs_that_are_closed_together_come_back_with_their_transactions(start_broker):
+    broker, count, kept = start_broker(), 150, []
+    topic = create_topic(broker, partitions=count)
+    for life in range(3):
+        producer = confluent_kafka.Producer({"bootstrap.servers": broker.address, "transactional.id": topic})
+        producer.init_transactions(20)
+        for commits in True, False:
+            producer.begin_transaction()
+            # Some logs stay small and some do not; some have never aborted anything, some only in a later life.
+            for number in range(count) if commits else range(life, count, 5):
+                value = f"{life} {number} {commits} " + "x" * (number % 3 * 7000)
+                producer.produce(topic, value, partition=number)
+                kept += [value] * commits
+            producer.flush()
+            (producer.commit_transaction if commits else producer.abort_transaction)(20)
+        broker.stop()
+        broker.start()
+        assert sorted(committed(broker, topic, len(kept), count)) == sorted(kept)

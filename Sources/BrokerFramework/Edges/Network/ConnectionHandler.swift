@@ -154,7 +154,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         idleCheck?.cancel()
         arrivalCheck?.cancel()
         pause.cancel()
-        budget.release(replies.discardAnswers())
+        replies.discardAnswers()
         halfRead.end()
         guard let peer else { return }
         handler.disconnected(peer)
@@ -223,8 +223,12 @@ final class ConnectionHandler: ChannelInboundHandler {
     private var mayHandle: Bool {
         !isClosing && !isDraining && heldFor == nil && !isWaitingForTurn
             && replies.heldByteCount < Self.maximumHeldByteCount && replies.count < limits.maximumUnansweredRequests
-            && !pause.isOn && isWritable && !budget.isExhausted
+            && !pause.isOn && isWritable && (!budget.isExhausted || isModest)
+            && (replies.count == 0 || accumulator.nextKey.map(handler.waitsForEarlier) != true)
     }
+
+    /// Whether it asks for so little that it is served whatever others have in hand: their requests may wait for days.
+    private var isModest: Bool { replies.count == 0 && accumulator.nextByteCount <= min(1 << 20, budget.limit / 64) }
 
     /// So many bytes of answers may wait for one before them; no more requests are taken then.
     private static let maximumHeldByteCount = 4 << 20
@@ -346,25 +350,29 @@ final class ConnectionHandler: ChannelInboundHandler {
     func completed(_ number: UInt64, with outcome: ReplyOutcome, pausing milliseconds: Int64) {
         if number == heldFor {
             heldFor = nil
-            handleRest()
+            restLoop?.assumeIsolated().execute { self.handleRest() }
         }
         // What is still being worked on takes its memory, whether its client is there or not.
         guard !isClosing else { return budget.release(replies.discard(number)) }
         if let byteCount = replies.endNext(number) {
-            give(outcome, byteCount)
-            while !isClosing, let (outcome, byteCount) = replies.next() { give(outcome, byteCount) }
+            budget.release(byteCount)
+            give(outcome)
+            while !isClosing, let outcome = replies.next() { give(outcome) }
             closeIfDrained()
-        } else if !replies.complete(number, with: outcome, size: outcome.memoryByteCount) {
-            return
+        } else {
+            guard let byteCount = replies.complete(number, with: outcome, size: outcome.memoryByteCount) else { return }
+            budget.release(byteCount)
         }
         pause(milliseconds: milliseconds)
         // Answers given while frames are handled are flushed together, after the last of them.
-        if !isHandlingFrames { resume() }
+        guard !isHandlingFrames else { return }
+        guard accumulator.heldByteCount > 0, let bound else { return resume() }
+        // Not on the stack of who answers: its next request may answer a third connection, and so on without end.
+        bound.eventLoop.execute { bound.value.resume() }
     }
 
     /// Hands on an answer whose turn it is.
-    private func give(_ outcome: ReplyOutcome, _ requestByteCount: Int) {
-        budget.release(requestByteCount)
+    private func give(_ outcome: ReplyOutcome) {
         switch outcome {
         case .send(let frame): writer.write(frame)
         case .sendLast(let frame):

@@ -39,7 +39,7 @@ package struct ConnectionMaximum: Sendable {
 
 /// The bytes of requests that are in hand, over all connections.
 final class InFlightBudget: Sendable {
-    private let limit: Int
+    let limit: Int
     private let taken = Atomic<Int>(0)
 
     init(limit: Int) { self.limit = limit }

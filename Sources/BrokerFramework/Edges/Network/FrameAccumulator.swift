@@ -27,6 +27,22 @@ package struct FrameAccumulator {
     /// The bytes that were read and not handed out.
     var heldByteCount: Int { partial.readableBytes + unread.readableBytes }
 
+    /// How long the next frame says it is; 0 before it has.
+    var nextByteCount: Int { number(in: 0..<4) ?? 0 }
+
+    /// What the next frame begins with: a request with the number of its API.
+    var nextKey: Int16? { number(in: 4..<6).map { Int16(truncatingIfNeeded: $0) } }
+
+    private func number(in places: Range<Int>) -> Int? {
+        guard heldByteCount >= places.upperBound else { return nil }
+        return places.reduce(0) { number, place in
+            let byte: UInt8? =
+                partial.getInteger(at: partial.readerIndex + place)
+                ?? unread.getInteger(at: unread.readerIndex + place - partial.readableBytes)
+            return number << 8 | Int(byte ?? 0)
+        }
+    }
+
     package mutating func append(_ bytes: ByteBuffer) {
         if unread.readableBytes == 0 {
             unread = bytes

@@ -10,12 +10,19 @@ package protocol FrameHandler: AnyObject, Sendable {
     /// may be handed in before that, unless the reply holds it back.
     func received(_ frame: ByteBuffer, from peer: Peer, reply: Reply)
 
+    /// Whether a request of this API is handed in only when all before it are answered.
+    func waitsForEarlier(_ key: Int16) -> Bool
+
     /// Whether a frame of a client that has left still has to be carried out: with acks 0 nobody waits for answers.
     func hasEffect(_ frame: ByteBuffer) -> Bool
 
     /// The connection has gone: no answer reaches the client, but what it had sent before may still come. Called on its
     /// event loop.
     func disconnected(_ peer: Peer)
+}
+
+extension FrameHandler {
+    package func waitsForEarlier(_ key: Int16) -> Bool { false }
 }
 
 /// The two ends of a connection that is served.

@@ -36,28 +36,20 @@ struct ReplyQueue<Outcome> {
         return head.byteCount
     }
 
-    /// Notes the answer to a request that is not the oldest. False if it was answered before.
+    /// Notes the answer to a request that is not the oldest, and answers how many bytes that had; nil if it was answered before.
     ///
     /// - Parameter size: how much memory the answer takes.
-    mutating func complete(_ number: UInt64, with outcome: Outcome, size: Int) -> Bool {
-        guard number >= headNumber, number - headNumber < UInt64(count) else { return false }
+    mutating func complete(_ number: UInt64, with outcome: Outcome, size: Int) -> Int? {
+        guard number >= headNumber, number - headNumber < UInt64(count) else { return nil }
         let index = entries.index(entries.startIndex, offsetBy: Int(number - headNumber))
-        guard entries[index].outcome == nil else { return false }
-        entries[index].outcome = outcome
-        entries[index].heldByteCount = size
+        guard entries[index].outcome == nil else { return nil }
         heldByteCount += size
-        return true
+        return exchange(&entries[index], with: Entry(byteCount: 0, outcome: outcome, heldByteCount: size)).byteCount
     }
 
-    /// Lets go of the answers that wait for others, since nobody is left to be given them, and answers how many bytes their
-    /// requests had.
-    mutating func discardAnswers() -> Int {
-        var byteCount = 0
-        for index in entries.indices where entries[index].outcome != nil {
-            byteCount += entries[index].byteCount
-            entries[index] = Entry(byteCount: 0, outcome: nil)
-        }
-        return byteCount
+    /// Lets go of the answers that wait for others, since nobody is left to be given them.
+    mutating func discardAnswers() {
+        for index in entries.indices { entries[index].outcome = nil }
     }
 
     /// Ends a request that nobody is left to be answered, and answers how many bytes it had.
@@ -68,12 +60,12 @@ struct ReplyQueue<Outcome> {
         return entries[index].byteCount
     }
 
-    /// The next answer whose turn it is, if it is there, and the size of its request.
-    mutating func next() -> (outcome: Outcome, byteCount: Int)? {
+    /// The next answer whose turn it is, if it is there.
+    mutating func next() -> Outcome? {
         guard let head = entries.first, let outcome = head.outcome else { return nil }
         heldByteCount -= head.heldByteCount
         headNumber += 1
         entries.removeFirst()
-        return (outcome, head.byteCount)
+        return outcome
     }
 }

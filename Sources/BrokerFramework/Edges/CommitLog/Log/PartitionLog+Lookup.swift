@@ -21,24 +21,32 @@ extension PartitionLog {
     /// The records of a compressed batch, decompressed; nil if that fails.
     package typealias Decompression = (RecordBatch) -> ByteBuffer?
 
+    /// An offset soon behind the records of a slice. It holds if the slice can still be read afterwards.
+    package func offset(behind slice: LogSlice) -> Offset {
+        state.withLock { state in
+            let segment = state.segment(at: state.segmentIndex(for: slice.segmentBaseOffset))
+            guard segment.baseOffset == slice.segmentBaseOffset else { return state.logEndOffset }
+            return segment.offsetIndex?.relativeOffset(behind: slice.position + slice.byteCount)
+                .map { segment.baseOffset + Offset($0) } ?? segment.nextOffset
+        }
+    }
+
     /// The aborted transactions that a reader of `range` must leave out. May block if a segment's index is not in
     /// memory.
     package func abortedTransactions(in range: Range<Offset>) throws(LogError) -> [AbortedTransaction] {
         var found: [AbortedTransaction] = []
         var offset = range.lowerBound
         while true {
-            let step = try state.withLock { state throws(LogError) -> (Segment, isLast: Bool)? in
+            let (segment, isLast) = try state.withLock { state throws(LogError) in
                 try state.checkUsable()
                 let index = state.segmentIndex(for: offset)
-                let segment = state.segment(at: index)
-                return (segment, index == state.sealed.count)
+                return (state.segment(at: index), index == state.sealed.count)
             }
-            guard let (segment, isLast) = step else { return found }
             guard let aborted = segment.aborted else {
                 try loadIndexes(of: segment.baseOffset)
                 continue
             }
-            for transaction in aborted where transaction.lastOffset >= range.lowerBound {
+            for transaction in aborted[aborted.partitioningIndex(where: { $0.lastOffset >= range.lowerBound })...] {
                 if transaction.firstOffset < range.upperBound { found.append(transaction) }
                 // Whatever is aborted later begins above the range.
                 if transaction.lastStableOffset >= range.upperBound { return found }
@@ -93,7 +101,7 @@ extension PartitionLog {
 
     /// The segment with its indexes; nil if it is gone.
     func loadedSegment(_ baseOffset: Offset) throws(LogError) -> Segment? {
-        for _ in 0..<2 {
+        while true {
             let segment = try state.withLock { state throws(LogError) -> Segment? in
                 try state.checkUsable()
                 if state.active.baseOffset == baseOffset { return state.active }
@@ -103,7 +111,6 @@ extension PartitionLog {
             if segment.timeIndex != nil && segment.offsetIndex != nil { return segment }
             try loadIndexes(of: baseOffset)
         }
-        return nil
     }
 
     private func scan(

@@ -154,14 +154,16 @@ package final class PartitionLog: Sendable {
     /// epoch and, for log-append time, timestamp and checksum are set in place, in the buffer's storage: the bytes must
     /// be nobody else's to read, even where other buffers share the storage.
     ///
+    /// - Parameter leaderEpoch: asked while nobody else can look at the log's end; nil if the caller leads no more.
     /// - Throws: nothing was appended then. After `.noSpace` the same append may be tried again.
     package func append(
-        _ records: inout ByteBuffer, leaderEpoch: LeaderEpoch, origin: AppendOrigin, now: Timestamp
+        _ records: inout ByteBuffer, leaderEpoch: @autoclosure () -> LeaderEpoch?, origin: AppendOrigin, now: Timestamp
     ) throws(LogError) -> AppendResult {
         try writer.withLock { _ throws(LogError) in
             try makeDirectory()
             return try state.withLock { state throws(LogError) in
-                try state.append(&records, leaderEpoch: leaderEpoch, origin: origin, now: now)
+                guard let epoch = leaderEpoch() else { throw .closed }
+                return try state.append(&records, leaderEpoch: epoch, origin: origin, now: now)
             }
         }
     }
@@ -262,6 +264,8 @@ package final class PartitionLog: Sendable {
         state.withLock { state in
             state.producers.removeExpired(
                 now: now, lifetime: state.configuration.producerExpirationMilliseconds)
+            // Lets go of ended transactions also where nobody reads.
+            _ = state.producers.lastStableOffset(highWatermark: highWatermark)
         }
     }
 
@@ -288,6 +292,7 @@ package final class PartitionLog: Sendable {
 
     /// What this log was if it ended at `offset`.
     package func end(at offset: Offset) -> LogEnd {
-        LogEnd(epoch: offset > logStartOffset ? epoch(for: offset - 1) ?? -1 : -1, offset: offset)
+        // One whose records were all deleted has still come as far.
+        LogEnd(epoch: offset > 0 ? epoch(for: max(offset - 1, logStartOffset)) ?? -1 : -1, offset: offset)
     }
 }

@@ -65,9 +65,11 @@ struct ProducerReplay {
     private func replay(
         _ segment: Segment, _ file: any StorageFile, from: Offset, into producers: ProducerStateTable
     ) throws(StorageError) -> SegmentScan {
+        // Records may be much older than their producer's last sign of life: they count as appended now.
         var scan = SegmentScan(
             configuration: configuration, verifiesChecksums: false,
-            segment: Segment(baseOffset: segment.baseOffset, created: 0), producers: producers, producersFrom: from)
+            segment: Segment(baseOffset: segment.baseOffset, created: now ?? 0), producers: producers,
+            producersFrom: from)
         try scan.runPastDamage(file, of: segment)
         return scan
     }

@@ -111,7 +111,8 @@ package struct ProducerStateTable: Hashable, Sendable {
             verifications[producerID] = known
             return VerificationGuard(token: known.token)
         }
-        let token = nextGuard
+        // Anybody can name a higher epoch: that must not spoil the guard which the producer holds.
+        let token = verifications[producerID]?.token ?? nextGuard
         nextGuard += 1
         verifications[producerID] = Verification(
             token: token, epoch: epoch, raisesEpoch: raisesEpoch, lowestSequence: sequence, timestamp: now)

@@ -14,7 +14,9 @@ extension LogLoader {
             state.epochsAreDirty = true
         }
         let before = state.epochs
-        state.epochs.truncate(toEnd: state.logEndOffset)
+        // Of an emptied log only its epoch tells an election how far it has come. The metadata has snapshots for that.
+        let isEmptied = state.logEndOffset == state.logStartOffset && state.logEndOffset > 0 && !facts.isAlwaysFlushed
+        state.epochs.truncate(toEnd: state.logEndOffset + (isEmptied ? 1 : 0))
         for entry in readEpochs where entry.epoch != state.epochs.epoch(for: entry.startOffset) {
             state.epochs.assign(entry.epoch, startOffset: entry.startOffset)
         }

@@ -75,6 +75,11 @@ package struct OffsetIndex: Hashable, Sendable {
         return Int(entries[index].position)
     }
 
+    /// An offset that no batch reaches which begins before `position`; nil near the segment's end.
+    func relativeOffset(behind position: Int) -> Int32? {
+        entries[entries.partitioningIndex { Int($0.position) >= position }...].first?.relativeOffset
+    }
+
     /// Drops entries of batches that reach beyond the log's new end.
     mutating func truncate(toPosition position: Int) {
         entries.removeSubrange(entries.partitioningIndex { Int($0.position) >= position }...)

@@ -75,7 +75,7 @@ struct SegmentScan {
             guard let marker = EndTransactionMarker(batch: bytes) else { return }
             try? append.add(marker, header: header, strictness: .none, in: producers)
         } else {
-            try? append.add(header, at: header.maxTimestamp, strictness: .none, in: producers)
+            try? append.add(header, at: max(header.maxTimestamp, segment.created), strictness: .none, in: producers)
         }
         let aborted = append.commit(to: &producers)
         if !aborted.isEmpty { segment.aborted?.append(contentsOf: aborted) }

@@ -32,6 +32,11 @@ final class OutboundLink: Sendable {
         then: @escaping @Sendable (Result<OutboundLink, OutboundError>) -> Void
     ) {
         let address = host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)"
+        guard UInt16(exactly: port) != nil else {
+            return configuration.group.next().execute {
+                then(.failure(OutboundError(.connectionFailed, "cannot connect to \(address): there is no such port")))
+            }
+        }
         let bootstrap = ClientBootstrap(group: configuration.group)
             .connectTimeout(.limited(milliseconds: configuration.connectTimeoutMilliseconds))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)

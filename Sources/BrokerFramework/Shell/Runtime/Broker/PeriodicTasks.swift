@@ -159,6 +159,7 @@ final class PeriodicTasks: Sendable {
             do {
                 try cleaner.clean(partition, looksAtRecords: looksAtRecords)
                 partition.log.removeExpiredProducers(now: world.wallTime())
+                partition.log.dropIndexes()
             } catch { cleaningFailed(partition.topic, error) }
         }
     }

@@ -134,7 +134,8 @@ package struct Cleaner: Sendable {
             codecs: settings.plugins.codecs, producers: partition.log.activeProducers,
             markers: first.baseOffset == view.segments.first?.baseOffset
                 ? .init(now: view.now, horizon: view.now + settings.config.deleteRetentionMilliseconds) : nil,
-            logEnd: partition.log.logEndOffset, level: settings.config.level(of:))
+            logEnd: partition.log.lastStableOffset(highWatermark: partition.highWatermark),
+            level: settings.config.level(of:))
         pass.awaitsReplicas = partition.lacksReplicas
         try partition.log.visitBatches(ofSegments: chosen.map(\.baseOffset)) { batch in
             pace.passed(batch.header.totalByteCount) { partition.log.failure == nil }
@@ -153,6 +154,7 @@ package struct Cleaner: Sendable {
         else { return }
         // It ended early, where the last one did: there is nothing new to go by.
         guard pass.end > view.firstUncleanedOffset || pass.end >= last.nextOffset else { return }
+        guard try partition.logs.checkpoint(log, below: last.nextOffset) else { return }
         var (before, after) = (Int64(0), Int64(0))
         // What policies promise by age goes by whole segments: young ones stay apart.
         let longest = partition.settings.plugins.cleanupPolicies.compactMap(\.policy.longestSegment?.wholeMilliseconds)

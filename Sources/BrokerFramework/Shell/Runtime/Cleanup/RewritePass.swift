@@ -15,7 +15,7 @@ package struct RewritePass {
     private let level: (CompressionType) -> Int?
     /// By producer.
     private let aborted: [ProducerID: [ClosedRange<Offset>]]
-    /// The offset after the log's last record. Its batch stays, empty if need be: readers learn by it that there is no more.
+    /// The offset after the last record that all may read. Its batch stays, empty if need be: readers learn by it that there is no more.
     private let logEnd: Offset
     /// Those that the log remembers. Their last batch stays, empty if need be: it says which sequence comes next.
     private let producers: [ProducerID: ProducerState]

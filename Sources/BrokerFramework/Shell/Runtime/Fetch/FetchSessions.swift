@@ -54,17 +54,21 @@ package final class FetchSessions: Sendable {
 
     /// What a client says of its session (KIP-227): epoch −1 ends it, 0 begins one, more continues it.
     ///
+    /// A follower `isPrivileged`: its session takes the place of a consumer's.
+    ///
     /// - Parameter peer: the connection's number. A session ends with the connection that has begun it, or when that begins
     ///   another: no client goes on with one after it has lost its connection.
     package func plan(
         of peer: UInt64, sessionID: Int32, epoch: Int32, usesTopicIDs: Bool, requests: [FetchSession.Request],
-        forgotten: [FetchSession.Key]
+        forgotten: [FetchSession.Key], isPrivileged: Bool = false
     ) throws(FetchSessionError) -> Plan {
         let now = world.monotonicMilliseconds
+        // Sessions are bounded by their partitions, so they keep no names that are longer than any topic's.
+        var mayBeKept: Bool { usesTopicIDs || requests.allSatisfy { $0.key.topic.utf8.count <= 255 } }
         if epoch <= 0 {
             end(sessionID)
-            guard epoch == 0 else { return .full(sessionID: 0, session: nil, requests: requests) }
-            return begin(requests, of: peer, usesTopicIDs: usesTopicIDs, now: now)
+            guard epoch == 0, mayBeKept else { return .full(sessionID: 0, session: nil, requests: requests) }
+            return begin(requests, of: peer, usesTopicIDs: usesTopicIDs, isPrivileged: isPrivileged, now: now)
         }
         guard let entry = state.withLock({ $0.cache.use(sessionID, now: now) }) else { throw .notFound }
         let result: Result<(requests: [FetchSession.Request], growth: Int), FetchSessionError> =
@@ -82,7 +86,7 @@ package final class FetchSessions: Sendable {
             end(sessionID)
             return .full(sessionID: 0, session: nil, requests: [])
         }
-        if all.count > Self.maximumPartitionCount {
+        if all.count > Self.maximumPartitionCount || !mayBeKept {
             end(sessionID)
             throw .notFound
         }
@@ -108,7 +112,7 @@ package final class FetchSessions: Sendable {
     }
 
     private func begin(
-        _ requests: [FetchSession.Request], of peer: UInt64, usesTopicIDs: Bool, now: Int64
+        _ requests: [FetchSession.Request], of peer: UInt64, usesTopicIDs: Bool, isPrivileged: Bool, now: Int64
     ) -> Plan {
         guard requests.count <= Self.maximumPartitionCount else {
             return .full(sessionID: 0, session: nil, requests: requests)
@@ -117,7 +121,9 @@ package final class FetchSessions: Sendable {
         var made: Entry?
         let id = state.withLock { state in
             if let earlier = state.begun.removeValue(forKey: peer) { state.cache.remove(earlier) }
-            let id = state.cache.admit(size: requests.count, isPrivileged: false, now: now, generator: &generator) {
+            let id = state.cache.admit(
+                size: requests.count, isPrivileged: isPrivileged, now: now, generator: &generator
+            ) {
                 _ in
                 let entry = Entry(FetchSession(usesTopicIDs: usesTopicIDs, requests: requests))
                 made = entry

@@ -33,6 +33,8 @@ struct ProduceHandler: APIHandler {
         return actions
     }
 
+    func isFromNode(_ request: ProduceRequest) -> Bool { false }
+
     /// Most of a request are records, which are not looked at one by one.
     static var quickByteCount: Int { 4 << 20 }
 
@@ -161,16 +163,18 @@ struct ProduceHandler: APIHandler {
 
     /// Answers once everything that was appended is acknowledged; what cannot be is answered with an error.
     private func wait(
-        _ response: ProduceResponse, _ unacknowledged: [AppendedBatch], _ request: ProduceRequest,
+        _ response: ProduceResponse, _ unacknowledged: [Answers.Appended], _ request: ProduceRequest,
         _ call: Call<ProduceRequest>
     ) {
         let gathering = Gathering(response, left: unacknowledged.count)
         let acks = Acks(rawValue: request.acks) ?? .all
-        for appended in unacknowledged {
+        for (position, appended) in unacknowledged {
             appended.whenAcknowledged(by: acks, within: Int64(request.timeoutMs)) {
                 error in
                 let done = gathering.settle { response in
-                    if let error { response.fail(appended.partition, error) }
+                    if let error {
+                        response.responses[position.topic].partitionResponses[position.partition].note(error)
+                    }
                 }
                 if let done { call.respond(done) }
             }
@@ -181,10 +185,11 @@ struct ProduceHandler: APIHandler {
     private struct Answers: PartitionAnswers {
         typealias Work = ProducedBatch
         typealias Moved = (position: RequestPosition, leader: PartitionError.Leader)
+        typealias Appended = (position: RequestPosition, batch: AppendedBatch)
 
         var response: ProduceResponse
         /// What is appended and not as safe yet as the producer wants it.
-        var unacknowledged: [AppendedBatch] = []
+        var unacknowledged: [Appended] = []
         var failure: ErrorCode?
         /// The partitions that another broker leads.
         var moved: [Moved] = []
@@ -204,7 +209,7 @@ struct ProduceHandler: APIHandler {
             switch result {
             case .success(let appended):
                 response.responses[position.topic].partitionResponses[position.partition].note(appended)
-                if !appended.isAcknowledged { unacknowledged.append(appended) }
+                if !appended.isAcknowledged { unacknowledged.append((position, appended)) }
             case .failure(let error):
                 if let batch = error.unverified { return unverified.append((position, batch)) }
                 failure = error.code
@@ -228,19 +233,5 @@ extension ProduceResponse.PartitionProduceResponse {
         baseOffset = -1
         logStartOffset = error.logStartOffset
         recordErrors = error.records.map { .init(batchIndex: Int32($0.index), batchIndexErrorMessage: $0.message) }
-    }
-}
-
-extension ProduceResponse {
-    fileprivate mutating func fail(_ partition: Partition, _ error: PartitionError) {
-        for topic in responses.indices
-        where responses[topic].name == partition.topic.topic || responses[topic].topicID == partition.id {
-            for index in responses[topic].partitionResponses.indices
-            where responses[topic].partitionResponses[index].index == partition.topic.partition {
-                responses[topic].partitionResponses[index].errorCode = error.code
-                responses[topic].partitionResponses[index].errorMessage = error.message
-                responses[topic].partitionResponses[index].baseOffset = -1
-            }
-        }
     }
 }

@@ -48,12 +48,14 @@ final class FetchHandler: APIHandler {
         return Set(names).map { .topic(.read, $0) }
     }
 
+    func isFromNode(_ request: FetchRequest) -> Bool { request.follower >= 0 }
+
     /// Many partitions are read elsewhere: see `FetchOperation`.
     func isQuick(_ request: FetchRequest) -> Bool { true }
 
     func handle(_ request: FetchRequest, _ call: Call<FetchRequest>) {
         let usesTopicIDs = call.version >= 13
-        let byteLimit = request.follower < 0 ? call.fetchByteCount : nil
+        let byteLimit = call.fetchByteCount
         if byteLimit == 0, request.sessionEpoch <= 0 {
             // No session begins: the client asks for the same again, after its wait.
             sessions.end(request.sessionID)
@@ -63,7 +65,8 @@ final class FetchHandler: APIHandler {
         do throws(FetchSessionError) {
             plan = try sessions.plan(
                 of: call.peer.id, sessionID: request.sessionID, epoch: request.sessionEpoch, usesTopicIDs: usesTopicIDs,
-                requests: request.sessionRequests, forgotten: request.forgottenKeys)
+                requests: request.sessionRequests, forgotten: request.forgottenKeys,
+                isPrivileged: request.follower >= 0 && call.rights.allows(.cluster(.clusterAction)))
         } catch {
             return call.respond(FetchResponse(errorCode: error.code))
         }

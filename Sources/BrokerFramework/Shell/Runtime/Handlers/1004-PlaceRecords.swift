@@ -1,3 +1,4 @@
+import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
@@ -19,7 +20,10 @@ struct PlaceRecordsHandler: APIHandler {
         do throws(RecordBatchError) {
             let batch = try RecordBatch(request.records.buffer ?? ByteBuffer())
             try batch.validateChecksum()
-            guard RouterProducerID.contains(batch.header.producerID) else {
+            guard RouterProducerID.contains(batch.header.producerID),
+                batch.header.attributes.isDisjoint(with: [.control, .transactional]),
+                partitions.metadata.image.topics[TopicName.intake(of: request.topicID)] != nil
+            else {
                 return call.respond(PlaceRecordsResponse(errorCode: .invalidRecord))
             }
             partitions.take(

@@ -42,6 +42,8 @@ package final class DirectoryLogs: Sendable {
         /// Whether the checkpoints tell what a start must not believe: that policies have judged what they are to judge anew, or that a
         /// log begins where it no longer does.
         var needsCheckpoint = false
+        /// As the checkpoints that were written last have them.
+        var recoveryPoints: [TopicPartition: Offset] = [:]
         /// The cluster's, if it is in this directory.
         var metadataLog: PartitionLog?
         /// No log is opened any more.
@@ -259,6 +261,18 @@ package final class DirectoryLogs: Sendable {
         }
     }
 
+    /// Sees to it that no start recovers a log below `end`: it would take what cleaning leaves out for records that a crash has lost.
+    /// Answers whether that could be done. May block.
+    func checkpoint(_ log: PartitionLog, below end: Offset) throws -> Bool {
+        func isNoted() -> Bool {
+            min(log.recoveryPoint, state.withLock { $0.recoveryPoints[log.partition] ?? 0 }) >= end
+        }
+        if isNoted() { return true }
+        try log.flush(upTo: end, now: world.wallTime())
+        try checkpoint()
+        return isNoted()
+    }
+
     /// Notes that a cleanup policy has judged everything below `offset`.
     package func cleaned(_ log: PartitionLog, below offset: Offset, by policy: String) {
         state.withLock { state in
@@ -338,6 +352,7 @@ package final class DirectoryLogs: Sendable {
         for (policy, offsets) in cleaned { try directory.write(.cleaner(policy), offsets) }
         state.withLock { state in
             state.outdated.subtract(outdated)
+            state.recoveryPoints = recovery
             state.checkpointedPolicies = Set(cleaned.keys)
         }
     }

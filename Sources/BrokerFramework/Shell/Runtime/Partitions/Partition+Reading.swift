@@ -62,12 +62,14 @@ extension Partition {
                 minimumOneBatch: wanted.minOneBatch)
             if slice.isEmpty { return fetched }
             if isThrottled { _ = throttle.note(slice.byteCount) }
-            fetched.records = try records(in: slice, isFirst: wanted.minOneBatch && logs.threads == nil)
             if wanted.isolation == .readCommitted {
-                fetched.aborted = try log.abortedTransactions(in: wanted.offset..<limit).map {
+                let end = max(wanted.offset, min(limit, log.offset(behind: slice)))
+                fetched.aborted = try log.abortedTransactions(in: wanted.offset..<end).map {
                     .init(producerID: $0.producerID, firstOffset: $0.firstOffset)
                 }
             }
+            // Last, since it fails if the cleaner has come between, which forgets the transactions whose records it removes.
+            fetched.records = try records(in: slice, isFirst: wanted.minOneBatch && logs.threads == nil)
         } catch {
             // Nobody had what a leader has lost, and followers need what comes after it.
             if wanted.follower != nil, case .corrupt = error, let records = records(behindDamage: wanted, below: limit)
@@ -117,7 +119,7 @@ extension Partition {
 
     private func mayThrottle(_ follower: NodeID) -> Bool {
         state.withLock { state in
-            state.settings.config.throttledOnLeader.names(topic.partition, on: follower)
+            state.settings.config.throttledOnLeader.names(topic.partition, on: state.replica.id)
                 && !state.replica.partition.isr.contains(follower)
         }
     }

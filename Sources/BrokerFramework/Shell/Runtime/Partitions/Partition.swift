@@ -37,10 +37,13 @@ package final class Partition: Sendable {
         var isSettling: Bool
         /// Brings what clients send here to other partitions, where the topic wants that.
         var router: Router?
+        /// Of an intake: the one router that decides on its records, for as long as this broker leads it.
+        weak var reader: Router?
         /// Counted here because the lock is taken anyway; what is sent is counted in `bytesOut`.
         var traffic = Traffic()
     }
 
+    /// The log takes this lock within its own, so it is not called with this one held.
     let state: Mutex<State>
     /// For work that may take its time.
     let lane: SideLane
@@ -75,6 +78,10 @@ package final class Partition: Sendable {
     package var settings: TopicSettings { state.withLock { $0.settings } }
     package var leaderEpoch: LeaderEpoch { state.withLock { $0.replica.partition.leaderEpoch } }
 
+    /// The log asks for it at the last moment: the lead may move while a batch is judged.
+    private var epochWhileLeading: LeaderEpoch? {
+        state.withLock { $0.isGone ? nil : $0.replica.partition.leaderEpoch }
+    }
     /// Whether it was deleted, or is led by another broker now.
     var isGone: Bool { state.withLock { $0.isGone } }
 
@@ -194,7 +201,7 @@ package final class Partition: Sendable {
                 return (
                     Array(state.waiters.values) + state.followers.values,
                     state.acknowledgements.failed(with: PartitionError(.notLeaderOrFollower)),
-                    state.router
+                    state.reader
                 )
             }
         }
@@ -219,11 +226,9 @@ package final class Partition: Sendable {
     ///
     /// - Throws: an error that `lacksRoom` if it does not.
     package func append(_ batch: ProducedBatch, room: inout Int) throws(PartitionError) -> AppendedBatch {
-        let (settings, epoch, isGone, hasEnoughInSync) = state.withLock { state in
+        let (settings, isGone, hasEnoughInSync) = state.withLock { state in
             state.traffic.produceRequests &+= 1
-            return (
-                state.settings, state.replica.partition.leaderEpoch, state.isGone, state.replica.hasEnoughInSync
-            )
+            return (state.settings, state.isGone, state.replica.hasEnoughInSync)
         }
         guard !isGone else { throw PartitionError(.notLeaderOrFollower) }
         if isInternal {
@@ -261,7 +266,7 @@ package final class Partition: Sendable {
         let result: AppendResult
         do {
             result = try log.append(
-                &admitted.bytes, leaderEpoch: epoch, origin: .client(batch.verification), now: now)
+                &admitted.bytes, leaderEpoch: epochWhileLeading, origin: .client(batch.verification), now: now)
         } catch {
             if case .unverifiedTransaction = error, batch.verification == nil {
                 var trusted = batch
@@ -322,15 +327,15 @@ package final class Partition: Sendable {
     package func append(
         _ batch: ByteBuffer, from origin: AppendOrigin
     ) throws(PartitionError) -> (end: Offset, isAcknowledged: Bool) {
-        let (settings, epoch, isGone, hasEnoughInSync) = state.withLock {
-            ($0.settings, $0.replica.partition.leaderEpoch, $0.isGone, $0.replica.hasEnoughInSync)
+        let (settings, isGone, hasEnoughInSync) = state.withLock {
+            ($0.settings, $0.isGone, $0.replica.hasEnoughInSync)
         }
         guard !isGone else { throw PartitionError(.notLeaderOrFollower) }
         guard hasEnoughInSync else { throw tooFewInSync(settings) }
         var batch = batch
         let result: AppendResult
         do {
-            result = try log.append(&batch, leaderEpoch: epoch, origin: origin, now: world.wallTime())
+            result = try log.append(&batch, leaderEpoch: epochWhileLeading, origin: origin, now: world.wallTime())
         } catch { throw PartitionError(error) }
         if origin == .router, !result.isDuplicate, let header = try? RecordBatch(batch).header,
             RouterProducerID.source(of: header.producerID) != topic.partition
@@ -438,7 +443,8 @@ extension Partition.State {
     /// Lets the log know how far records are committed. If that has moved, answers the fetches to be told, and for how many
     /// bytes.
     fileprivate mutating func commit(in log: PartitionLog) -> (waiters: [DelayedFetch], byteCount: Int) {
-        guard replica.highWatermark != log.highWatermark else { return ([], 0) }
+        // The log of one that is gone may have its next replica.
+        guard !isGone, replica.highWatermark != log.highWatermark else { return ([], 0) }
         log.highWatermark = replica.highWatermark
         defer { uncommittedByteCount = 0 }
         return (waiters.isEmpty ? [] : Array(waiters.values), uncommittedByteCount)

@@ -259,7 +259,7 @@ package final class ReplicaManager: Sendable {
 
     /// Hands a new partition and its log the topic's configuration of now: the log may have been opened long before, by
     /// the recovery, and a change may have been published while the partition was made.
-    private func configure(_ partition: Partition, _ topic: TopicImage) {
+    func configure(_ partition: Partition, _ topic: TopicImage) {
         var settings = settings(of: topic)
         while true {
             partition.reconfigure(settings)

@@ -19,6 +19,11 @@ package struct BatchAdmission: Sendable {
     /// The most that one batch may decompress to. Kafka has no such limit, and so no defence.
     package static let decompressedByteCountLimit = 128 << 20
 
+    /// To compress a byte takes as long as to decompress so many.
+    private static let costOfCompressing = 32
+    private static let lack = PartitionError(
+        .requestTimedOut, "The batch is large when it is decompressed.", lacksRoom: true)
+
     private let codecs: TopicCodecs
     private let requiresKeys: Bool
 
@@ -46,6 +51,10 @@ package struct BatchAdmission: Sendable {
         var compression = batch.header.attributes.compression
         let target = config.compression ?? codecs.customTarget ?? compression
         var payload = try payload(of: batch, compression: compression, room: &room)
+        if target != compression, target != .none {
+            room -= min(room, payload.readableBytes * Self.costOfCompressing)
+            guard room > 0 else { throw Self.lack }
+        }
         var summary = try summarize(batch, payload)
         if let intercept, let records = try intercept(batch.records(from: payload)) {
             batch = try rebuilt(batch, of: records)
@@ -159,8 +168,7 @@ package struct BatchAdmission: Sendable {
         of batch: RecordBatch, compression: CompressionType, room: inout Int
     ) throws(PartitionError) -> ByteBuffer {
         if compression == .none { return batch.payload }
-        let lack = PartitionError(.requestTimedOut, "The batch is large when it is decompressed.", lacksRoom: true)
-        guard batch.payload.readableBytes <= room else { throw lack }
+        guard batch.payload.readableBytes <= room else { throw Self.lack }
         guard let codec = codecs[compression] else {
             throw PartitionError(
                 .unsupportedCompressionType, "this broker has no codec for \(codecs.name(of: compression))")
@@ -169,7 +177,9 @@ package struct BatchAdmission: Sendable {
         do {
             try codec.decompress(batch.payload, limit: min(Self.decompressedByteCountLimit, room), into: &payload)
         } catch {
-            if case .tooLarge(let limit) = error, limit < Self.decompressedByteCountLimit { throw lack }
+            // It may have used all of it before it failed.
+            room = 0
+            if case .tooLarge(let limit) = error, limit < Self.decompressedByteCountLimit { throw Self.lack }
             if case .failed(let reason) = error {
                 throw PartitionError(.requestTimedOut, "The batch could not be decompressed: \(reason). Try again.")
             }

@@ -48,8 +48,10 @@ extension Partition {
             ($0.replica.partition.leaderEpoch, $0.isGone, $0.formerStarts.first)
         }
         guard !isGone, log.failure == nil else { return nil }
-        return FollowedEnd(
-            log: log.end(at: log.logEndOffset), leaderEpoch: epoch, logStartOffset: start ?? log.logStartOffset)
+        var end = log.end(at: log.logEndOffset)
+        // Without a record there is nothing to be cut.
+        if end.offset == log.logStartOffset { end.epoch = -1 }
+        return FollowedEnd(log: end, leaderEpoch: epoch, logStartOffset: start ?? log.logStartOffset)
     }
 
     /// Appends what the leader has sent from this log's end on. Answers whether it has to be flushed before the leader may
@@ -115,10 +117,14 @@ extension Partition {
         try? logs.checkpoint()
     }
 
-    /// Begins anew where the leader's log begins, which lies behind the end of this one. May block.
+    /// Begins anew where the leader's log begins, if that lies behind the end of this one, or this one is empty. May block.
     func restart(at offset: Offset, askedAt asked: FollowedEnd) throws(LogError) {
         _ = try whileFollowing(from: asked) { () throws(LogError) in
-            guard offset > log.logEndOffset else { return }
+            guard offset > log.logEndOffset else {
+                // After an unclean election the leader's may end before this one begins.
+                if log.logStartOffset == log.logEndOffset { try truncate(to: offset) }
+                return
+            }
             try log.truncateFullyAndStart(at: offset, now: world.wallTime())
             tell { $0.appended(to: offset) }
             try? logs.checkpoint()

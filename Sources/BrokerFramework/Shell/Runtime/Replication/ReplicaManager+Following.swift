@@ -123,6 +123,7 @@ extension ReplicaManager {
                 state.followed[key] = made
                 return made
             }
+            configure(partition, topic)
         }
         partition.follow(image)
         if !image.isr.contains(nodeID) {

@@ -23,6 +23,9 @@ package protocol APIHandler: Sendable {
     /// No by default: only what clients do all the time is worth an answer.
     func isQuick(_ request: Request) -> Bool
 
+    /// Whether it is one that nodes send each other, for which clients' quotas do not hold. By default its actions tell.
+    func isFromNode(_ request: Request) -> Bool
+
     /// A request of more bytes is decoded on another thread, too, and never quick.
     static var quickByteCount: Int { get }
 
@@ -36,6 +39,8 @@ extension APIHandler {
     }
 
     package func actions(for request: Request) -> [AuthorizableAction] { [] }
+
+    package func isFromNode(_ request: Request) -> Bool { actions(for: request).contains(.cluster(.clusterAction)) }
 
     package func isQuick(_ request: Request) -> Bool { false }
 

@@ -10,6 +10,8 @@ package import NIOCore
 /// One request on its way through a handler: who asks, in which version, with which rights, and the way to answer.
 package final class Call<Request: WireRequest>: Sender {
     package let rights: Rights
+    /// Whether it counts against quotas.
+    private let isCharged: Bool
     private let arrival: Arrival
     private let dispatcher: Dispatcher
     private let metrics: RequestMetrics
@@ -17,11 +19,12 @@ package final class Call<Request: WireRequest>: Sender {
     private let diversion: (@Sendable (CallEnd<Request.Response>) -> Void)?
 
     init(
-        _ arrival: Arrival, rights: Rights, dispatcher: Dispatcher, metrics: RequestMetrics,
+        _ arrival: Arrival, rights: Rights, isCharged: Bool, dispatcher: Dispatcher, metrics: RequestMetrics,
         diversion: (@Sendable (CallEnd<Request.Response>) -> Void)? = nil
     ) {
         self.arrival = arrival
         self.rights = rights
+        self.isCharged = isCharged
         self.dispatcher = dispatcher
         self.metrics = metrics
         self.diversion = diversion
@@ -74,7 +77,7 @@ package final class Call<Request: WireRequest>: Sender {
         guard let frame = encode(response, regions, isCounted: true, subjects) else { return }
         metrics.answered(since: reply.receivedAt, to: peer)
         var wait = throttleMilliseconds
-        if quotas.isActive { wait = max(wait, charge(frame.byteCount)) }
+        if isCharged { wait = max(wait, charge(frame.byteCount)) }
         guard wait > 0, let told = encode(response.telling(wait), regions, isCounted: false) else {
             return reply.send(frame)
         }
@@ -111,7 +114,7 @@ package final class Call<Request: WireRequest>: Sender {
     package func respondNothing() {
         if let diversion { return diversion(.nothing) }
         metrics.answered(since: reply.receivedAt, to: peer)
-        reply.sendNothing(pausing: quotas.isActive ? chargeTraffic(0) : 0)
+        reply.sendNothing(pausing: isCharged ? chargeTraffic(0) : 0)
     }
 
     /// Closes the connection after the answers before this one.
@@ -130,7 +133,9 @@ package final class Call<Request: WireRequest>: Sender {
 
     /// The same call for a handler, but its end goes to `diversion`. Whoever diverts a call ends the original.
     package func diverted(to diversion: @escaping @Sendable (CallEnd<Request.Response>) -> Void) -> Call {
-        Call(arrival, rights: rights, dispatcher: dispatcher, metrics: metrics, diversion: diversion)
+        Call(
+            arrival, rights: rights, isCharged: isCharged, dispatcher: dispatcher, metrics: metrics,
+            diversion: diversion)
     }
 
     /// Ends the call in one of the three ways.
@@ -164,7 +169,7 @@ extension Call {
     }
 
     /// How many bytes of records the client may get now; nil for any number.
-    package var fetchByteCount: Int? { quotas.isActive ? quotas.fetchByteCount(for: context) : nil }
+    package var fetchByteCount: Int? { isCharged ? quotas.fetchByteCount(for: context) : nil }
 
     /// For how long the client must wait after this request, in milliseconds.
     private func charge(_ responseByteCount: Int) -> Int64 {

@@ -72,6 +72,16 @@ package final class Dispatcher: FrameHandler {
         reply.close()
     }
 
+    /// Those that ask what a waiting request may change or learn: a later answer must not tell of an earlier time.
+    package func waitsForEarlier(_ key: Int16) -> Bool {
+        switch APIKey(rawValue: key) {
+        case .listOffsets, .offsetForLeaderEpoch, .offsetFetch, .metadata, .describeProducers, .describeGroups,
+            .consumerGroupDescribe, .listGroups, .describeTransactions, .listTransactions:
+            true
+        default: false
+        }
+    }
+
     /// The other requests that only ask are as cheap as finding out.
     package func hasEffect(_ frame: ByteBuffer) -> Bool {
         frame.getInteger(at: frame.readerIndex, as: Int16.self) != APIKey.fetch.rawValue
@@ -149,15 +159,16 @@ package final class Dispatcher: FrameHandler {
         _ request: Handler.Request, _ handler: Handler, _ arrival: Arrival, _ metrics: RequestMetrics
     ) {
         let begun = quotas.isActive(.requestPercentage) ? world.monotonicNanoseconds() : nil
+        let rights = rights(of: arrival) { handler.actions(for: request) }
+        let isCharged = quotas.isActive && !(handler.isFromNode(request) && rights.allows(.cluster(.clusterAction)))
         let call = Call<Handler.Request>(
-            arrival, rights: rights(of: arrival) { handler.actions(for: request) }, dispatcher: self,
-            metrics: metrics)
+            arrival, rights: rights, isCharged: isCharged, dispatcher: self, metrics: metrics)
         if let interceptor {
             interceptor.intercept(request, call) { handler.handle($0, $1) }
         } else {
             handler.handle(request, call)
         }
-        if let begun {
+        if let begun, isCharged {
             // A thread's time for a second is 100 %.
             let percent = Double(world.monotonicNanoseconds() - begun) / 1e7
             _ = quotas.record(percent, of: .requestPercentage, for: call.context)

@@ -19,9 +19,18 @@ extension ReplicaManager {
             // The topic was deleted, or has just got the partition.
             throw PartitionError(.leaderNotAvailable, "The topic's intake is not there yet; try again.")
         }
-        return Router(
-            from: partition, by: intake, partitions: self, threads: routers, timers: timers, world: world,
-            logger: logger)
+        let router = intake.state.withLock { state -> Router? in
+            guard !state.isGone else { return nil }
+            let router =
+                state.reader
+                ?? Router(
+                    from: partition, by: intake, partitions: self, threads: routers, timers: timers, world: world,
+                    logger: logger)
+            state.reader = router
+            return router
+        }
+        guard let router else { throw PartitionError(.notLeaderOrFollower) }
+        return router
     }
 
     /// Whether the cluster has other brokers.

@@ -12,6 +12,8 @@ struct RoutedRecords: Sendable {
     var records: [Record]
     /// Where other things lie between them.
     var others: [Offset] = []
+    /// Of the records, decompressed.
+    var byteCount = 0
 
     /// One batch for each partition that gets some of them.
     ///

@@ -43,14 +43,11 @@ final class Router: Sendable {
     /// A decision in the intake.
     private struct Written {
         var decision: RoutingDecision
-        /// Where to go on in the intake once it is carried out.
+        /// Of the decision itself.
         var end: Offset
 
-        /// - Parameter end: of the decision itself.
-        init(_ decision: RoutingDecision, endingAt end: Offset) {
-            self.decision = decision
-            self.end = end == decision.offsets.upperBound + 1 ? end : decision.offsets.upperBound
-        }
+        /// Where to go on in the intake once it is carried out.
+        var next: Offset { end == decision.offsets.upperBound + 1 ? end : decision.offsets.upperBound }
     }
 
     /// What may go from the intake as soon as partitions are flushed so far.
@@ -61,7 +58,7 @@ final class Router: Sendable {
         var since: Int64
     }
 
-    /// Small batches are brought on their way together, up to so many bytes.
+    /// Small batches are brought on their way together, up to so many bytes when they are decompressed.
     private static let byteCountAtOnce = 16 << 10
     private static let readByteCount = 128 << 10
     /// What decompresses to more is brought on its way by one router after the other, so that little of it is in memory.
@@ -170,7 +167,7 @@ final class Router: Sendable {
     /// Whether it brings nothing anywhere any more.
     var isOver: Bool { state.withLock { $0.isOver } }
 
-    /// The partition was deleted, or this broker leads it or its intake no more.
+    /// The intake was deleted, or this broker leads it no more.
     func end() {
         state.withLock { state in
             state.isOver = true
@@ -265,7 +262,7 @@ final class Router: Sendable {
         var decisions: Deque<Written> = []
         try visit(from: start, to: intake.log.logEndOffset) { batch in
             if let decision = RoutingDecision(batch), decision.offsets.upperBound > start {
-                decisions.append(Written(decision, endingAt: batch.header.nextOffset))
+                decisions.append(Written(decision: decision, end: batch.header.nextOffset))
             }
             return true
         }
@@ -302,7 +299,7 @@ final class Router: Sendable {
             partitions: partitioner.partitions(for: records.records, of: topic, sentTo: source.partition))
         let written = try intake.append(decision.batch(at: world.wallTime()), from: .router)
         state.withLock { state in
-            state.decisions.append(Written(decision, endingAt: written.end))
+            state.decisions.append(Written(decision: decision, end: written.end))
             state.isRestUnknown = true
         }
         return Work(decision: decision, records: records, end: written.end)
@@ -333,7 +330,7 @@ final class Router: Sendable {
             guard let written = state.decisions.popFirst() else { return Acknowledgements.Due() }
             state.problem = nil
             state.isBehind = false
-            state.position = written.end
+            state.position = written.next
             return state.waiting.reached(written.decision.offsets.upperBound)
         }.give()
     }
@@ -346,7 +343,6 @@ final class Router: Sendable {
             return (state.problem?.code != problem.code, state.isOver, state.waiting.reached(.max))
         }
         due.give()
-        if intake.isGone { end() }
         guard !isOver else { return }
         if isNew {
             logger.warning(
@@ -365,7 +361,6 @@ final class Router: Sendable {
         var records = RoutedRecords(batches: [], records: [])
         try visit(from: offsets.lowerBound, to: offsets.upperBound) { batch throws(PartitionError) in
             try add(batch, to: &records, room)
-            return true
         }
         return records
     }
@@ -381,7 +376,6 @@ final class Router: Sendable {
             try add(newest, to: &records, room)
             return records
         }
-        var byteCount = 0
         try visit(from: position, to: intake.log.logEndOffset) { batch throws(PartitionError) in
             let attributes = batch.header.attributes
             if attributes.contains(.control) { return true }
@@ -389,24 +383,31 @@ final class Router: Sendable {
             if let first = records.batches.first, first.header.attributes.compression != attributes.compression {
                 return false
             }
-            try add(batch, to: &records, room)
-            byteCount += batch.header.totalByteCount
-            return byteCount < Self.byteCountAtOnce
+            return try add(batch, to: &records, room, upTo: Self.byteCountAtOnce)
         }
         return records.batches.isEmpty ? nil : records
     }
 
+    /// Adds a batch, unless it and others would be more than `limit` bytes. Answers whether more may follow.
+    ///
     /// - Throws: an error that `lacksRoom` if the batch decompresses to more than `room` bytes.
+    @discardableResult
     private func add(
-        _ batch: RecordBatch, to records: inout RoutedRecords, _ room: Int
-    ) throws(PartitionError) {
-        guard !batch.header.attributes.contains(.control) else { return records.others.append(batch.header.baseOffset) }
+        _ batch: RecordBatch, to records: inout RoutedRecords, _ room: Int, upTo limit: Int = .max
+    ) throws(PartitionError) -> Bool {
+        guard !batch.header.attributes.contains(.control) else {
+            records.others.append(batch.header.baseOffset)
+            return true
+        }
         let payload = try intake.settings.admission.decompressed(batch, within: room)
+        guard records.batches.isEmpty || records.byteCount + payload.readableBytes <= limit else { return false }
+        records.byteCount += payload.readableBytes
         var sequence = batch.records(from: payload)
         do throws(RecordBatchError) { records.records += try sequence.collect() } catch {
             throw PartitionError(.corruptMessage, error.description)
         }
         records.batches.append(batch)
+        return records.byteCount < limit
     }
 
     /// Hands over batch after batch until `body` answers that it has enough.

@@ -9,6 +9,8 @@ package final class SideLane: Sendable {
         var isWanted: Bool
         var waiting: Deque<@Sendable () -> Void> = []
         var isRunning = false
+        /// How much other work is under way.
+        var otherCount = 0
     }
 
     private let threads: any WorkThreads
@@ -39,8 +41,10 @@ package final class SideLane: Sendable {
     /// Runs `work` soon; after those before it, if it appends.
     func run(_ use: RecordUse, _ work: @escaping @Sendable () -> Void) {
         guard use == .appending else {
+            state.withLock { $0.otherCount += 1 }
             return threads.run { [self] in
                 work()
+                state.withLock { $0.otherCount -= 1 }
                 stuckOthers.store(false, ordering: .relaxed)
             }
         }
@@ -55,33 +59,32 @@ package final class SideLane: Sendable {
             inUse.store(true, ordering: .relaxed)
             return !state.isRunning
         }
-        if starts { threads.run { self.drain() } }
+        if starts { threads.run { self.runNext() } }
     }
 
-    private func drain() {
-        while let append = next() {
-            append()
+    /// One at a time, so that lanes take turns on the threads.
+    private func runNext() {
+        state.withLock { $0.waiting.popFirst() }?()
+        let isMore = state.withLock { state in
+            state.isRunning = !state.waiting.isEmpty
             stuckAppends.store(false, ordering: .relaxed)
+            inUse.store(state.isWanted || state.isRunning, ordering: .relaxed)
+            return state.isRunning
         }
-    }
-
-    private func next() -> (@Sendable () -> Void)? {
-        state.withLock { state in
-            if let append = state.waiting.popFirst() { return append }
-            state.isRunning = false
-            inUse.store(state.isWanted, ordering: .relaxed)
-            return nil
-        }
+        if isMore { threads.run { self.runNext() } }
     }
 
     // MARK: What does not come back
 
     /// Notes that work was not done in time. Until some of its kind is, more of it would only wait, too.
     func gaveUp(on use: RecordUse) {
-        if use == .appending {
-            stuckAppends.store(true, ordering: .relaxed)
-        } else {
-            stuckOthers.store(true, ordering: .relaxed)
+        // If it has just ended, nothing is left to say so later.
+        state.withLock { state in
+            if use == .appending {
+                stuckAppends.store(state.isRunning, ordering: .relaxed)
+            } else {
+                stuckOthers.store(state.otherCount > 0, ordering: .relaxed)
+            }
         }
     }
 

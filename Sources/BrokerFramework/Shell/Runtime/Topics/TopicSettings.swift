@@ -50,7 +50,8 @@ extension TopicConfig {
         log.segmentBytes = segmentBytes
         log.segmentMilliseconds = segmentMilliseconds
         log.segmentJitterMilliseconds = segmentJitterMilliseconds
-        log.indexIntervalBytes = indexIntervalBytes
+        // A read walks from the entry before it, on a thread that others need.
+        log.indexIntervalBytes = min(indexIntervalBytes, 1 << 20)
         log.segmentIndexBytes = segmentIndexBytes
         log.maxMessageBytes = maxMessageBytes
         log.flushMessages = flushMessages
