@@ -163,7 +163,7 @@ import Testing
         bench.decide(.notEnoughReplicas)
         #expect(bench.code(added) == .coordinatorNotAvailable)
         #expect(state(bench) == .empty)
-        #expect(bench.code(ended) == .invalidTxnState)
+        #expect(bench.code(ended) == .coordinatorNotAvailable)
     }
 
     @Test func `a call waits for a second at most`() throws {
@@ -211,5 +211,29 @@ import Testing
     func `whatever happens, a transaction has one outcome, and that is what its producer was told`(seed: UInt64) throws
     {
         try TransactionSimulation(seed: seed).run(steps: 1_500)
+    }
+
+    @Test func `who waits for an abort that cannot be written down is told so`() throws {
+        let bench = TransactionBench()
+        let producer = try #require(bench.producer(bench.begin()))
+        bench.add([0], producer)
+        bench.holdsWrites = true
+        let call = bench.begin()
+        bench.decide(.notEnoughReplicas)
+        #expect(bench.code(call) == .coordinatorNotAvailable)
+        #expect(bench.held.isEmpty)
+    }
+
+    @Test func `a time-out that cannot be written down is tried again, though the clocks differ`() throws {
+        let bench = TransactionBench()
+        let producer = try #require(bench.producer(bench.begin(timeout: 5_000)))
+        bench.add([0], producer)
+        bench.holdsWrites = true
+        bench.now.monotonic += 1
+        bench.advance(4_999)
+        bench.decide(.notEnoughReplicas)
+        bench.holdsWrites = false
+        bench.advance(100)
+        #expect(state(bench) == .prepareAbort)
     }
 }

@@ -97,8 +97,7 @@ package struct TransactionShard: CoordinatorShard {
             case .timeout(let id): timedOut(id)
             case .completion(let id):
                 if let transaction = transactions[id], transaction.isDecided { complete(id, transaction) }
-            case .patience(let id):
-                for call in waiting.removeValue(forKey: id) ?? [] { refuse(call, .concurrentTransactions) }
+            case .patience(let id): refuseWaiting(for: id, .concurrentTransactions)
             case .expiration:
                 expire()
                 timers.set(.expiration, at: now.monotonic + max(1, settings.expirationInterval))
@@ -130,7 +129,8 @@ package struct TransactionShard: CoordinatorShard {
             changing.remove(id)
             if failure == nil { apply(next, to: id) } else { tryAgain(id) }
             if let reply, let call { self.reply(call, failure.map { reply.failed($0.ofCoordinator()) } ?? reply) }
-            goOn(with: id)
+            // Who waits for an abort would ask for the same write again at once, without end.
+            if let failure { refuseWaiting(for: id, failure.ofCoordinator()) } else { goOn(with: id) }
         case .expiry(let ids):
             changing.subtract(ids)
             if failure == nil { for id in ids { transactions[id] = nil } }
@@ -142,13 +142,8 @@ package struct TransactionShard: CoordinatorShard {
     /// What this shard does of its own accord is not given up when it cannot be written down.
     private mutating func tryAgain(_ id: String) {
         guard let transaction = transactions[id] else { return }
-        let later = now.monotonic + Self.shortWait
-        if transaction.isDecided { timers.set(.completion(id), at: later) }
-        if transaction.state == .ongoing, isOverdue(transaction) { timers.set(.timeout(id), at: later) }
-    }
-
-    private func isOverdue(_ transaction: Transaction) -> Bool {
-        now.wall - transaction.started >= Int64(transaction.timeout)
+        if transaction.isDecided { timers.set(.completion(id), at: now.monotonic + Self.shortWait) }
+        if transaction.state == .ongoing { setTimeout(of: id, transaction, notBefore: Self.shortWait) }
     }
 
     private mutating func apply(_ next: Transaction, to id: String) {
@@ -241,6 +236,11 @@ package struct TransactionShard: CoordinatorShard {
                 end(request, version: version, fresh: fresh, call, at: now)
             }
         }
+    }
+
+    private mutating func refuseWaiting(for id: String, _ code: ErrorCode) {
+        timers.cancel(.patience(id))
+        for call in waiting.removeValue(forKey: id) ?? [] { refuse(call, code) }
     }
 
     private mutating func refuse(_ call: Waiting, _ code: ErrorCode) {
