@@ -42,4 +42,10 @@ struct LagWatchTests {
         #expect(watch.look([done, open], memberCount: 0, at: 0) == .unread)
         #expect(watch.look([done, open], memberCount: 1, at: 0) == nil)
     }
+
+    @Test func `offsets far beyond the end count as the end`() {
+        var watch = LagWatch()
+        let beyond = PartitionLag(committed: CommittedOffset(Int64.max), startOffset: 0, endOffset: 7)
+        #expect(watch.look([beyond, beyond], memberCount: 1, at: 0) == .caughtUp)
+    }
 }

@@ -248,4 +248,11 @@ struct OffsetTests {
         // Its hash is the smallest integer, whose absolute value does not exist.
         #expect(CoordinatorPartitioning.partition(of: "polygenelubricants", count: 50) == 0)
     }
+
+    @Test func `the metrics are not told of a group with a huge name`() {
+        let bench = GroupBench()
+        bench.commit("g", 1)
+        bench.commit(String(repeating: "g", count: 513), 1)
+        #expect(bench.shard.committed(limit: 10).map(\.group) == ["g"])
+    }
 }

@@ -38,10 +38,12 @@ package struct GroupOffset: Hashable, Sendable {
 }
 
 extension GroupShard {
-    /// What the groups have committed, in the order of groups and topics.
+    /// What the groups have committed, in the order of groups and topics. For the metrics, which repeat a group's name in each
+    /// line: groups with names of more than 512 bytes are left out.
     package func committed(limit: Int) -> [GroupOffset] {
         var found: [GroupOffset] = []
-        for (group, known) in offsets.sorted(by: { $0.key < $1.key }) where found.count < limit {
+        let told = offsets.filter { $0.key.utf8.count <= 512 }
+        for (group, known) in told.sorted(by: { $0.key < $1.key }) where found.count < limit {
             for topic in known.topicNames {
                 for (partition, committed) in known.partitions(of: topic) {
                     found.append(

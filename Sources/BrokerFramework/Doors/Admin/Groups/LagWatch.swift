@@ -40,7 +40,8 @@ struct LagWatch: Sendable {
         var look = Look(time: now)
         var rest: Offset = 0
         for lag in lags {
-            look.read += max(lag.committed?.offset ?? 0, lag.startOffset ?? 0)
+            // Clients may commit any number, but have not read beyond the end.
+            look.read += min(max(lag.committed?.offset ?? 0, lag.startOffset ?? 0), lag.endOffset ?? 0)
             look.written += lag.endOffset ?? 0
             rest += lag.lag ?? 0
         }

@@ -69,7 +69,8 @@ package final class GroupLags: Sendable {
         }
         for (leader, partitions) in led where leader >= 0 && leader != nodeID { ask(leader, partitions) }
         return committed.compactMap { offset in
-            guard let history = ends[offset.partition], let end = history.end else { return nil }
+            // Clients may commit any number; a negative one is no place in a log.
+            guard offset.offset >= 0, let history = ends[offset.partition], let end = history.end else { return nil }
             return Lag(
                 group: offset.group, partition: offset.partition, recordCount: max(0, end - offset.offset),
                 milliseconds: history.age(of: offset.offset, at: now))
