@@ -255,4 +255,18 @@ struct OffsetTests {
         bench.commit(String(repeating: "g", count: 513), 1)
         #expect(bench.shard.committed(limit: 10).map(\.group) == ["g"])
     }
+
+    @Test func `a commit that would repeat a huge name for megabytes is too large`() {
+        let bench = GroupBench()
+        var request = OffsetCommitRequest()
+        request.groupID = String(repeating: "g", count: 32_000)
+        let row = OffsetCommitRequest.OffsetCommitRequestPartition(partitionIndex: 0, committedOffset: 1)
+        request.topics = [.init(name: "t", partitions: Array(repeating: row, count: 200))]
+        let topic = GroupShard.CommitTopic(name: "t", id: .one, partitionCount: 1, refusal: nil)
+        let call = bench.call()
+        bench.shard.commit(request, version: 8, topics: [topic], call, at: bench.now)
+        bench.settle()
+        #expect(bench.committed(call) == .invalidCommitOffsetSize)
+        #expect(bench.log.isEmpty)
+    }
 }

@@ -35,6 +35,8 @@ package struct GroupSettings: Hashable, Sendable {
     package static let maximumMetadataByteCount = 64 << 20
     /// How many ways of assigning a member may know. Clients know a handful.
     package static let maximumProtocolCount = 100
+    /// The most bytes that a group's name may take in the records of one commit, each of which repeats it.
+    package static let maximumRepeatedNameByteCount = 4 << 20
 
     package init() {}
 }

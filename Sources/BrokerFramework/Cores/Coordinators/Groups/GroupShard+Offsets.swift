@@ -46,6 +46,10 @@ extension GroupShard {
     private func commitRefusal(
         _ request: OffsetCommitRequest, _ version: Int16, _ topics: [CommitTopic], isTransactional: Bool
     ) -> ErrorCode? {
+        let count = request.topics.reduce(0) { $0 + $1.partitions.count }
+        guard count * request.groupID.utf8.count <= GroupSettings.maximumRepeatedNameByteCount else {
+            return .invalidCommitOffsetSize
+        }
         if let group = consumerGroups[request.groupID] {
             do throws(KafkaError) {
                 try check(request, version: version, topics: topics, of: group, isTransactional: isTransactional)
@@ -141,6 +145,8 @@ extension GroupShard {
         }
         var records: [GroupCoordinatorRecord] = []
         let undecided = undecided(of: request.groupID)
+        let stored = offsets[request.groupID]
+        var deleted: Set<TopicPartition> = []
         for (topic, known) in zip(request.topics, topics) {
             let isSubscribed =
                 group.map { $0.state != .empty && $0.isSubscribed(to: topic.name) }
@@ -149,10 +155,11 @@ extension GroupShard {
             for index in topic.partitions.map(\.partitionIndex) {
                 let code = known.refusal(of: index) ?? (isSubscribed ? .groupSubscribedToTopic : .none)
                 answer.partitions.append(.init(partitionIndex: index, errorCode: code))
-                let isKnown =
-                    committed(request.groupID, topic.name, index) != nil
-                    || undecided.contains(TopicPartition(topic: topic.name, partition: index))
-                if code == .none, isKnown { records.append(Self.tombstone(request.groupID, topic.name, index)) }
+                let partition = TopicPartition(topic: topic.name, partition: index)
+                guard code == .none, stored?[topic.name, index] != nil || undecided.contains(partition),
+                    deleted.insert(partition).inserted
+                else { continue }
+                records.append(Self.tombstone(request.groupID, topic.name, index))
             }
             response.topics.append(answer)
         }
