@@ -138,12 +138,17 @@ struct GroupContext: Sendable {
 
     func hasCommitUnderWay(of group: String) -> Bool { commitCounts[group] != nil }
 
-    /// What is on its way to the log in transactions.
-    var transactionalOffsetsUnderWay: [UndecidedOffset] {
-        writes.values.flatMap { write -> [UndecidedOffset] in
-            guard case .transactionalCommit(_, let records, _, _) = write else { return [] }
-            return records.compactMap { if case .offsetCommit(let key, _) = $0 { UndecidedOffset(key) } else { nil } }
+    /// The partitions for which offsets of a group are on their way to the log in transactions.
+    func transactionalOffsetsUnderWay(of group: String) -> [TopicPartition] {
+        var partitions: [TopicPartition] = []
+        for case .transactionalCommit(_, let records, _, _) in writes.values {
+            for case .offsetCommit(let key, _) in records {
+                // The records of a write are all of one group.
+                guard key.group == group else { break }
+                partitions.append(TopicPartition(topic: key.topic, partition: key.partition))
+            }
         }
+        return partitions
     }
 
     /// Whose offsets are on their way to the log: of a group, or of any.

@@ -116,8 +116,8 @@ extension GroupShard {
 
     /// The partitions for which a transaction that is not decided may change the group's offset.
     package func undecided(of group: String) -> Set<TopicPartition> {
-        let known = undecided.values.lazy.flatMap(\.keys)
-        return Set((known + context.transactionalOffsetsUnderWay).lazy.filter { $0.group == group }.map(\.partition))
+        let known = writers[group] ?? [:]
+        return Set(known.keys).union(context.transactionalOffsetsUnderWay(of: group))
     }
 
     package func committed(_ group: String, _ topic: String, _ partition: PartitionIndex) -> CommittedOffset? {
@@ -205,7 +205,7 @@ extension GroupShard {
     /// Forgets offsets whose time is over, and groups that have nothing left (KIP-211).
     mutating func forgetExpiredOffsets() {
         var records: [GroupCoordinatorRecord] = []
-        let inTransactions = Set(undecided.values.flatMap { $0.keys.map(\.group) })
+        let inTransactions = Set(writers.keys)
         for id in groups.keys.sorted() {
             // Behind a commit that is on its way, a tombstone would take what is being renewed.
             guard let group = groups[id], !context.hasCommitUnderWay(of: id), !inTransactions.contains(id) else {

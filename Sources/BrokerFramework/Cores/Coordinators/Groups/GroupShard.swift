@@ -15,9 +15,9 @@ package struct GroupShard: CoordinatorShard {
     package internal(set) var consumerGroups: [String: ConsumerGroup] = [:]
     package private(set) var offsets: [String: GroupOffsets] = [:]
     /// Offsets that clients have written in transactions that are still open.
-    private(set) var undecided: [ProducerID: [UndecidedOffset: (value: OffsetCommitValue, order: Int)]] = [:]
-    /// Which transactions may change an offset.
-    private var writers: [UndecidedOffset: Set<ProducerID>] = [:]
+    private var undecided: [ProducerID: [UndecidedOffset: (value: OffsetCommitValue, order: Int)]] = [:]
+    /// Which transactions may change an offset, by group.
+    private(set) var writers: [String: [TopicPartition: Set<ProducerID>]] = [:]
     private var undecidedCount = 0
     private var isLoaded = false
     var context: GroupContext
@@ -73,16 +73,14 @@ package struct GroupShard: CoordinatorShard {
     package mutating func replay(_ record: GroupCoordinatorRecord, ofTransactionBy producer: ProducerID) {
         guard case .offsetCommit(let key, let value?) = record else { return }
         undecidedCount += 1
-        undecided[producer, default: [:]][UndecidedOffset(key)] = (value, undecidedCount)
-        writers[UndecidedOffset(key), default: []].insert(producer)
+        let offset = UndecidedOffset(key)
+        undecided[producer, default: [:]][offset] = (value, undecidedCount)
+        writers[offset.group, default: [:]][offset.partition, default: []].insert(producer)
     }
 
     package mutating func replayEnd(ofTransactionBy producer: ProducerID, commits: Bool) {
         guard let decided = undecided.removeValue(forKey: producer) else { return }
-        for offset in decided.keys {
-            writers[offset]?.remove(producer)
-            if writers[offset]?.isEmpty == true { writers[offset] = nil }
-        }
+        for offset in decided.keys { removeWriter(producer, of: offset) }
         guard commits else { return }
         for (offset, entry) in decided {
             outdate(offset, before: entry.order)
@@ -92,11 +90,18 @@ package struct GroupShard: CoordinatorShard {
 
     /// What open transactions have written before something else is older than that, whenever they end.
     private mutating func outdate(_ offset: UndecidedOffset, before order: Int) {
-        for producer in writers[offset] ?? [] where undecided[producer]?[offset].map({ $0.order < order }) ?? true {
+        let producers = writers[offset.group]?[offset.partition] ?? []
+        for producer in producers where undecided[producer]?[offset].map({ $0.order < order }) ?? true {
             undecided[producer]?[offset] = nil
-            writers[offset]?.remove(producer)
+            removeWriter(producer, of: offset)
         }
-        if writers[offset]?.isEmpty == true { writers[offset] = nil }
+    }
+
+    private mutating func removeWriter(_ producer: ProducerID, of offset: UndecidedOffset) {
+        let (group, partition) = (offset.group, offset.partition)
+        writers[group]?[partition]?.remove(producer)
+        if writers[group]?[partition]?.isEmpty == true { writers[group]?[partition] = nil }
+        if writers[group]?.isEmpty == true { writers[group] = nil }
     }
 
     private mutating func replay(_ record: GroupCoordinatorRecord, of group: String) {
