@@ -285,4 +285,21 @@ import Testing
         #expect(consumers.reduce(0) { $0 + $1.owned.count } == topics.partitions.count)
         #expect(group(bench)?.state == .stable)
     }
+
+    @Test func `a static member is taken out by its instance, but not by who had its place before`() {
+        let bench = GroupBench()
+        var consumer = BenchConsumer(id: "a", instance: "one")
+        bench.heartbeat(&consumer, topics)
+        func remove(_ id: String) -> LeaveGroupResponse.MemberResponse? {
+            let call = bench.call()
+            bench.shard.remove([.init(memberID: id, groupInstanceID: "one")], from: "g", call, at: bench.now)
+            bench.settle()
+            guard case .left(let answers) = bench.replies[call] else { return nil }
+            return answers.first
+        }
+        #expect(remove("earlier")?.errorCode == .fencedInstanceId)
+        #expect(group(bench)?.state == .stable)
+        #expect(remove("")?.memberID == "")
+        #expect(group(bench)?.state == .empty)
+    }
 }

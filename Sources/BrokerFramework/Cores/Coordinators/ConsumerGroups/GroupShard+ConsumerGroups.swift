@@ -141,27 +141,28 @@ extension GroupShard {
         _ members: [LeaveGroupRequest.MemberIdentity], from id: String, _ call: CallToken, at now: CoordinatorTime
     ) {
         context.now = now
+        let group = consumerGroups[id] ?? ConsumerGroup(id: id)
+        let isBusy = context.isChanging(id)
+        var instances: [String: String] = [:]
+        for member in group.members.values {
+            if let instance = member.instanceID { instances[instance] = member.id }
+        }
+        var gone: Set<String> = []
+        func takeOut(_ member: LeaveGroupRequest.MemberIdentity) -> ErrorCode {
+            var known = group.members[member.memberID]?.id
+            if let instance = member.groupInstanceID { known = instances[instance] }
+            guard let current = known else { return .unknownMemberId }
+            guard member.memberID.isEmpty || member.memberID == current else { return .fencedInstanceId }
+            guard !isBusy else { return .coordinatorLoadInProgress }
+            gone.insert(current)
+            return .none
+        }
+        // Clients find their answers by the names that they gave.
         let answers = members.map { member -> LeaveGroupResponse.MemberResponse in
-            let group = consumerGroups[id]
-            let known = member.groupInstanceID.map { group?.member(of: $0) } ?? group?.members[member.memberID]
-            return .init(
-                memberID: known?.id ?? member.memberID, groupInstanceID: member.groupInstanceID,
-                errorCode: known == nil ? .unknownMemberId : .none)
+            .init(memberID: member.memberID, groupInstanceID: member.groupInstanceID, errorCode: takeOut(member))
         }
-        let records =
-            context.isChanging(id)
-            ? [] : consumerGroups[id].map { turnedBack($0, by: $0.removal(of: answers.map(\.memberID))) } ?? []
-        guard !records.isEmpty else {
-            let isBusy = context.isChanging(id)
-            return context.reply(
-                call,
-                .left(
-                    answers.map {
-                        .init(
-                            memberID: $0.memberID, groupInstanceID: $0.groupInstanceID,
-                            errorCode: isBusy && $0.errorCode == .none ? .coordinatorLoadInProgress : $0.errorCode)
-                    }))
-        }
+        guard !gone.isEmpty else { return context.reply(call, .left(answers)) }
+        let records = turnedBack(group, by: group.removal(of: gone.sorted()))
         context.change(id, by: records, for: nil, .left(answers), call)
     }
 

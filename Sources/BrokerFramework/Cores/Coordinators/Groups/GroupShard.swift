@@ -292,10 +292,12 @@ package struct GroupShard: CoordinatorShard {
     ) -> [LeaveGroupResponse.MemberResponse] {
         context.now = now
         defer { forgetIfTrivial(groupID) }
+        let index = groups.index(forKey: groupID)
         return members.map { member in
-            let code =
-                with(groupID) { $0.leave(member.memberID, instanceID: member.groupInstanceID, &$1) }
-                ?? .unknownMemberId
+            var code = ErrorCode.unknownMemberId
+            if let index {
+                code = groups.values[index].leave(member.memberID, instanceID: member.groupInstanceID, &context)
+            }
             return .init(memberID: member.memberID, groupInstanceID: member.groupInstanceID, errorCode: code)
         }
     }
