@@ -95,6 +95,13 @@ import Testing
         let many = String(repeating: "a|", count: 6_000)
         #expect(ContinuousClock().measure { _ = try? NamePattern(many) } < .seconds(5))
     }
+
+    @Test func `a matcher gives up within a name when its budget is spent`() throws {
+        var matcher = NameMatcher(try NamePattern(".*a.{100}"))
+        matcher.budget = 1_000
+        let matches = matcher.matches(String(repeating: "a", count: 200))
+        #expect(!matches && matcher.isExhausted)
+    }
 }
 
 extension String {

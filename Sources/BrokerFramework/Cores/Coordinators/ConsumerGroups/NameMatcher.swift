@@ -36,6 +36,10 @@ package struct NameMatcher: Sendable {
     private var round: Int32 = 0
     /// How much was done, in steps that were followed.
     private(set) var cost = 0
+    /// How much may be done; beyond that its answers mean nothing.
+    package var budget = Int.max
+
+    package var isExhausted: Bool { cost > budget }
 
     package init(_ pattern: NamePattern) {
         steps = pattern.steps
@@ -43,6 +47,7 @@ package struct NameMatcher: Sendable {
     }
 
     package mutating func matches(_ name: String) -> Bool {
+        if isExhausted { return false }
         var place = number(of: closure([0], .nothing))
         for character in name.unicodeScalars {
             cost += 1
@@ -55,7 +60,7 @@ package struct NameMatcher: Sendable {
                 if character.isASCII { moves[index] = next }
                 place = next
             }
-            if places[Int(place)].steps.isEmpty { return false }
+            if isExhausted || places[Int(place)].steps.isEmpty { return false }
         }
         return passed(places[Int(place)], to: nil).contains { if case .match = steps[Int($0)] { true } else { false } }
     }

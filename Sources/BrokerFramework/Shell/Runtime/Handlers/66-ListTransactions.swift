@@ -49,8 +49,14 @@ struct ListTransactionsHandler: APIHandler {
                     transactionalID: id, producerID: transaction.producerID, transactionState: transaction.state.name)
             }
         }
-        // A pattern may take long; nobody's transaction waits for it.
-        var matcher = pattern.map(NameMatcher.init)
-        return found.flatMap { $0 }.filter { matcher?.matches($0.transactionalID) ?? true }
+        let all = found.flatMap { $0 }
+        guard let pattern else { return all }
+        // A pattern may take long. Nobody's transaction waits for it, but other requests wait for the thread.
+        var matcher = NameMatcher(pattern)
+        matcher.budget = 5_000_000
+        for transaction in all { matcher.budget += transaction.transactionalID.utf8.count + 100 }
+        let matching = all.filter { matcher.matches($0.transactionalID) }
+        if matcher.isExhausted { throw KafkaError(.invalidRegularExpression, "The pattern takes too long to match.") }
+        return matching
     }
 }
