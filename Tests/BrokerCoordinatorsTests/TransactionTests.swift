@@ -89,7 +89,7 @@ import Testing
         bench.advance(1)
         #expect(state(bench) == .prepareAbort)
         bench.deliver()
-        #expect(bench.code(bench.end(producer)) == .invalidTxnState)
+        #expect(bench.code(bench.end(producer)) == .producerFenced)
         #expect(bench.code(bench.add([0], producer)) == .producerFenced)
         let next = try #require(bench.producer(bench.begin(as: producer)))
         #expect(bench.code(bench.add([0], next)) == ErrorCode.none)

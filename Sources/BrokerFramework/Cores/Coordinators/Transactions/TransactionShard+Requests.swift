@@ -128,12 +128,14 @@ extension TransactionShard {
                 let answer = EndTxnResponse(producerID: next.producerID, producerEpoch: next.epoch)
                 return change(id, to: next, reply: .ended(answer), call)
             }
+            // Who commits what was aborted has taken too long: clients recover from that as from being shut out.
+            let code: ErrorCode = request.committed ? .producerFenced : .invalidTxnState
             return reply(
                 call,
                 .ended(
                     isSame
                         ? EndTxnResponse(producerID: known.producerID, producerEpoch: known.epoch)
-                        : .failure(.invalidTxnState)))
+                        : .failure(code)))
         }
         guard known.producerID == request.producerID else {
             return reply(call, .ended(.failure(.invalidProducerIdMapping)))

@@ -117,6 +117,7 @@ extension ErrorCode {
         switch self {
         case .transactionAbortable: knowsAbortable ? self : .invalidTxnState
         case .concurrentTransactions, .networkException, .notCoordinator: .coordinatorLoadInProgress
+        case .producerFenced: .invalidProducerEpoch
         default: self
         }
     }
