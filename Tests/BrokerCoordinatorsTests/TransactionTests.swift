@@ -236,4 +236,20 @@ import Testing
         bench.advance(100)
         #expect(state(bench) == .prepareAbort)
     }
+
+    @Test func `who has not heard its new epoch asks the next coordinator again`() throws {
+        let bench = TransactionBench()
+        let producer = try #require(bench.producer(bench.begin()))
+        bench.begin(as: producer)
+        try bench.crash()
+        #expect(bench.producer(bench.begin(as: producer))?.epoch == 1)
+    }
+
+    @Test func `who was shut out in the last epoch does not become its successor`() throws {
+        let bench = TransactionBench()
+        let first = try #require(bench.producer(bench.begin()))
+        for _ in 0..<Int16.max { bench.begin() }
+        #expect(bench.shard.transactions["a"]?.epoch == 0)
+        #expect(bench.code(bench.begin(as: (first.id, .max - 1))) == .producerFenced)
+    }
 }

@@ -1,5 +1,6 @@
 package import BrokerModel
 internal import BrokerWire
+internal import NIOCore
 
 /// What is known of a transactional id: its producer, and the transaction that is open or was the last.
 ///
@@ -38,7 +39,7 @@ package struct Transaction: Hashable, Sendable {
     package var previousProducerID: ProducerID = -1
     /// Who goes on when the transaction has ended, since the epochs are used up; −1 for the same.
     package var nextProducerID: ProducerID = -1
-    /// The epoch before this one, if the same producer had it; −1 if not. Not written down.
+    /// The epoch before this one, if the same producer had it; −1 if not.
     package var previousEpoch: ProducerEpoch = -1
     /// How long a transaction may be open, in milliseconds.
     package var timeout: Int32
@@ -142,6 +143,9 @@ package struct TransactionMarkers: Hashable, Sendable {
 // MARK: In the log
 
 extension Transaction {
+    /// Kafka 4.3 has no field for `previousEpoch`, and passes over tags that it does not know.
+    private static let previousEpochTag: UInt32 = 1000
+
     /// Nil if the record says what cannot be.
     init?(_ value: TransactionLogValue) {
         guard let state = State(rawValue: value.transactionStatus) else { return nil }
@@ -154,6 +158,9 @@ extension Transaction {
         nextProducerID = value.nextProducerID
         started = Timestamp(value.transactionStartTimestampMs)
         version = value.clientTransactionVersion
+        for field in value.unknownTaggedFields where field.tag == Self.previousEpochTag {
+            previousEpoch = field.bytes.getInteger(at: field.bytes.readerIndex, as: Int16.self) ?? -1
+        }
         for topic in value.transactionPartitions ?? [] {
             for partition in topic.partitionIDs { partitions.insert(.init(topic: topic.topic, partition: partition)) }
         }
@@ -170,6 +177,9 @@ extension Transaction {
         value.transactionLastUpdateTimestampMs = updated.milliseconds
         value.transactionStartTimestampMs = started.milliseconds
         value.clientTransactionVersion = version
+        if previousEpoch >= 0 {
+            value.unknownTaggedFields = [.init(tag: Self.previousEpochTag, bytes: ByteBuffer(integer: previousEpoch))]
+        }
         // Kafka has none where there is no transaction.
         value.transactionPartitions =
             state == .empty

@@ -49,12 +49,13 @@ extension TransactionShard {
             producer =
                 known.areEpochsUsedUp
                 ? (fresh, 0, known.epoch) : (known.producerID, known.epoch + 1, known.epoch)
-        } else if request.producerID == known.producerID && request.producerEpoch == known.previousEpoch
-            || known.producerID != known.previousProducerID && request.producerID == known.previousProducerID
-                && request.producerEpoch >= Transaction.lastEpoch
+        } else if request.producerEpoch == known.previousEpoch,
+            request.producerID == known.producerID
+                || request.producerID == known.previousProducerID && request.producerEpoch >= Transaction.lastEpoch
         {
             // It has not heard the answer to the same request, or of a transaction that took too long.
-            producer = known.isSpent ? (fresh, 0, -1) : (known.producerID, known.epoch, known.previousEpoch)
+            producer =
+                known.isSpent ? (fresh, 0, known.previousEpoch) : (known.producerID, known.epoch, known.previousEpoch)
         } else {
             return refuse(call, .producerFenced)
         }
@@ -124,7 +125,9 @@ extension TransactionShard {
         if raisesEpoch, known.state != .ongoing, known.state != .empty, isRepeated(known) {
             let isSame = known.state == (request.committed ? .completeCommit : .completeAbort)
             if isSame, known.isSpent {
-                let next = known.begun(by: (fresh, 0, -1), timeout: known.timeout, at: now.wall)
+                var next = known.begun(by: (fresh, 0, request.producerEpoch), timeout: known.timeout, at: now.wall)
+                // This answer may get lost, too.
+                next.state = known.state
                 let answer = EndTxnResponse(producerID: next.producerID, producerEpoch: next.epoch)
                 return change(id, to: next, reply: .ended(answer), call)
             }
