@@ -302,4 +302,21 @@ import Testing
         #expect(remove("")?.memberID == "")
         #expect(group(bench)?.state == .empty)
     }
+
+    @Test func `an old offset outlasts a new coordinator, and its last reader by the retention`() throws {
+        let bench = GroupBench {
+            $0.offsetsRetention = 5_000
+            $0.retentionCheckInterval = 1_000
+        }
+        bench.commit("g", 1)
+        var consumer = BenchConsumer(id: "a", topics: nil, pattern: "t.*")
+        bench.heartbeat(&consumer, topics)
+        try bench.crash()
+        bench.advance(10_000)
+        bench.leave(consumer)
+        bench.advance(4_000)
+        #expect(bench.shard.committed("g", "t", 0)?.offset == 1)
+        bench.advance(2_000)
+        #expect(bench.shard.committed("g", "t", 0) == nil)
+    }
 }

@@ -33,6 +33,8 @@ package struct ConsumerGroup: Sendable {
     var patterns: [String: TopicMatcher] = [:]
     /// When partitions were last shared out, on the monotonic clock; nil if not since the group was loaded. Not written down.
     var sharedAt: Int64?
+    /// When its last member went, likewise; nil while it has members.
+    var emptiedAt: Int64?
 
     init(id: String) { self.id = id }
 
@@ -61,7 +63,7 @@ package struct ConsumerGroup: Sendable {
 
     package func isSubscribed(to topic: String) -> Bool {
         members.values.contains { member in
-            member.topics.contains(topic) || member.pattern.flatMap { patterns[$0] }?.names.contains(topic) == true
+            member.topics.contains(topic) || member.pattern.flatMap { patterns[$0] }?.mayStand(for: topic) == true
         }
     }
 

@@ -96,6 +96,7 @@ extension GroupShard {
             }
             return beginClassic(id)
         }
+        consumerGroups[id]?.emptiedAt = group.members.isEmpty ? context.now.monotonic : nil
         for case .consumerGroupCurrentMemberAssignment(let key, let value) in records {
             guard value != nil, let member = group.members[key.memberID] else {
                 context.cancel(.consumer(key.memberID), of: id)

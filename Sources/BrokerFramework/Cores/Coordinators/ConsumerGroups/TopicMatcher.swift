@@ -16,6 +16,9 @@ package struct TopicMatcher: Sendable {
 
     func isUpToDate(with topics: SubscribableTopics) -> Bool { version >= topics.version }
 
+    /// Before its first search that is so for any topic.
+    func mayStand(for topic: String) -> Bool { version < 0 || names.contains(topic) }
+
     fileprivate mutating func take(_ names: Set<String>, version: Int64, at now: Int64) {
         (self.names, self.version, updatedAt) = (names, version, now)
     }

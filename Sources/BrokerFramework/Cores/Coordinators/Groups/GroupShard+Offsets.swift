@@ -231,6 +231,8 @@ extension GroupShard {
     /// Nobody reads the topics any more, and nobody has committed for as long.
     private func expiredOffsets(of group: ConsumerGroup) -> [GroupCoordinatorRecord] {
         guard let known = offsets[group.id] else { return [] }
+        // Some clients commit only what has changed: an old offset was in use until the last member went.
+        if let since = group.emptiedAt, context.now.monotonic - since < context.settings.offsetsRetention { return [] }
         return known.topicNames.filter { !group.isSubscribed(to: $0) }.flatMap { topic in
             known.partitions(of: topic).filter {
                 context.now.wall - $0.offset.commitTimestamp >= context.settings.offsetsRetention
