@@ -1,6 +1,7 @@
 package import BrokerModel
 package import BrokerPluginAPI
 package import BrokerWire
+internal import NIOCore
 
 /// A member of a consumer group (KIP-848), and how far it has come towards what it is to have.
 package struct ConsumerMember: Equatable, Sendable {
@@ -119,13 +120,20 @@ extension ConsumerMember {
         revoked = Set(byTopic: value.partitionsPendingRevocation.map { ($0.topicID, $0.partitions) })
     }
 
+    /// `AssignmentEpochs` as null. Where it is left out, Kafka 4.3 reads an empty list and logs an error.
+    private static let noEpochs = [UnknownTaggedField(tag: 0, bytes: ByteBuffer(integer: UInt8(0)))]
+
     var assignment: ConsumerGroupCurrentMemberAssignmentValue {
         var value = ConsumerGroupCurrentMemberAssignmentValue()
         value.memberEpoch = epoch
         value.previousMemberEpoch = previousEpoch
         value.state = state.rawValue
-        value.assignedPartitions = partitions.byTopic.map { .init(topicID: $0, partitions: $1) }
-        value.partitionsPendingRevocation = revoked.byTopic.map { .init(topicID: $0, partitions: $1) }
+        value.assignedPartitions = partitions.byTopic.map {
+            .init(topicID: $0, partitions: $1, unknownTaggedFields: Self.noEpochs)
+        }
+        value.partitionsPendingRevocation = revoked.byTopic.map {
+            .init(topicID: $0, partitions: $1, unknownTaggedFields: Self.noEpochs)
+        }
         return value
     }
 }
