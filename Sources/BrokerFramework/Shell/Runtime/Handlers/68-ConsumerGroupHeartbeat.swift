@@ -57,6 +57,11 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
                 sessionTimeout: setting("group.consumer.session.timeout.ms", of: request.groupID, image),
                 interval: Int32(clamping: setting("group.consumer.heartbeat.interval.ms", of: request.groupID, image)))
             heartbeat.assignmentInterval = setting("group.consumer.assignment.interval.ms", of: request.groupID, image)
+            if request.memberEpoch == 0 {
+                // librdkafka may leave these out when it joins again quickly, and a refusal is its end.
+                heartbeat.request.topicPartitions = []
+                if request.rebalanceTimeoutMs == -1 { heartbeat.request.rebalanceTimeoutMs = 300_000 }
+            }
             let topics = heartbeat.topics
             var (outdated, now) = try groups.ask(request.groupID) { shard, now in
                 (shard.outdatedPatterns(of: request.groupID, topics, at: now), now.monotonic)
@@ -126,8 +131,7 @@ extension ConsumerGroupHeartbeatRequest {
         if memberEpoch < -2 { return "MemberEpoch is invalid." }
         if memberEpoch == -2, instanceID == nil { return "InstanceId can't be null." }
         guard memberEpoch == 0 else { return nil }
-        if rebalanceTimeoutMs == -1 { return "RebalanceTimeoutMs must be provided in first request." }
-        if topicPartitions?.isEmpty != true { return "TopicPartitions must be empty when (re-)joining." }
+        if topicPartitions?.isEmpty == false { return "TopicPartitions must be empty when (re-)joining." }
         return subscribedTopicNames == nil && subscribedTopicRegex == nil
             ? "Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining." : nil
     }
