@@ -123,4 +123,16 @@ struct ReassignmentTests {
         #expect(partition.replicas == [1, 2] && !partition.isBeingReassigned)
         #expect(partition.directories == [id(101), id(102)])
     }
+
+    @Test func `a partition without a leader keeps the new replica that alone has every record`() throws {
+        var cluster = try Cluster(brokers: 3)
+        try cluster.commit(Controller.bootstrapRecords(metadataVersion: Controller.latestMetadataVersion))
+        _ = try cluster.create(.manual("t", [(0, [1])]))
+        #expect(try reassign(&cluster, to: [2, 3]) == .none)
+        #expect(try alter(&cluster, to: [1, 2]) == .none)
+        for broker: NodeID in [1, 2] { try cluster.commit(cluster.controller.fence(broker)) }
+        #expect(try reassign(&cluster, to: nil) == .invalidReplicaAssignment)
+        #expect(try reassign(&cluster, to: [3]) == .invalidReplicaAssignment)
+        #expect(try reassign(&cluster, to: [3, 2]) == .none)
+    }
 }

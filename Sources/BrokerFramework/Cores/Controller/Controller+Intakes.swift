@@ -68,8 +68,9 @@ extension Controller {
             else { continue }
             let (partition, before) = (topic.partitions[number], intake.partitions[number])
             let follows = planner.change(change.partitionID, of: intake, by: .beside(partition.leader)) {
-                if $0.replicasAfterReassignment != partition.replicasAfterReassignment {
-                    $0.reassign(to: partition.replicasAfterReassignment)
+                let target = partition.replicasAfterReassignment
+                if $0.replicasAfterReassignment != target, $0.keepsRecords(ifReassignedTo: target) {
+                    $0.reassign(to: target)
                 }
             }
             if let follows { records.append(.partitionChange(follows)) }

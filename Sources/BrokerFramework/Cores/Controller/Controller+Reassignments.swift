@@ -45,7 +45,7 @@ extension Controller {
                 throw KafkaError(.noReassignmentInProgress, "No partition reassignment is in progress.")
             }
             let before = partition.replicasBeforeReassignment
-            guard partition.isr.isEmpty || partition.isr.contains(where: before.contains) else {
+            guard partition.keepsRecords(ifReassignedTo: before) else {
                 throw KafkaError(
                     .invalidReplicaAssignment,
                     "None of the replicas \(before) is in sync any more; to go back would lose records.")
@@ -60,12 +60,10 @@ extension Controller {
                 "The replication factor is \(factor); \(target.count) replicas would change it, which the request rules "
                     + "out.")
         }
-        var next = partition
-        next.reassign(to: target)
-        guard partition.isr.isEmpty || !next.isr.isEmpty else {
+        guard partition.keepsRecords(ifReassignedTo: target) else {
             throw KafkaError(
                 .invalidReplicaAssignment,
-                "Only \(partition.isr) have every record, by the reassignment that is under way; keep one of them.")
+                "Only replicas that are being added, \(partition.addingReplicas), may have every record; keep them.")
         }
         return planner.change(wanted.partitionIndex, of: found) { $0.reassign(to: target) }
     }

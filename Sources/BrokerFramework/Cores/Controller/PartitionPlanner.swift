@@ -51,6 +51,7 @@ struct PartitionPlanner {
         }
         var last = before.leader == -1 ? before.lastKnownEligibleLeaderReplicas.first : before.leader
         if isDamaged, last == fallen?.id { last = next.eligibleLeaderReplicas.first }
+        if let known = last, !next.replicas.contains(known) { last = next.eligibleLeaderReplicas.first }
         elect(&next, after: last, topic, election)
         next.fallenReplicas.removeAll { [next] in next.isr.contains($0.id) || !next.replicas.contains($0.id) }
         if next.isr.isEmpty, !usesEligibleLeaders { next.isr = before.isr }
@@ -197,6 +198,13 @@ extension PartitionImage {
         let most = some.compactMap(logEnd).max() ?? .none
         let whole = some.filter { logEnd(of: $0) == nil }
         return most <= .none && !whole.isEmpty ? whole : some.filter { logEnd(of: $0) == most }
+    }
+
+    /// Whether one that has every committed record stays. Replicas that are being added go at once if `target` lacks them.
+    func keepsRecords(ifReassignedTo target: [NodeID]) -> Bool {
+        let dropped = addingReplicas.filter { !target.contains($0) }
+        let whole = [isr, eligibleLeaderReplicas, lastKnownEligibleLeaderReplicas].first { !$0.isEmpty } ?? []
+        return dropped.isEmpty || whole.contains { !dropped.contains($0) }
     }
 
     /// Makes `target` the replicas, as soon as those have everything; what it takes the place of stays until then.
