@@ -63,13 +63,13 @@ struct BrokerRegistrationTests {
         #expect(partition.partitionEpoch == 10)
     }
 
-    @Test func `an eligible replica leads alone and is eligible no more`() throws {
+    @Test func `an eligible replica that is enough to commit leads alone, and nobody stays eligible`() throws {
         var cluster = try cluster(
             PartitionRecord(
                 replicas: [3, 4, 5], isr: [], leader: -1, eligibleLeaderReplicas: [4, 3], lastKnownElr: [5]))
         let partition = try register(3, in: &cluster)
         #expect(partition.leader == 3 && partition.isr == [3])
-        #expect(partition.eligibleLeaderReplicas == [4])
+        #expect(partition.eligibleLeaderReplicas == [])
         #expect(partition.lastKnownEligibleLeaderReplicas == [], "a leader ends what was last known")
     }
 

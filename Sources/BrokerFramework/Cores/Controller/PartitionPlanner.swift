@@ -53,6 +53,8 @@ struct PartitionPlanner {
         if isDamaged, last == fallen?.id { last = next.eligibleLeaderReplicas.first }
         if let known = last, !next.replicas.contains(known) { last = next.eligibleLeaderReplicas.first }
         elect(&next, after: last, topic, election)
+        // The one that was elected may be enough by itself, and the others will lack what it commits.
+        if !next.eligibleLeaderReplicas.isEmpty, commits(next, topic) { next.eligibleLeaderReplicas = [] }
         next.fallenReplicas.removeAll { [next] in next.isr.contains($0.id) || !next.replicas.contains($0.id) }
         if next.isr.isEmpty, !usesEligibleLeaders { next.isr = before.isr }
         next.keepDirectories(of: before, brokers: image.brokers)
@@ -96,12 +98,16 @@ struct PartitionPlanner {
 
     // MARK: Who could lead
 
+    private func commits(_ partition: PartitionImage, _ topic: TopicImage) -> Bool {
+        let configured = config("min.insync.replicas", of: topic).flatMap { Int($0) } ?? 1
+        return partition.isr.count >= partition.requiredInSyncCount(configured)
+    }
+
     /// While fewer are in sync than `min.insync.replicas`, nothing is committed: whoever was in sync before still has all of it.
     private func noteEligible(
         _ next: inout PartitionImage, _ before: PartitionImage, _ topic: TopicImage, fallen: NodeID?
     ) {
-        let configured = config("min.insync.replicas", of: topic).flatMap { Int($0) } ?? 1
-        guard usesEligibleLeaders, next.isr.count < next.requiredInSyncCount(configured) else {
+        guard usesEligibleLeaders, !commits(next, topic) else {
             return next.eligibleLeaderReplicas = []
         }
         let isr = next.isr
