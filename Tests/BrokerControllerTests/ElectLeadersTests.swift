@@ -86,4 +86,13 @@ struct ElectLeadersTests {
         let reply = try cluster().controller.electLeaders(ElectLeadersRequest(electionType: 7)).reply
         #expect(reply.errorCode == .invalidRequest)
     }
+
+    @Test func `without eligible leaders the last one in sync leads no more when it is gone`() throws {
+        var cluster = try cluster()
+        for broker: NodeID in [2, 1] { try cluster.commit(cluster.controller.fence(broker)) }
+        #expect(try cluster.topic("t").partitions[0].isr == [1])
+        try cluster.add(2)
+        #expect(try elect(&cluster, 1, [0]) == [0: .none])
+        #expect(try cluster.topic("t").partitions.map(\.leader) == [2, -1])
+    }
 }

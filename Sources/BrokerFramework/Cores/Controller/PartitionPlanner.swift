@@ -71,12 +71,16 @@ struct PartitionPlanner {
         of broker: NodeID, from number: PartitionIndex, of topic: TopicImage, leaving log: RecoveredLog? = nil
     ) -> PartitionChangeRecord? {
         let partition = topic.partitions[Int(number)]
-        guard partition.replicas.count > 1, usesEligibleLeaders || partition.isr != [broker] else {
+        guard partition.replicas.count > 1 else {
             guard log != nil else { return nil }
-            // Nobody else has anything, or nobody can say so: it leads as soon as it is there.
+            // Nobody else has anything: it leads as soon as it is there.
             var planner = self
             planner.live.insert(broker)
             return planner.change(number, of: topic, beginsEpoch: partition.leader == broker)
+        }
+        guard usesEligibleLeaders || partition.isr != [broker] else {
+            // It stays in sync, since nothing else says who has every record, but leads only while it is there.
+            return change(number, of: topic, beginsEpoch: log != nil && partition.leader == broker)
         }
         // An epoch that never was is damage, and makes no log the newest.
         let end = log.map { $0.end.epoch > partition.leaderEpoch ? LogEnd(epoch: -1, offset: $0.end.offset) : $0.end }
