@@ -218,3 +218,19 @@ def test_each_record_is_processed_once_though_nodes_are_killed_and_stopped(clust
     processor.finish()
     assert [int(value) for value in seen] == list(range(flow.sent)), "each once and in order"
     request.config.stash[REPORT].append(f"{KILLS} nodes lost meanwhile: {flow.sent} records processed exactly once")
+
+
+def test_a_topic_that_is_made_by_asking_has_the_defaults_of_the_broker_that_was_asked(executable):
+    controllers = {node: f"127.0.0.1:{free_port()}" for node in (1, 2)}
+    template = PROPERTIES + "num.partitions={node}\ndefault.replication.factor={node}\n"
+    nodes = [Node(executable, node, controllers, template=template) for node in controllers]
+    try:
+        start_together(nodes)
+        for node in nodes:
+            with node.connect() as wire:
+                ask = {"topics": [{"name": f"t{node.node}"}], "allow_creation": True}
+                rows = until(lambda: wire.call(METADATA, 12, **ask).topics[0].partitions, what="the topic")
+                assert [len(row.replicas) for row in rows] == [node.node] * node.node
+    finally:
+        for node in nodes:
+            node.discard()

@@ -221,3 +221,9 @@ def test_a_thousand_topics_are_made_listed_found_again_and_removed(start_broker)
         answer = wire.call(DELETE_TOPICS, 5, names=names)
         assert all(row.error == 0 for row in answer.topics)
         until(lambda: wire.call(METADATA, 12, topics=None).topics == [], 20)
+
+
+def test_asking_for_a_coordinators_topic_does_not_make_an_ordinary_one(start_broker):
+    with start_broker({}).connect() as wire:
+        names = [{"name": "__consumer_offsets"}, {"name": "__transaction_state"}]
+        assert [row.partitions for row in wire.call(METADATA, 12, topics=names, allow_creation=True).topics] == [[], []]

@@ -37,7 +37,10 @@ struct HandlerList {
             MetadataHandler(
                 cluster: cluster, metadata: metadata, watch: data.watch, endpoints: endpoints, controller: controller,
                 policyReview: quorum.policyReview,
-                createsTopics: config.flag("auto.create.topics.enable"), timers: threads.timers))
+                createsTopics: config.flag("auto.create.topics.enable"),
+                partitionCount: config.values["num.partitions"].flatMap { Int32($0) } ?? -1,
+                replicationFactor: config.values["default.replication.factor"].flatMap { Int16($0) } ?? -1,
+                timers: threads.timers))
         let groupTopic = CoordinatorTopic.groups(config, controller: controller, metadata: metadata)
         addGroups(to: &table)
         addTransactions(to: &table, groupTopic, gate)

@@ -17,6 +17,9 @@ struct MetadataHandler: APIHandler {
     let controller: ControllerDriver
     let policyReview: TopicPolicyReview
     let createsTopics: Bool
+    /// Of topics that are created, where this broker's configuration says; else −1, and the controller's decides.
+    let partitionCount: Int32
+    let replicationFactor: Int16
     let timers: Timers
 
     func actions(for request: MetadataRequest) -> [AuthorizableAction] {
@@ -51,7 +54,8 @@ struct MetadataHandler: APIHandler {
             return respond(request, call, by: timers.deadline(afterMilliseconds: Self.longestElection))
         }
         let creation = CreateTopicsRequest(
-            topics: missing.map { .init(name: $0, numPartitions: -1, replicationFactor: -1) })
+            topics: missing.map { .init(name: $0, numPartitions: partitionCount, replicationFactor: replicationFactor) }
+        )
         // No version knows the error for what is over the quota.
         let quota = call.mutationQuota(strictSince: .max)
         controller.submit(creation, for: ControllerRequestContext(call, quota)) { result in
@@ -93,6 +97,10 @@ struct MetadataHandler: APIHandler {
         var names: [String] = []
         for name in topics.compactMap(\.name)
         where image.topics[name] == nil && TopicName.problem(with: name) == nil && name != TopicName.clusterMetadata {
+            // Coordinators make their topics, with settings of their own.
+            if TopicName.isInternal(name) { continue }
+            // The controller refuses them all, and need not look at more for that.
+            if names.count > Controller.maximumPartitionsPerRequest { break }
             if mayCreate(name, call), call.rights.allows(.topic(.describe, name)) { names.append(name) }
         }
         return names
