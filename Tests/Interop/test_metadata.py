@@ -227,3 +227,13 @@ def test_asking_for_a_coordinators_topic_does_not_make_an_ordinary_one(start_bro
     with start_broker({}).connect() as wire:
         names = [{"name": "__consumer_offsets"}, {"name": "__transaction_state"}]
         assert [row.partitions for row in wire.call(METADATA, 12, topics=names, allow_creation=True).topics] == [[], []]
+
+
+def test_a_change_that_followers_could_not_fetch_is_refused(start_broker):
+    group, policy_violation = 32, 44
+    with start_broker({}).connect() as wire:
+        (told,) = wire.call(DESCRIBE_CONFIGS, 4, resources=[{"type": group, "name": "g", "keys": None}]).results
+        configs = [{"name": c.name, "operation": SET, "value": c.value} for c in told.configs if c.value]
+        resources = [{"type": group, "name": f"{n:032000}", "configs": configs} for n in range(2200 // len(configs))]
+        assert {r.error for r in wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=resources).responses} == {policy_violation}
+        assert wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=resources[:1]).responses[0].error == 0

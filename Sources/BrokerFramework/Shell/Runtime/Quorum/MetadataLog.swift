@@ -14,6 +14,8 @@ package final class MetadataLog {
     package static let partition = TopicPartition(topic: TopicName.clusterMetadata, partition: 0)
     package static let directory = partition.description
     package static let topicID = KafkaUUID.one
+    /// Followers must get a batch in one answer: half of `OutboundConfiguration.maximumResponseByteCount`.
+    private static let largestChangeByteCount = 64 << 20
 
     package private(set) var log: PartitionLog
     package let snapshots: MetadataSnapshots
@@ -73,10 +75,14 @@ package final class MetadataLog {
         _ records: [MetadataRecord], epoch: LeaderEpoch, metadataVersion: Int16, now: Timestamp
     ) throws -> Offset {
         var builder = RecordBatchBuilder()
+        var byteCount = 0
         for record in records {
-            builder.append(
-                timestamp: now, key: nil,
-                value: try MetadataRecordVersion.encode(record, metadataVersion: metadataVersion))
+            let value = try MetadataRecordVersion.encode(record, metadataVersion: metadataVersion)
+            byteCount += value.readableBytes
+            guard byteCount <= Self.largestChangeByteCount else {
+                throw KafkaError(.policyViolation, "Too much for one change of the metadata: ask for less at a time.")
+            }
+            builder.append(timestamp: now, key: nil, value: value)
         }
         return try append(builder, epoch: epoch, now: now)
     }
