@@ -45,6 +45,8 @@ package final class MetadataLog {
         // log, it would not match the snapshot that stands for it.
         if let first = log.leaderEpochs.entries.first { _ = try log.advanceLogStart(to: first.startOffset) }
         try checkWholeness(recoveryPoint: facts.recoveryPoint)
+        // Raft vouches for all of the log, and what a killed process wrote may be in the page cache alone.
+        if !facts.wasClean { try log.flush(now: now) }
         log.highWatermark = facts.recoveryPoint
     }
 
