@@ -135,4 +135,16 @@ struct ReassignmentTests {
         #expect(try reassign(&cluster, to: [3]) == .invalidReplicaAssignment)
         #expect(try reassign(&cluster, to: [3, 2]) == .none)
     }
+
+    @Test func `a request changes a partition once`() throws {
+        var cluster = try cluster()
+        let request = AlterPartitionReassignmentsRequest(topics: [
+            .init(
+                name: "t",
+                partitions: [.init(partitionIndex: 0, replicas: [3, 2]), .init(partitionIndex: 0, replicas: [1])])
+        ])
+        let reply = try cluster.decide { controller, _ in controller.alterPartitionReassignments(request) }
+        #expect(reply.responses[0].partitions[1].errorCode == .invalidRequest)
+        #expect(try cluster.topic("t").partitions[0].replicas == [3, 2, 1])
+    }
 }

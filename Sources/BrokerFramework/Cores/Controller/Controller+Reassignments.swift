@@ -15,6 +15,7 @@ extension Controller {
         var decision = Decision(reply: AlterPartitionReassignmentsResponse(errorMessage: nil))
         let planner = PartitionPlanner(self)
         decision.reply.allowReplicationFactorChange = request.allowReplicationFactorChange
+        var changed: Set<TopicPartition> = []
         for topic in request.topics {
             var response = AlterPartitionReassignmentsResponse.ReassignableTopicResponse(name: topic.name)
             for wanted in topic.partitions {
@@ -23,7 +24,15 @@ extension Controller {
                 do throws(KafkaError) {
                     let change = try reassign(
                         wanted, of: topic.name, planner, allowsFactorChange: request.allowReplicationFactorChange)
-                    if let change { decision.records.append(.partitionChange(change)) }
+                    if let change {
+                        // Each change is one of the partition as it is now; a second one would not fit.
+                        guard
+                            changed.insert(TopicPartition(topic: topic.name, partition: wanted.partitionIndex)).inserted
+                        else {
+                            throw KafkaError(.invalidRequest, "The partition is named more than once.")
+                        }
+                        decision.records.append(.partitionChange(change))
+                    }
                 } catch {
                     result.errorCode = error.code
                     result.errorMessage = error.message
