@@ -237,3 +237,10 @@ def test_a_change_that_followers_could_not_fetch_is_refused(start_broker):
         resources = [{"type": group, "name": f"{n:032000}", "configs": configs} for n in range(2200 // len(configs))]
         assert {r.error for r in wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=resources).responses} == {policy_violation}
         assert wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=resources[:1]).responses[0].error == 0
+
+
+def test_too_many_topics_are_not_deleted_at_once(connection, ours):
+    if not ours:
+        pytest.skip("Kafka counts only those that exist")
+    topics = [{"name": None, "topic_id": uuid.uuid4().bytes} for _ in range(10_001)]
+    assert "At most 10000" in connection.call(DELETE_TOPICS, 6, topics=topics).topics[0].message

@@ -33,6 +33,7 @@ extension Controller {
     package func deleteAcls(_ request: DeleteAclsRequest) -> Decision<DeleteAclsResponse> {
         var decision = Decision(reply: DeleteAclsResponse())
         var deleted: Set<AccessControlEntry> = []
+        var matchCount = 0
         for filter in request.filters {
             var result = DeleteAclsResponse.DeleteAclsFilterResult(errorMessage: nil)
             do throws(AclFilterError) {
@@ -47,6 +48,11 @@ extension Controller {
             } catch {
                 result.errorCode = .invalidRequest
                 result.errorMessage = error.message
+            }
+            // Each filter's answer has all that it means, whether others mean the same or not.
+            matchCount += result.matchingAcls.count
+            guard matchCount <= Self.maximumAclsPerRequest else {
+                return Decision(reply: request.response(to: .tooManyAcls, version: 0))
             }
             decision.reply.filterResults.append(result)
         }
@@ -146,6 +152,8 @@ extension CreateAclsRequest: ControllerRequest {
 }
 
 extension DeleteAclsRequest: ControllerRequest {
+    package var excess: KafkaError? { filters.count > Controller.maximumAclsPerRequest ? KafkaError.tooManyAcls : nil }
+
     package func actions(in image: MetadataImage) -> [AuthorizableAction] { [.cluster(.alter)] }
 
     package func subjects(in image: MetadataImage) -> [String] {
@@ -158,11 +166,7 @@ extension DeleteAclsRequest: ControllerRequest {
         if let refusal = input.controller.refusal(of: input.context) {
             return Decision(reply: response(to: refusal, version: input.context.version))
         }
-        let decision = input.controller.deleteAcls(self)
-        guard decision.records.count <= Controller.maximumAclsPerRequest else {
-            return Decision(reply: response(to: .tooManyAcls, version: input.context.version))
-        }
-        return decision
+        return input.controller.deleteAcls(self)
     }
 
     package func response(to error: KafkaError, version: Int16) -> DeleteAclsResponse {

@@ -22,6 +22,8 @@ extension Controller {
         let count = request.topics.reduce(0) { $0 + max(1, partitionCount(of: $1)) }
         let isExcessive = count > Self.maximumPartitionsPerRequest
         var seen: Set<String> = []
+        let definitions = settings.config.schemas.topic.definitions
+        let defaults = definitions.map { configEntry($0, [:]) }
         for var topic in request.topics where seen.insert(topic.name).inserted {
             var result = CreateTopicsResponse.CreatableTopicResult()
             result.name = topic.name
@@ -43,7 +45,9 @@ extension Controller {
                 result.numPartitions = Int32(created.partitions.count)
                 result.replicationFactor = Int16(clamping: created.partitions[0].replicas.count)
                 if describes(topic.name) {
-                    result.configs = configEntries(configs)
+                    result.configs = zip(definitions, defaults).map { definition, standard in
+                        configs[definition.name] == nil ? standard : configEntry(definition, configs)
+                    }
                 } else {
                     result.configs = nil
                     result.topicConfigErrorCode = ErrorCode.topicAuthorizationFailed
@@ -178,17 +182,17 @@ extension Controller {
         return sorted.map(\.brokerIDs)
     }
 
-    private func configEntries(_ set: [String: String]) -> [CreateTopicsResponse.CreatableTopicConfigs] {
-        settings.config.schemas.topic.definitions.map { definition in
-            var entry = CreateTopicsResponse.CreatableTopicConfigs()
-            let effective = ConfigValue.ofTopic(definition, set: set, image: image, config: settings.config)
-            entry.name = definition.name
-            entry.isSensitive = definition.type == .password
-            entry.value = entry.isSensitive ? nil : effective.value
-            entry.readOnly = definition.isReadOnly
-            entry.configSource = effective.source.rawValue
-            return entry
-        }
+    private func configEntry(
+        _ definition: ConfigDefinition, _ set: [String: String]
+    ) -> CreateTopicsResponse.CreatableTopicConfigs {
+        var entry = CreateTopicsResponse.CreatableTopicConfigs()
+        let effective = ConfigValue.ofTopic(definition, set: set, image: image, config: settings.config)
+        entry.name = definition.name
+        entry.isSensitive = definition.type == .password
+        entry.value = entry.isSensitive ? nil : effective.value
+        entry.readOnly = definition.isReadOnly
+        entry.configSource = effective.source.rawValue
+        return entry
     }
 }
 

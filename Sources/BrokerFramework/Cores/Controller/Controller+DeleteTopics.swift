@@ -96,6 +96,12 @@ extension Controller {
 extension DeleteTopicsRequest: ControllerRequest {
     package static var strictQuotaVersion: Int16? { 5 }
 
+    package var excess: KafkaError? {
+        let most = Controller.maximumPartitionsPerRequest
+        guard topicNames.count + topics.count > most else { return nil }
+        return KafkaError(.policyViolation, "At most \(most) topics can be deleted at once.")
+    }
+
     package func actions(in image: MetadataImage) -> [AuthorizableAction] {
         let names = topicNames + topics.compactMap { $0.name ?? image.topics[$0.topicID]?.name }
         return names.flatMap { [.topic(.delete, $0), .topic(.describe, $0)] }

@@ -27,6 +27,8 @@ package protocol ControllerRequest: ControllerCommand {
 
     /// Whether only those are served who have proved who they are, and not by a delegation token. Not as a rule.
     static var needsProof: Bool { get }
+    /// Why it asks for too much to be taken to the controller, whose thread is the quorum's, too; nil if it does not.
+    var excess: KafkaError? { get }
 
     /// For how long the client wants it tried, in milliseconds; 0 where it does not say.
     var timeoutMs: Int32 { get }
@@ -42,6 +44,7 @@ extension ControllerRequest {
     package static var strictQuotaVersion: Int16? { nil }
 
     package static var needsProof: Bool { false }
+    package var excess: KafkaError? { nil }
 
     package var timeoutMs: Int32 { 0 }
 

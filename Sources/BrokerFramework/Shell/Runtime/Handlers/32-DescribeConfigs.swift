@@ -57,7 +57,8 @@ struct DescribeConfigsHandler: APIHandler {
                     throw KafkaError(
                         .invalidRequest, "Too much for one answer: ask for fewer resources at a time.")
                 }
-                result.configs = try values(of: resource, image) { Self.isWanted($0, wanted) }.map {
+                let keys = Set(wanted.configurationKeys ?? [])
+                result.configs = try values(of: resource, image) { Self.isWanted($0, keys) }.map {
                     Self.entry($0, $1, of: resource.kind, request)
                 }
                 room -= result.configs.reduce(0) { $0 + $1.approximateByteCount }
@@ -131,10 +132,11 @@ struct DescribeConfigsHandler: APIHandler {
     }
 
     /// A key that ends with `.*` stands for all that begin so.
-    private static func isWanted(_ definition: ConfigDefinition, _ resource: Resource) -> Bool {
-        guard let keys = resource.configurationKeys, !keys.isEmpty else { return true }
-        return keys.contains(definition.name) || definition.formerNames.contains(where: keys.contains)
-            || keys.contains { $0.hasSuffix(".*") && definition.name.hasPrefix($0.dropLast()) }
+    private static func isWanted(_ definition: ConfigDefinition, _ keys: Set<String>) -> Bool {
+        let name = definition.name
+        if keys.isEmpty || keys.contains(name) || !keys.isDisjoint(with: definition.formerNames) { return true }
+        let dot = UInt8(ascii: ".")
+        return name.utf8.indices.contains { name.utf8[$0] == dot && keys.contains("\(name[..<$0]).*") }
     }
 
     private static func entry(

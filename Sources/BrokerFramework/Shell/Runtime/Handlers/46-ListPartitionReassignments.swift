@@ -30,7 +30,7 @@ struct ListPartitionReassignmentsHandler: APIHandler {
         }
         let topics = image.topics
         if let wanted = request.topics {
-            for topic in wanted {
+            for topic in wanted.once(by: \.name) {
                 guard let found = topics[topic.name] else { continue }
                 response.topics += Self.reassignments(of: found, among: Set(topic.partitionIndexes))
             }

@@ -24,6 +24,7 @@ struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
         {
             return call.respond(refusal)
         }
+        if let excess = request.excess { return call.respond(request.response(to: excess, version: call.version)) }
         let quota = Request.strictQuotaVersion.flatMap { call.mutationQuota(strictSince: $0) }
         // Clients hear why nothing is decided before they give up.
         let wait = min(25_000, request.timeoutMs > 0 ? Int64(request.timeoutMs) : .max)
