@@ -13,11 +13,14 @@ internal import Synchronization
 /// Safe on any thread.
 package final class ControllerChannel: Sendable {
     private let configuration: OutboundConfiguration
-    private let connection = Mutex<OutboundConnection?>(nil)
+    private let connections = Mutex<[Asker: OutboundConnection]>([:])
+
+    /// Each has its connection: a broker's heartbeats must not wait behind what its clients ask for.
+    private enum Asker { case broker, clients }
 
     package init(_ configuration: OutboundConfiguration) { self.configuration = configuration }
 
-    package func stop() { connection.withLock { $0 = nil } }
+    package func stop() { connections.withLock { $0 = [:] } }
 
     /// Sends a change to the leader of the quorum; a client's goes in an envelope that says whose it is.
     ///
@@ -26,7 +29,7 @@ package final class ControllerChannel: Sendable {
         _ command: Command, for context: ControllerRequestContext, to leader: KnownLeader?,
         then: @escaping @Sendable (Command.Response?) -> Void
     ) {
-        connect(to: leader) { [self] connection in
+        connect(context.client == nil ? .broker : .clients, to: leader) { [self] connection in
             guard let connection else { return then(nil) }
             send(command, for: context, over: connection, then)
         }
@@ -38,7 +41,7 @@ package final class ControllerChannel: Sendable {
     func ask<Request: WireRequest>(
         _ request: Request, of leader: KnownLeader?, then: @escaping @Sendable (Request.Response?) -> Void
     ) {
-        connect(to: leader) { connection in
+        connect(.clients, to: leader) { connection in
             guard let connection, let version = try? connection.version(of: Request.self) else { return then(nil) }
             connection.submit(request, version: version) { then(try? $0.get()) }
         }
@@ -54,22 +57,23 @@ package final class ControllerChannel: Sendable {
     /// Another node leads now: the one before it may still answer what it has decided, but not for long. It may be cut off, or stand
     /// still, and whoever waits for it asks the new one.
     func turn(to leader: KnownLeader, _ timers: Timers) {
-        guard let former = connection.withLock({ $0 }), former.address != leader.endpoints.first?.address else {
-            return
+        for former in connections.withLock({ $0 }).values where former.address != leader.endpoints.first?.address {
+            _ = timers.schedule(afterMilliseconds: 500) { former.close() }
         }
-        _ = timers.schedule(afterMilliseconds: 500) { former.close() }
     }
 
-    private func connect(to leader: KnownLeader?, then: @escaping @Sendable (OutboundConnection?) -> Void) {
+    private func connect(
+        _ asker: Asker, to leader: KnownLeader?, then: @escaping @Sendable (OutboundConnection?) -> Void
+    ) {
         guard let endpoint = leader?.endpoints.first else { return then(nil) }
-        if let known = connection.withLock({ $0 }), known.isOpen, known.address == endpoint.address {
+        if let known = connections.withLock({ $0[asker] }), known.isOpen, known.address == endpoint.address {
             return then(known)
         }
         OutboundConnection.open(
             host: endpoint.host, port: endpoint.port, configuration: configuration
         ) { [self] result in
             let opened = try? result.get()
-            if let opened { connection.withLock { $0 = opened } }
+            if let opened { connections.withLock { $0[asker] = opened } }
             then(opened)
         }
     }
