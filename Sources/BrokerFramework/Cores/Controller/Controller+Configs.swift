@@ -122,7 +122,7 @@ extension Controller {
                 throw KafkaError(.unknownTopicOrPartition, "The topic '\(resource.name.excerpt)' does not exist.")
             }
         case .broker:
-            guard resource.name.isEmpty || NodeID(resource.name).flatMap({ image.brokers[$0] }) != nil else {
+            guard resource.name.isEmpty || NodeID(resource.name).map(image.isRegistered) == true else {
                 throw KafkaError(.invalidRequest, "There is no broker \(resource.name.excerpt).")
             }
         case .group, .clientMetrics:

@@ -50,6 +50,8 @@ struct ControllerNetwork: Sendable {
         }
         table.add(envelopes)
         table.add(DescribeConfigsHandler(metadata: metadata, config: basis.config))
+        table.add(DescribeAclsHandler(metadata: metadata, keepsAcls: basis.keepsAcls))
+        table.add(ListPartitionReassignmentsHandler(metadata: metadata))
         table.add(DescribeControllersHandler(clusterID: basis.cluster.clusterID, controller: controller))
         table.addVersions(metadata, kraftVersion: quorum.kraftVersion, limit: basis.hooks.versions)
         return table

@@ -7,6 +7,8 @@ enum KeptRecord {
         var kind: Int
         var name: String
 
+        static func controller(_ id: Int32) -> Key { Key(kind: 27, name: "\(id)") }
+
         static func < (left: Key, right: Key) -> Bool { (left.kind, left.name) < (right.kind, right.name) }
     }
 
@@ -29,7 +31,7 @@ enum KeptRecord {
             self = quota.remove ? .removed(key) : .set(key)
         case .accessControlEntry(let entry): self = .set(Key(kind: 18, name: entry.id.description))
         case .removeAccessControlEntry(let entry): self = .removed(Key(kind: 18, name: entry.id.description))
-        case .registerController(let controller): self = .set(Key(kind: 27, name: "\(controller.controllerID)"))
+        case .registerController(let controller): self = .set(.controller(controller.controllerID))
         default: return nil
         }
     }

@@ -53,6 +53,9 @@ public struct MetadataImage: Sendable {
 
     public init() {}
 
+    /// Whether a node has registered, as a broker or as a controller.
+    package func isRegistered(_ node: NodeID) -> Bool { brokers[node] != nil || kept[.controller(node)] != nil }
+
     /// One that has another's users, and nothing else.
     package init(usersOf other: MetadataImage) { scram = other.scram }
 
