@@ -210,9 +210,17 @@ extension Controller {
             GroupConfigRules.conflict(
                 next, { next[$0] ?? ConfigSchema.group[$0].flatMap { fallback($0, of: resource) } },
                 broker: settings.config.changed(by: image))
-        case .broker: settings.config.conflict(setting: next, of: resource, image)
+        case .broker: lockout(next) ?? settings.config.conflict(setting: next, of: resource, image)
         case .brokerLogger, .clientMetrics, .unknown: nil
         }
+    }
+
+    /// Nobody could connect to take it back.
+    private func lockout(_ next: [String: String]) -> String? {
+        let (limit, overrides) = ("max.connections.per.ip", "max.connections.per.ip.overrides")
+        guard let text = next[limit], Int(schema(of: .broker).normalized(limit, text)) == 0 else { return nil }
+        let exceptions = next[overrides] ?? settings.config.text(overrides) ?? ""
+        return exceptions.isEmpty ? "\(limit) can be 0 only together with \(overrides)." : nil
     }
 
     private func schema(of kind: ConfigResource.Kind) -> ConfigSchema {

@@ -110,6 +110,7 @@ extension UpdateRaftVoterRequest: VoterChange {
         try quorum.check(clusterID)
         var next = quorum.voters
         let index = try quorum.index(of: voterID, voterDirectoryID)
+        guard !listeners.isEmpty else { throw KafkaError(.invalidRequest, "A voter has a listener.") }
         next[index].endpoints = listeners.map { .init(name: $0.name, host: $0.host, port: $0.port) }
         next[index].kraftVersionFeature = .init(
             minSupportedVersion: kraftVersionFeature.minSupportedVersion,
