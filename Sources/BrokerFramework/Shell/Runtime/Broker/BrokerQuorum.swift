@@ -14,7 +14,6 @@ import NIOPosix
 struct BrokerQuorum: Sendable {
     let controller: ControllerDriver
     let log: PartitionLog
-    let kraftVersion: Int16
     let policyReview: TopicPolicyReview
     private let peers: NetworkPeers
     private let channel: ControllerChannel
@@ -76,7 +75,7 @@ struct BrokerQuorum: Sendable {
             peers.whenAnswered { [weak controller] in controller?.answered($0, $1) }
             data.watch.whenGone { [weak controller] in controller?.isGone($0) }
             return BrokerQuorum(
-                controller: controller, log: log.log, kraftVersion: quorum.kraftVersion, policyReview: policyReview,
+                controller: controller, log: log.log, policyReview: policyReview,
                 peers: peers, channel: channel)
         }.get()
     }

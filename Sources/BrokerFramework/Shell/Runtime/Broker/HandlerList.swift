@@ -63,7 +63,7 @@ struct HandlerList {
         table.add(
             DescribeTopicPartitionsHandler(
                 metadata: metadata, partitionLimit: config.int("max.request.partition.size.limit")))
-        table.addVersions(metadata, kraftVersion: quorum.kraftVersion, limit: basis.hooks.versions)
+        table.addVersions(metadata, controller, limit: basis.hooks.versions)
         return table
     }
 
@@ -145,13 +145,13 @@ extension HandlerTable {
 
     /// Last, since it tells of all the others.
     mutating func addVersions(
-        _ metadata: MetadataCache, kraftVersion: Int16,
+        _ metadata: MetadataCache, _ controller: ControllerDriver,
         limit: (APIKey, ClosedRange<Int16>) -> ClosedRange<Int16>?
     ) {
         add(SaslHandshakeHandler())
         add(SaslAuthenticateHandler())
         var served = served
         served[.apiVersions] = limit(.apiVersions, ApiVersionsHandler.versions)
-        add(ApiVersionsHandler(metadata: metadata, kraftVersion: kraftVersion, served: served))
+        add(ApiVersionsHandler(metadata: metadata, controller: controller, served: served))
     }
 }

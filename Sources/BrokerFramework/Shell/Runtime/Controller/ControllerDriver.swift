@@ -53,6 +53,9 @@ package final class ControllerDriver: Sendable {
     /// Who leads the quorum, as far as this node knows; −1 if nobody.
     package var leader: NodeID { status.leader.load(ordering: .relaxed) }
 
+    /// The finalized level of kraft.version, which is not in the metadata but in the quorum's control records.
+    var kraftVersion: Int16 { status.kraftVersion.load(ordering: .relaxed) }
+
     package var uncleanElectionCount: Int { status.uncleanElectionCount.load(ordering: .relaxed) }
 
     /// Has a change decided soon, here or wherever the active controller is, and calls `then` once, from any thread: with the

@@ -14,6 +14,7 @@ package final class ControllerStatus: Sendable {
     private let value = Atomic<UInt8>(Standing.inactive.rawValue)
     /// Who leads the quorum, as far as this node knows; −1 if nobody.
     let leader = Atomic<Int32>(-1)
+    let kraftVersion = Atomic<Int16>(0)
     /// How often a leader was elected that may lack records.
     let uncleanElectionCount = Atomic<Int>(0)
 

@@ -207,6 +207,8 @@ final class QuorumController {
             case .following: resign(KafkaError(.notController, "Another controller was elected; try again."))
             }
         }
+        // A node that began with an empty log learns it from the voters that it finds there.
+        status.kraftVersion.store(max(quorum.kraftVersion, quorum.namesVotersInLog ? 1 : 0), ordering: .relaxed)
         guard quorum.hasCaughtUp, !hasJoined else { return }
         hasJoined = true
         metadata.begin()

@@ -8,8 +8,7 @@ import Synchronization
 /// Tells which APIs and versions are served, and the finalized features.
 struct ApiVersionsHandler: APIHandler {
     let metadata: MetadataCache
-    /// The finalized level of kraft.version, which is not in the metadata but in the quorum's control records.
-    let kraftVersion: Int16
+    let controller: ControllerDriver
     let served: [APIKey: ClosedRange<Int16>]
 
     func isQuick(_ request: ApiVersionsRequest) -> Bool { true }
@@ -39,7 +38,7 @@ struct ApiVersionsHandler: APIHandler {
         }
         response.finalizedFeaturesEpoch = image.offset
         var levels = image.features
-        levels["kraft.version"] = kraftVersion > 0 ? kraftVersion : nil
+        levels["kraft.version"] = controller.kraftVersion > 0 ? controller.kraftVersion : nil
         response.finalizedFeatures = BrokerFeatures.supported.compactMap { feature in
             levels[feature.name].map { level in
                 ApiVersionsResponse.FinalizedFeatureKey(
