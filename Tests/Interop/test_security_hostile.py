@@ -20,6 +20,7 @@ AUTHENTICATE = Api("SaslAuthenticate", 36, 2, "auth:bytes", "error:i16 message:s
 ALL, READ, ALLOW, DENY = 2, 3, 3, 2
 TOPIC, GROUP = 2, 3
 REFUSED = 29
+MARKS = "a" + "\u0301" * 50_000 + "\u0316" * 50_000  # Swift sorts them to compare, in quadratic time.
 
 
 @pytest.fixture(scope="module")
@@ -167,3 +168,9 @@ def test_who_reads_nothing_over_tls_keeps_nobody_from_reading(secure, authority)
         with reader() as healthy:
             assert len(fetch(healthy, "t", max_bytes=5 << 20, fields={"max_bytes": 5 << 20}).records) > 4 << 20
     assert broker.rss() < 400 << 20
+
+
+def test_a_user_name_of_endless_marks_is_refused_at_once(secure):
+    with Connection("127.0.0.1", secure().ports["SASL_PLAINTEXT"], 3) as opened:
+        assert opened.call(HANDSHAKE, 1, mechanism="PLAIN").error == 0
+        assert opened.call(AUTHENTICATE, 1, auth=f"\0{MARKS}\0x".encode()).error == 58

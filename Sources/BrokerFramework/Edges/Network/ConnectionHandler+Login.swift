@@ -33,10 +33,11 @@ extension ConnectionHandler {
                 return false
             }
             guard session.isOver(at: lastRead / 1_000_000) else { return false }
-            turnedAway("it has not logged in again in time", session.facts)
-            // Nothing that the client has sent counts any more.
-            (isTurnedAway, isClosing) = (true, true)
-            context.close(promise: nil)
+            endLogin("it has not logged in again in time", context)
+            return true
+        }
+        guard frame.readableBytes <= login.handler.maximumFrameByteCount else {
+            endLogin("its login is larger than sasl.server.max.receive.size", context)
             return true
         }
         // One at a time, and small: they count against nothing.
@@ -49,6 +50,13 @@ extension ConnectionHandler {
             bound.eventLoop.execute { [progress] in bound.value.loginAnswered(number, step, progress) }
         }
         return true
+    }
+
+    /// Nothing that the client has sent counts any more.
+    private func endLogin(_ reason: String, _ context: ChannelHandlerContext) {
+        turnedAway(reason, session.facts)
+        (isTurnedAway, isClosing) = (true, true)
+        context.close(promise: nil)
     }
 
     private func loginAnswered(_ number: UInt64, _ step: LoginStep, _ progress: LoginProgress) {

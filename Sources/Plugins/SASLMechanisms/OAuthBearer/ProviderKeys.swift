@@ -47,6 +47,12 @@ actor ProviderKeys {
         }
 
         func decode<Value: Decodable>(_ type: Value.Type, from text: Data) throws -> Value {
+            // To hash combining marks in a row takes quadratic time. Zeros are of UTF-16, which would hide them.
+            let bytes = [UInt8](text)
+            let words: [ArraySlice<UInt8>] = bytes.split { $0 < 0x80 }
+            guard !bytes.contains(0), words.allSatisfy({ $0.count <= 1024 }) else {
+                throw TokenClaims.refusal("it cannot be read")
+            }
             guard type == JWTHeader.self else { return try DefaultJWTParser().jsonDecoder.decode(type, from: text) }
             let found = try JSONDecoder().decode(Header.self, from: text)
             var header = JWTHeader()

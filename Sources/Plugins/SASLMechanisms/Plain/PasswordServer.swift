@@ -12,7 +12,8 @@ struct PasswordServer: SASLServer {
         else { throw .reject("Authentication failed: invalid SASL/PLAIN message, expected a user name and a password") }
         if user.isEmpty { throw .reject("Authentication failed: username not specified") }
         if password.isEmpty { throw .reject("Authentication failed: password not specified") }
-        guard try await isRight(user, password) else {
+        // No principal is longer, and to look up much is work that strangers would give.
+        guard parts[1].count <= 512, try await isRight(user, password) else {
             throw .reject("Authentication failed: Invalid username or password")
         }
         guard other.isEmpty || other == user else {
