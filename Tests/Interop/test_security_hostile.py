@@ -174,3 +174,10 @@ def test_a_user_name_of_endless_marks_is_refused_at_once(secure):
     with Connection("127.0.0.1", secure().ports["SASL_PLAINTEXT"], 3) as opened:
         assert opened.call(HANDSHAKE, 1, mechanism="PLAIN").error == 0
         assert opened.call(AUTHENTICATE, 1, auth=f"\0{MARKS}\0x".encode()).error == 58
+
+
+@pytest.mark.parametrize("start", [b"a:", b"Upgrade: other\r\nConnection: upgrade\r\n\r\n"])
+def test_an_endless_http_request_is_cut_off(secure, start):
+    port = secure(http_listener="127.0.0.1:0").ready["http"]["port"]
+    with socket.create_connection(("127.0.0.1", port), 15) as opened, pytest.raises(ConnectionError):
+        opened.sendall(b"GET / HTTP/1.1\r\n" + start + b" " * (50 << 20))

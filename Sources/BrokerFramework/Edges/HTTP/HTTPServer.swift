@@ -86,6 +86,8 @@ package final class HTTPServer: Sendable {
         channel.closeFuture.whenComplete { [self] _ in open.withLock { $0.channels[key] = nil } }
         return channel.eventLoop.makeCompletedFuture {
             try protect(channel)
+            let allowance = NIOLoopBound(RequestAllowance(), eventLoop: channel.eventLoop)
+            try channel.pipeline.syncOperations.addHandler(allowance.value)
             var decoding = NIOHTTPDecoderLimitConfiguration()
             decoding.maxHeaderFieldSize = limits.headerByteCount
             decoding.maxHeaderListSize = limits.headerByteCount
@@ -94,14 +96,18 @@ package final class HTTPServer: Sendable {
                 open.withLock { open in
                     if let channel, open.channels[key] != nil { open.heard(channel) }
                 }
+                allowance.value.renew()
                 return handler(request, eventLoop)
             }
             let bound = NIOLoopBound(connection, eventLoop: channel.eventLoop)
+            let upgraded: @Sendable (ChannelHandlerContext) -> Void = { context in
+                context.pipeline.syncOperations.removeHandler(allowance.value, promise: nil)
+                context.pipeline.syncOperations.removeHandler(bound.value, promise: nil)
+            }
             try channel.pipeline.syncOperations.configureHTTPServerPipeline(
                 withPipeliningAssistance: true,
-                withServerUpgrade: door.map { door in
-                    ([door.upgrader], { $0.pipeline.syncOperations.removeHandler(bound.value, promise: nil) })
-                }, withErrorHandling: true, withEncoderConfiguration: .init(),
+                withServerUpgrade: door.map { door in ([door.upgrader], upgraded) }, withErrorHandling: true,
+                withEncoderConfiguration: .init(),
                 withDecoderLimitConfiguration: decoding)
             try channel.pipeline.syncOperations.addHandler(connection)
         }
