@@ -24,7 +24,7 @@ class Authority:
         extension = self.directory / f"{name}.ext"
         extension.write_text(f"subjectAltName={hosts}\n")
         openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", key,
-                "-out", request, "-subj", subject)
+                "-out", request, "-utf8", "-subj", subject)
         openssl("x509", "-req", "-in", request, "-CA", self.certificate, "-CAkey", self.key, "-CAcreateserial",
                 "-out", signed, "-days", days, "-extfile", extension)
         whole = self.directory / f"{name}.pem"

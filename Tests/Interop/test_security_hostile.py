@@ -181,3 +181,21 @@ def test_an_endless_http_request_is_cut_off(secure, start):
     port = secure(http_listener="127.0.0.1:0").ready["http"]["port"]
     with socket.create_connection(("127.0.0.1", port), 15) as opened, pytest.raises(ConnectionError):
         opened.sendall(b"GET / HTTP/1.1\r\n" + start + b" " * (50 << 20))
+
+
+def certified(broker, authority, subject):
+    context = ssl.create_default_context(cafile=authority.certificate)
+    context.load_cert_chain(authority.issue("client", subject))
+    opened = Connection("127.0.0.1", broker.ports["SSL"], 15)
+    opened.socket = context.wrap_socket(opened.socket, server_hostname="localhost")
+    return opened
+
+
+def test_mapping_rules_mean_what_they_mean_in_java(secure, authority):
+    broker = secure(super_users="User:ANONYMOUS;User:karl",
+                    ssl_principal_mapping_rules=r"RULE:^CN=(?<n>\w+)$/${n}/L,RULE:^CN=[^,]*,OU=admins$/karl/,RULE:.*/guest/")
+    with certified(broker, authority, "/CN=Karl") as karl:
+        create(karl, "t")
+    for subject in ("/CN=\u212aarl", "/OU=admins/OU=guests/CN=x\u0600"):
+        with certified(broker, authority, subject) as guest:
+            assert produce(guest, "t").error == REFUSED

@@ -40,12 +40,14 @@ enum SubjectName {
 
     private static func escaped(_ value: String) -> String {
         var text = ""
-        for character in value.unicodeScalars {
-            if ",=+<>#;\"\\".unicodeScalars.contains(character) { text.append("\\") }
+        let characters = Array(value.unicodeScalars)
+        let first = characters.firstIndex { $0 != " " } ?? characters.count
+        let last = characters.lastIndex { $0 != " " } ?? 0
+        for (index, character) in characters.enumerated() {
+            let isOuterBlank = index < first || index > last
+            if isOuterBlank || ",=+<>#;\"\\".unicodeScalars.contains(character) { text.append("\\") }
             text.unicodeScalars.append(character)
         }
-        if text.hasPrefix(" ") { text = "\\" + text }
-        if text.hasSuffix(" ") { text = String(text.dropLast()) + "\\ " }
         return text
     }
 }

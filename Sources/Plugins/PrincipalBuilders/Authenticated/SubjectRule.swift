@@ -72,7 +72,10 @@ struct SubjectRule: Sendable {
     func name(of subject: String) -> String? {
         guard let pattern else { return subject }
         // A regular expression cannot be shared between threads.
-        guard let match = try? Regex(pattern).wholeMatch(in: subject) else { return nil }
+        guard let plain: Regex<AnyRegexOutput> = try? Regex(pattern) else { return nil }
+        // As in Java, for which rules are written: no letter swallows the comma behind it, and `\w` is ASCII.
+        let regex = plain.matchingSemantics(.unicodeScalar).asciiOnlyCharacterClasses().wordBoundaryKind(.simple)
+        guard let match = try? regex.wholeMatch(in: subject) else { return nil }
         var name = ""
         var rest = replacement[...]
         while let next = rest.popFirst() {
@@ -81,6 +84,11 @@ struct SubjectRule: Sendable {
             } else if next == "$", let group = rest.first?.wholeNumberValue {
                 rest.removeFirst()
                 if group < match.output.count { name += match.output[group].substring ?? "" }
+            } else if next == "$", rest.first == "{" {
+                let label = String(rest.dropFirst().prefix(while: { $0 != "}" }))
+                guard let group = match.output[label] else { return nil }
+                name += group.substring ?? ""
+                rest = rest.dropFirst(label.count + 2)
             } else {
                 name.append(next)
             }
