@@ -8,7 +8,7 @@ import time
 import pytest
 
 from broker import until
-from certificates import Authority
+from certificates import Authority, openssl
 from messages import *  # noqa: F403 — the names of the APIs
 from records import Record, batch
 from talk import end_offset, fetch, produce
@@ -199,3 +199,11 @@ def test_mapping_rules_mean_what_they_mean_in_java(secure, authority):
     for subject in ("/CN=\u212aarl", "/OU=admins/OU=guests/CN=x\u0600"):
         with certified(broker, authority, subject) as guest:
             assert produce(guest, "t").error == REFUSED
+
+
+def test_a_key_store_that_is_the_trust_store_does_not_trust_its_issuer(secure, authority, tmp_path):
+    store = tmp_path / "own.p12"
+    openssl("pkcs12", "-export", "-in", authority.issue("own", "/CN=localhost"), "-out", store, "-passout", "pass:secret")
+    broker = secure(ssl_truststore_location=store, ssl_truststore_password="secret", ssl_client_auth="required")
+    with pytest.raises((Closed, OSError)):
+        certified(broker, authority, "/CN=admin").call(API_VERSIONS, 0)

@@ -15,7 +15,7 @@ struct Endpoint: TLSEndpoint {
         self.settings = settings
         self.isServer = isServer
         files = try Self.files(settings)
-        let configuration = try Material(settings).configuration(settings, isServer: isServer)
+        let configuration = try Material(settings, isServer: isServer).configuration(settings, isServer: isServer)
         do { context = try NIOSSLContext(configuration: configuration) } catch {
             throw .reject("TLS cannot be set up with these keys and certificates: \(error)")
         }

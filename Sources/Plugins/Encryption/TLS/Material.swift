@@ -8,9 +8,9 @@ struct Material {
     private var authorities: [NIOSSLCertificate] = []
 
     /// - Throws: what is wrong with a file or a text, and what would be right.
-    init(_ settings: TLSSettings) throws(PluginError) {
+    init(_ settings: TLSSettings, isServer: Bool) throws(PluginError) {
         if !settings.identity.isEmpty { (chain, key) = try Self.identity(settings.identity) }
-        if !settings.trust.isEmpty { authorities = try Self.authorities(settings.trust) }
+        if !settings.trust.isEmpty { authorities = try Self.authorities(settings.trust, isServer: isServer) }
     }
 
     private static func identity(
@@ -43,7 +43,9 @@ struct Material {
         }
     }
 
-    private static func authorities(_ store: TLSSettings.Store) throws(PluginError) -> [NIOSSLCertificate] {
+    private static func authorities(
+        _ store: TLSSettings.Store, isServer: Bool
+    ) throws(PluginError) -> [NIOSSLCertificate] {
         guard let path = store.path else {
             return try certificates(Array((store.certificates ?? "").utf8), "ssl.truststore.certificates")
         }
@@ -51,7 +53,9 @@ struct Material {
         switch StoreFormat(bytes) {
         case .pem: return try certificates(bytes, path)
         case .pkcs12:
-            let found = try pkcs12(bytes, store, path, "ssl.truststore.password").certificates
+            let file = try pkcs12(bytes, store, path, "ssl.truststore.password")
+            // The console, a client, knows brokers by the issuers in their key store.
+            let found = isServer ? file.trusted : file.certificates
             guard !found.isEmpty else { throw .reject("There is no certificate in \(path).") }
             return found
         case .jks: throw StoreFormat.refusalOfJKS(path)

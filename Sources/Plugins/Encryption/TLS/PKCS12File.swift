@@ -17,6 +17,10 @@ import SwiftASN1
 struct PKCS12File {
     private(set) var certificates: [NIOSSLCertificate] = []
     private(set) var key: NIOSSLPrivateKey?
+    private var entries: [NIOSSLCertificate] = []
+
+    /// Those that are not there only as the issuers of a key's certificate, whom Java does not trust either.
+    var trusted: [NIOSSLCertificate] { key == nil ? certificates : entries }
 
     /// - Throws: `ParseError.oldEncryption` for what cannot be read here; other errors for nonsense or a wrong password.
     init(_ bytes: [UInt8], password: String) throws {
@@ -31,7 +35,12 @@ struct PKCS12File {
         let value = try bag.child(1).child(0)
         switch try bag.child(0).identifier {
         case .certBag where try value.child(0).identifier == .x509Certificate:
-            certificates.append(try NIOSSLCertificate(bytes: Array(value.child(1).child(0).octets), format: .der))
+            let certificate = try NIOSSLCertificate(bytes: Array(value.child(1).child(0).octets), format: .der)
+            certificates.append(certificate)
+            for attribute in (try? bag.child(2).children) ?? [] {
+                let name: ASN1ObjectIdentifier = try attribute.child(0).identifier
+                if name == .localKeyID || name == .trustedKeyUsage { return entries.append(certificate) }
+            }
         case .keyBag: key = try NIOSSLPrivateKey(bytes: Array(value.encodedBytes), format: .der)
         case .shroudedKeyBag:
             let text = Data(value.encodedBytes).base64EncodedString(options: .lineLength64Characters)
@@ -114,6 +123,8 @@ extension ASN1ObjectIdentifier {
     fileprivate static let shroudedKeyBag: Self = [1, 2, 840, 113549, 1, 12, 10, 1, 2]
     fileprivate static let certBag: Self = [1, 2, 840, 113549, 1, 12, 10, 1, 3]
     fileprivate static let x509Certificate: Self = [1, 2, 840, 113549, 1, 9, 22, 1]
+    fileprivate static let localKeyID: Self = [1, 2, 840, 113549, 1, 9, 21]
+    fileprivate static let trustedKeyUsage: Self = [2, 16, 840, 1, 113894, 746875, 1, 1]
     fileprivate static let pbes2: Self = [1, 2, 840, 113549, 1, 5, 13]
     fileprivate static let hmacSHA1: Self = [1, 2, 840, 113549, 2, 7]
     fileprivate static let hmacSHA256: Self = [1, 2, 840, 113549, 2, 9]
