@@ -15,6 +15,14 @@ struct SessionTests {
 
     private let alice = SASLLogin(mechanism: "PLAIN", user: "alice")
 
+    @Test func `a request that came in time is not served long after the login has ended`() {
+        var session = session(.saslPlaintext)
+        _ = session.loggedIn(alice, until: 100)
+        let soon = session.isOver(readAt: 99, takenUpAt: 5000)
+        let late = session.isOver(readAt: 99, takenUpAt: 60_100)
+        #expect(!soon && late)
+    }
+
     @Test func `a client is identified once it has shown what its listener wants, and not before`() {
         let certificate = ClientCertificate(subject: "CN=alice", der: [1])
         for securityProtocol in SecurityProtocol.allCases {

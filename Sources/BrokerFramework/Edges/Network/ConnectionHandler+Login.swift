@@ -18,6 +18,8 @@ extension ConnectionHandler {
         }
     }
 
+    var isLoginOver: Bool { session.isOver(readAt: lastRead / 1_000_000, takenUpAt: timers.now() / 1_000_000) }
+
     func belongsToLogin(_ frame: ByteBuffer) -> Bool {
         login?.takes(frame, isServed: peer != nil, ends: session.end != nil) ?? false
     }
@@ -32,7 +34,7 @@ extension ConnectionHandler {
                 self.login?.greet(Peer(id: id, principal: PrincipalName.anonymous, session.facts))
                 return false
             }
-            guard session.isOver(at: lastRead / 1_000_000) else { return false }
+            guard isLoginOver else { return false }
             endLogin("it has not logged in again in time", context)
             return true
         }

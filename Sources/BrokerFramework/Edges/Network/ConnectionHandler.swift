@@ -163,7 +163,7 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     /// What the client had sent when it left is carried out all the same, if it does more than ask.
     private func handleRest() {
-        guard let restLoop, let peer, !isTurnedAway, !session.isOver(at: lastRead / 1_000_000) else { return }
+        guard let restLoop, let peer, !isTurnedAway, !isLoginOver else { return }
         let bound = NIOLoopBound(self, eventLoop: restLoop)
         for _ in 0..<64 {
             guard heldFor == nil else { return }
