@@ -57,6 +57,11 @@ struct BrokerConfigTests {
         #expect(config.int("num.partitions") == 1)
     }
 
+    @Test func `an audience for one listener is refused, not ignored`() {
+        let values = ["listener.name.inner.oauthbearer.sasl.oauthbearer.expected.audience": "inner"]
+        #expect(throws: BrokerConfigError.self) { try BrokerConfig(layers: [values]) }
+    }
+
     @Test func `a config for a listener that is not there is warned of`() throws {
         let config = try BrokerConfig(layers: [
             [

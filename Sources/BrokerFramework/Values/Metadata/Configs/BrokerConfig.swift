@@ -22,6 +22,10 @@ public struct BrokerConfig: Sendable {
             if let definition = schemas.ofListener(name) {
                 values[name] = definition.normalized(value)
                 if let problem = definition.problem(with: value) { problems.append(problem) }
+            } else if let key = ListenerKey(name), key.judgesTokens {
+                // To go on without it would let in whom it is meant to keep out.
+                let common: String? = joined.values[key.name] ?? schemas.broker[key.name]?.standard
+                if value != common { problems.append("'\(name)' cannot be for one listener: set '\(key.name)'.") }
             } else if schemas.broker[name] == nil {
                 if let problem = schemas.problem(startingWith: name) {
                     problems.append(problem)

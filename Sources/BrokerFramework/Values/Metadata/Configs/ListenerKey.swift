@@ -26,6 +26,12 @@ struct ListenerKey {
         ]
         return names.contains(name) || name.hasPrefix("ssl.")
     }
+
+    /// Whether it says whom tokens let in, which is the same for all listeners.
+    var judgesTokens: Bool {
+        let names = ["expected.audience", "expected.issuer", "jwks.endpoint.url", "sub.claim.name"]
+        return names.contains { name == "sasl.oauthbearer.\($0)" }
+    }
 }
 
 extension BrokerConfig {
