@@ -207,3 +207,9 @@ def test_a_key_store_that_is_the_trust_store_does_not_trust_its_issuer(secure, a
     broker = secure(ssl_truststore_location=store, ssl_truststore_password="secret", ssl_client_auth="required")
     with pytest.raises((Closed, OSError)):
         certified(broker, authority, "/CN=admin").call(API_VERSIONS, 0)
+
+
+def test_names_with_marks_that_have_one_spelling_can_have_rights(secure):
+    with secure().connect() as admin:
+        for user in ("ग्राहक", "กลุ่ม", "पेड\u093c"):
+            allow(admin, user, TOPIC, "t")

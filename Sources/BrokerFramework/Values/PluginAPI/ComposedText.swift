@@ -4,18 +4,32 @@ extension String {
     /// Names that something is allowed or denied by must be so: two that are equal could else be judged as two. A few rare
     /// texts that are in composed form (NFC) count as if they were not.
     package var isComposed: Bool {
-        utf8.allSatisfy { $0 < 0x80 } || unicodeScalars.allSatisfy(\.staysAlone)
+        if utf8.allSatisfy({ $0 < 0x80 }) { return true }
+        var previous: Unicode.Scalar = " "
+        for scalar in unicodeScalars {
+            guard scalar.stays(behind: previous) else { return false }
+            previous = scalar
+        }
+        return true
     }
 }
 
 extension Unicode.Scalar {
-    /// Whether it neither joins the one before it nor stands for another (UAX #15).
-    fileprivate var staysAlone: Bool {
+    /// Whether it neither joins what is before it, nor changes places with that, nor stands for another (UAX #15).
+    fileprivate func stays(behind previous: Unicode.Scalar) -> Bool {
         if value < 0x80 { return true }
-        let properties = properties
-        return properties.canonicalCombiningClass == .notReordered && !properties.isFullCompositionExclusion
-            && !Self.joining.contains(value) && !(0x1161...0x1175).contains(value) && !(0x11A8...0x11C2).contains(value)
+        let (own, before) = (properties.canonicalCombiningClass, previous.properties.canonicalCombiningClass)
+        guard own == .notReordered || own >= before, !properties.isFullCompositionExclusion else { return false }
+        switch value {
+        // Common in Hindi and Sinhala, where they join only a few letters.
+        case 0x093C, 0x0DCA: return before == .notReordered && !Self.joined.contains(previous.value)
+        case 0x0300...0x0345, 0x0653...0x0655, 0x0C56, 0x3099, 0x309A, 0x110BA: return false
+        case 0x1161...0x1175, 0x11A8...0x11C2: return false
+        default: return !Self.joining.contains(value)
+        }
     }
+
+    private static let joined: Set<UInt32> = [0x0928, 0x0930, 0x0933, 0x0DD9, 0x0DDC]
 
     /// Vowel signs that join the letter before them, though they are no combining marks (NFC_Quick_Check=Maybe).
     private static let joining: Set<UInt32> = [
