@@ -364,3 +364,10 @@ def test_who_only_looks_changes_nothing(start_broker, open_console):
     assert "closed" in answer
     with broker.connect() as wire:
         assert wire.call(METADATA, 9, topics=[{"name": "t"}]).topics[0].error == 0
+
+
+def test_it_does_not_lead_to_the_listener_of_the_nodes(start_broker):
+    broker = start(start_broker, listeners="PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0", sasl_enabled_mechanisms="PLAIN",
+                   security_inter_broker_protocol="SASL_PLAINTEXT", sasl_mechanism_inter_broker_protocol="PLAIN",
+                   sasl_jaas_config='PlainLoginModule required username="n" password="p" user_n="p";')
+    assert status(f"{broker.console}/console/kafka", **UPGRADE) != 101

@@ -30,12 +30,11 @@ struct ConsoleDoor: Sendable {
         let mode = config.text("http.console") ?? "off"
         func kind(_ endpoint: Endpoint) -> SecurityProtocol? { try? config.securityProtocol(of: endpoint.name) }
         let guarded = bound.filter { kind($0)?.usesSASL == true }
-        // Where some clients log in, nobody should get around that here.
-        guard mode != "off",
-            let listener = guarded.first(where: { $0.name != config.text("inter.broker.listener.name")?.uppercased() })
-                ?? guarded.first
-                ?? bound.first(where: { kind($0) == .plaintext && !bound.contains { kind($0) == .ssl } })
-        else { return nil }
+        // Where some clients log in, nobody should get around that here; nor reach a listener that is the nodes' own.
+        let usable: [Endpoint] =
+            bound.allSatisfy({ kind($0) == .plaintext })
+            ? bound : guarded.filter { bound.count == 1 || $0.name != config.interBrokerListener }
+        guard mode != "off", let listener = usable.first else { return nil }
         self.listener = listener
         nodeID = config.nodeID
         isReadOnly = mode == "read-only"

@@ -30,7 +30,7 @@ enum ConsolePages {
         guard let console else {
             return .text(
                 "The console is off (http.console), not ready yet, or there is no listener for it: one for clients that log in, "
-                    + "or PLAINTEXT where none is encrypted.\n", status: .serviceUnavailable)
+                    + "other than the nodes' own, or PLAINTEXT where all are.\n", status: .serviceUnavailable)
         }
         let name = String(request.path.dropFirst("/console/".count))
         if name == "facts" {
