@@ -3,6 +3,7 @@ import shutil
 import socket
 import ssl
 import struct
+import subprocess
 import time
 
 import pytest
@@ -213,3 +214,9 @@ def test_names_with_marks_that_have_one_spelling_can_have_rights(secure):
     with secure().connect() as admin:
         for user in ("ग्राहक", "กลุ่ม", "पेड\u093c"):
             allow(admin, user, TOPIC, "t")
+
+
+def test_a_first_password_is_not_cut_at_a_comma(secure, tmp_path):
+    done = subprocess.run([secure().executable, "format", "--data", tmp_path / "new", "--add-scram",
+                           "SCRAM-SHA-256=[name=a,password=x,rest]"], capture_output=True, text=True)
+    assert done.returncode != 0 and "in quotes" in done.stderr

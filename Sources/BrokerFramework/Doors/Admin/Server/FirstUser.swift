@@ -17,7 +17,7 @@ struct FirstUser {
         guard let hash = ScramHash.allCases.first(where: { $0.mechanism == parts[0] }),
             let mechanism = mechanisms.first(where: { type(of: $0).name.uppercased() == parts[0] })
         else { throw Self.failure("names no mechanism that this program has") }
-        let fields = Self.fields(parts[1].dropFirst().dropLast())
+        let fields = try Self.fields(parts[1].dropFirst().dropLast())
         guard let name = fields["name"], !name.isEmpty else { throw Self.failure("has no name") }
         guard let iterations = Int(fields["iterations"] ?? "8192"), (4096...16_384).contains(iterations) else {
             throw Self.failure("must have iterations from 4096 to 16384")
@@ -34,7 +34,7 @@ struct FirstUser {
     }
 
     /// Values may stand in quotes, and have commas then.
-    private static func fields(_ text: Substring) -> [String: String] {
+    private static func fields(_ text: Substring) throws(CommandFailure) -> [String: String] {
         var fields: [String: String] = [:]
         var rest = text
         while let mark = rest.firstIndex(of: "=") {
@@ -45,6 +45,10 @@ struct FirstUser {
             let end = rest.firstIndex(of: isQuoted ? "\"" : ",") ?? rest.endIndex
             fields[name] = String(rest[..<end])
             rest = rest[end...].drop { $0 == "\"" || $0 == "," }
+        }
+        let known: Set<String> = ["name", "password", "saltedpassword", "salt", "iterations"]
+        guard rest.isEmpty, known.isSuperset(of: fields.keys) else {
+            throw failure("has a part that means nothing; a password with a comma must stand in quotes")
         }
         return fields
     }
