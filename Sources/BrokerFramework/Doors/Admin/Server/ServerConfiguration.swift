@@ -81,6 +81,9 @@ struct ServerConfiguration {
             cursor += 1
             guard text.hasPrefix(prefix), let mark = text.firstIndex(of: "=") else { continue }
             let name = String(text[..<mark])
+            // Whoever has users in a JAAS file is told, as of any unknown key, that it has no effect.
+            let jaasFile = "java.security.auth.login.config"
+            if name == "KAFKA_OPTS", text.contains(jaasFile) { values[jaasFile] = "" }
             guard !foreign.contains(name) else { continue }
             values[key(name.dropFirst(prefix.count))] = String(text[text.index(after: mark)...])
         }

@@ -27,7 +27,7 @@ public struct JaasConfig: Sendable {
         while let next = text.first {
             if quote == nil, next == ";" || next.isWhitespace { return word }
             // Taken for options, it would let in whom it was meant to keep out.
-            guard quote != nil || !text.hasPrefix("/*") && !(word.isEmpty && text.hasPrefix("//")) else {
+            guard quote != nil || !text.hasPrefix("/*") && !text.hasPrefix("//") else {
                 throw error("must have no comments")
             }
             text.removeFirst()
