@@ -34,7 +34,9 @@ final class Download: ChannelInboundHandler {
             throw PluginError.reject("\(url) is no address of the form https://host/path")
         }
         let port = url.port ?? (scheme == "https" ? 443 : 80)
-        let path = url.path.isEmpty ? "/" : url.path
+        let path = url.path.isEmpty ? "/" : url.path(percentEncoded: true)
+        // An address is no name that a server can be asked for; it is looked for in the certificate all the same.
+        let name: String? = (try? SocketAddress(ipAddress: host, port: 0)) == nil ? host : nil
         let head = HTTPRequestHead(
             version: .http1_1, method: .GET, uri: url.query.map { "\(path)?\($0)" } ?? path,
             headers: ["host": host, "accept": "application/json", "connection": "close"])
@@ -44,7 +46,7 @@ final class Download: ChannelInboundHandler {
         let bootstrap = ClientBootstrap(group: loop).connectTimeout(timeout).channelInitializer { channel in
             channel.eventLoop.makeCompletedFuture {
                 let pipeline = channel.pipeline.syncOperations
-                if let tls { try pipeline.addHandler(NIOSSLClientHandler(context: tls, serverHostname: host)) }
+                if let tls { try pipeline.addHandler(NIOSSLClientHandler(context: tls, serverHostname: name)) }
                 try pipeline.addHTTPClientHandlers()
                 try pipeline.addHandler(Download(head, answer))
             }
