@@ -154,7 +154,7 @@ extension OffsetFetchResponse.OffsetFetchResponseGroup {
     fileprivate mutating func hide(_ undecided: Set<TopicPartition>, _ image: MetadataImage) {
         for topic in topics.indices {
             let name = topics[topic].name.isEmpty ? image.topics[topics[topic].topicID]?.name ?? "" : topics[topic].name
-            for index in topics[topic].partitions.indices {
+            for index in topics[topic].partitions.indices where topics[topic].partitions[index].errorCode == .none {
                 let number = topics[topic].partitions[index].partitionIndex
                 guard undecided.contains(TopicPartition(topic: name, partition: number)) else { continue }
                 topics[topic].partitions[index] = .init(number, nil, .unstableOffsetCommit)
