@@ -58,6 +58,11 @@ public struct TopicLimits: TopicPolicy, Plugin {
     }
 
     private func checkRetention(_ change: TopicChange) throws(PluginError) {
+        if limits.retentionMax > .zero, let policy = change.config("cleanup.policy"),
+            ConfigDefinition.items(of: policy).isEmpty
+        {
+            throw .reject("A topic without a cleanup.policy would keep its records for ever.")
+        }
         guard limits.retentionMax > .zero,
             ConfigDefinition.items(of: change.config("cleanup.policy") ?? "").contains("delete"),
             let milliseconds = change.config("retention.ms").flatMap({ Int64($0) })
