@@ -64,10 +64,10 @@ struct DescribeGroupCommand: AsyncParsableCommand {
     }
 
     private func write(_ group: GroupDescription, _ lags: Lags, to out: inout Output) {
-        let how = group.assignor.isEmpty ? "" : ", shared out by \(group.assignor)"
+        let how = group.assignor.isEmpty ? "" : ", shared out by \(TextTable.escaped(group.assignor))"
         let members = HumanUnits.count(group.members.count, "member")
         out.line(
-            "Group '\(group.id)': \(group.state), \(members)\(how); coordinator \(group.coordinator.id) at \(group.coordinator.address)"
+            "Group '\(TextTable.escaped(group.id))': \(group.state), \(members)\(how); coordinator \(group.coordinator.id) at \(group.coordinator.address)"
         )
         if let remark = Self.remark(group, lags) { out.line("  " + remark) }
         if !lags.isEmpty {

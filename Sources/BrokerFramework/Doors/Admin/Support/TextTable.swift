@@ -4,14 +4,14 @@ struct TextTable {
 
     init(_ header: [String]) { rows = [header] }
 
-    /// Nil stands as a dash. Names are anybody's choice, and must not speak to the terminal.
-    mutating func append(_ row: [String?]) {
-        rows.append(
-            row.map {
-                ($0 ?? "-").unicodeScalars.map {
-                    $0.properties.generalCategory == .control ? $0.escaped(asASCII: true) : String($0)
-                }.joined()
-            })
+    /// Nil stands as a dash.
+    mutating func append(_ row: [String?]) { rows.append(row.map { Self.escaped($0 ?? "-") }) }
+
+    /// Names are anybody's choice, and must not speak to the terminal.
+    static func escaped(_ name: String) -> String {
+        name.unicodeScalars.map {
+            $0.properties.generalCategory == .control ? $0.escaped(asASCII: true) : String($0)
+        }.joined()
     }
 
     /// The table on standard output, each line behind `indent` blanks.
