@@ -220,3 +220,10 @@ def test_a_first_password_is_not_cut_at_a_comma(secure, tmp_path):
     done = subprocess.run([secure().executable, "format", "--data", tmp_path / "new", "--add-scram",
                            "SCRAM-SHA-256=[name=a,password=x,rest]"], capture_output=True, text=True)
     assert done.returncode != 0 and "in quotes" in done.stderr
+
+
+def test_a_header_name_of_endless_marks_is_refused(secure):
+    with secure().connect() as admin:
+        create(admin, "t")
+        assert produce(admin, "t", batch([Record(headers=[("กลุ่ม".encode() * 100, b"")])])).error == 0
+        assert produce(admin, "t", batch([Record(headers=[(MARKS.encode(), b"")])])).error != 0

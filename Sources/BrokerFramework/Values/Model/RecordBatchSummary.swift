@@ -19,6 +19,19 @@ extension RecordBatch {
         try payload.withUnsafeReadableBytes { raw throws(RecordBatchError) in try summarize(raw) }
     }
 
+    /// Whether more than 30 marks stand in a row (UAX #15). Plug-ins compare names, which sorts those in quadratic time.
+    @inline(never)
+    private static func hasEndlessMarks(_ name: Slice<UnsafeRawBufferPointer>) -> Bool {
+        var count = 0
+        for scalar in String(decoding: UnsafeRawBufferPointer(rebasing: name), as: UTF8.self).unicodeScalars {
+            let facts = scalar.properties
+            let isMark = !scalar.isASCII && (facts.isGraphemeExtend || facts.canonicalCombiningClass != .notReordered)
+            count = isMark ? count + 1 : 0
+            if count > 30 { return true }
+        }
+        return false
+    }
+
     private func summarize(_ bytes: UnsafeRawBufferPointer) throws(RecordBatchError) -> RecordBatchSummary {
         let count = header.recordCount
         let baseTimestamp = header.baseTimestamp.milliseconds
@@ -43,7 +56,10 @@ extension RecordBatch {
             headersLeft &-= headers
             guard headersLeft >= 0 else { throw .tooManyItems }
             while headers > 0 {
-                _ = try parser.headerKey()
+                let name = try parser.headerKey()
+                if name.count > 128, Self.hasEndlessMarks(bytes[name]) {
+                    throw .badRecord(index: Int(index), reason: .header)
+                }
                 _ = try parser.field(.header)
                 headers &-= 1
             }

@@ -102,7 +102,7 @@ public struct VIPRouter: ExplainablePartitioner, Plugin {
         }
         guard !header.isEmpty else { return nil }
         let isMarked = record.headers.contains { header in
-            header.key == self.header
+            header.key.utf8.elementsEqual(self.header.utf8)
                 && (headerValues.isEmpty || header.value.map(headerValues.contains) == true)
         }
         return isMarked ? "its header '\(header)' makes it important" : nil
