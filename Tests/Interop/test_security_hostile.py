@@ -54,9 +54,9 @@ def login(broker, user, password=None):
     return opened
 
 
-def allow(wire, user, kind, name, permission=ALLOW, operation=ALL):
+def allow(wire, user, kind, name, permission=ALLOW, operation=ALL, host="*"):
     answer = wire.call(CREATE_ACLS, 2, creations=[{
-        "type": kind, "name": name, "pattern": 3, "principal": f"User:{user}", "host": "*", "operation": operation,
+        "type": kind, "name": name, "pattern": 3, "principal": f"User:{user}", "host": host, "operation": operation,
         "permission": permission}])
     assert answer.results[0].error == 0
 
@@ -227,3 +227,17 @@ def test_a_header_name_of_endless_marks_is_refused(secure):
         create(admin, "t")
         assert produce(admin, "t", batch([Record(headers=[("กลุ่ม".encode() * 100, b"")])])).error == 0
         assert produce(admin, "t", batch([Record(headers=[(MARKS.encode(), b"")])])).error != 0
+
+
+def test_the_console_is_no_way_around_acls_that_name_hosts(secure):
+    broker = secure(http_listener="127.0.0.1:0")
+
+    def status():
+        with socket.create_connection(("127.0.0.1", broker.ready["http"]["port"]), 15) as opened:
+            opened.sendall(b"GET /console/facts HTTP/1.1\r\nHost: far.example\r\n\r\n")
+            return int(opened.recv(100).split()[1])
+
+    assert status() == 200
+    with broker.connect() as admin:
+        allow(admin, "alice", TOPIC, "*", DENY, host="192.0.2.9")
+    until(lambda: status() == 401, 3, what="the refusal")

@@ -50,8 +50,8 @@ struct ConsoleDoor: Sendable {
         self.metadata = metadata
     }
 
-    /// Whether those who use it log in.
-    var asksForLogin: Bool { !mechanisms.isEmpty }
+    /// Whether those who use it log in, and gain nothing by coming from the broker's address.
+    var isGuardedByLogin: Bool { !mechanisms.isEmpty && metadata.image.acls.all.allSatisfy { $0.host == "*" } }
 
     /// What the page must know before it can ask a broker.
     var facts: String {

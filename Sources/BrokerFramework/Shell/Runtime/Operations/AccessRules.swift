@@ -26,6 +26,6 @@ struct AccessRules: Sendable {
     func admit(_ request: HTTPRequest, to console: ConsoleDoor) -> Bool {
         // A foreign page can have any name lead here (DNS rebinding), but not those.
         knows(request)
-            && (token != nil || console.asksForLogin || isLocal && Self.localNames.contains(request.host))
+            && (token != nil || console.isGuardedByLogin || isLocal && Self.localNames.contains(request.host))
     }
 }
