@@ -75,12 +75,12 @@ fuzz() {
 }
 
 if [ $# -eq 0 ]; then
-    set -- lint units lives templates docs interop cost packages fuzz alone
-    # The static executable is built in the time that the other parts leave. If that fails, `cost` does it again, and says why.
+    set -- lint units lives templates docs interop alone cost packages fuzz
+    # The static executable and the fuzzers are built in the time that other parts leave. What fails is done again by its part, which says why.
     swift package resolve
     set -m
     # Not by nice, which SwiftPM takes back.
-    chrt --idle 0 Scripts/dist.sh </dev/null >/dev/null 2>&1 &
+    chrt --idle 0 sh -c 'Tests/Fuzz/run.sh 0 & Scripts/dist.sh; wait' </dev/null >/dev/null 2>&1 &
     set +m
     trap 'kill -- -$! 2>/dev/null || true' EXIT
 fi

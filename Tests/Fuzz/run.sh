@@ -1,6 +1,6 @@
 #!/bin/sh
 # Fuzzes every decoder of the wire protocol, the parser of record batches, the codecs' decompressors, and what clients log in with:
-# run.sh [SECONDS EACH]. Fails on a crash, a leak, a bound that is not kept, or readers that disagree.
+# run.sh [SECONDS EACH], 0 only to build. Fails on a crash, a leak, a bound that is not kept, or readers that disagree.
 #
 # New inputs go to a temporary folder; only crashes stay, in ./crashes. The seeds in ./corpus-* are written by
 #   BROKER_CORPUS="$PWD/corpus-WireFuzz" swift test --filter SeedCorpusTests
@@ -11,6 +11,7 @@ seconds=${1:-60}
 # SwiftPM leaves `main` to libFuzzer only when it is told of the sanitizer itself.
 sanitize="--sanitize=fuzzer --sanitize=address"
 swift build -c release $sanitize
+[ "$seconds" -gt 0 ] || exit 0
 found=$(mktemp -d)
 trap 'rm -rf "$found"' EXIT
 mkdir -p crashes
