@@ -1,3 +1,4 @@
+import BrokerPrimitives
 public import NIOCore
 
 /// What one pass over all records of a batch tells: the facts an append depends on.
@@ -19,17 +20,10 @@ extension RecordBatch {
         try payload.withUnsafeReadableBytes { raw throws(RecordBatchError) in try summarize(raw) }
     }
 
-    /// Whether more than 30 marks stand in a row (UAX #15). Plug-ins compare names, which sorts those in quadratic time.
+    /// Plug-ins compare names.
     @inline(never)
     private static func hasEndlessMarks(_ name: Slice<UnsafeRawBufferPointer>) -> Bool {
-        var count = 0
-        for scalar in String(decoding: UnsafeRawBufferPointer(rebasing: name), as: UTF8.self).unicodeScalars {
-            let facts = scalar.properties
-            let isMark = !scalar.isASCII && (facts.isGraphemeExtend || facts.canonicalCombiningClass != .notReordered)
-            count = isMark ? count + 1 : 0
-            if count > 30 { return true }
-        }
-        return false
+        !String(decoding: UnsafeRawBufferPointer(rebasing: name), as: UTF8.self).isStreamSafe
     }
 
     private func summarize(_ bytes: UnsafeRawBufferPointer) throws(RecordBatchError) -> RecordBatchSummary {

@@ -182,22 +182,11 @@ public struct WireReader: ~Copyable {
     private func string(of bytes: UnsafeRawBufferPointer) -> String? {
         guard Self.isASCII(bytes) else {
             guard let text = String(validating: bytes, as: UTF8.self) else { return nil }
-            return !isUntrusted || Self.isStreamSafe(text) ? text : nil
+            return !isUntrusted || text.isStreamSafe ? text : nil
         }
         return String(unsafeUninitializedCapacity: bytes.count) { memory in
             UnsafeMutableRawBufferPointer(memory).copyMemory(from: bytes)
             return bytes.count
-        }
-    }
-
-    /// Whether at most 30 marks stand in a row (UAX #15). To hash or compare a string sorts each such row, in quadratic time.
-    private static func isStreamSafe(_ text: String) -> Bool {
-        var count = 0
-        return text.unicodeScalars.allSatisfy { scalar in
-            let isMark =
-                scalar.properties.isGraphemeExtend || scalar.properties.canonicalCombiningClass != .notReordered
-            count = isMark ? count + 1 : 0
-            return count <= 30
         }
     }
 
