@@ -197,6 +197,10 @@ struct DoctorTests {
         #expect(judged(facts, isRunning: false) == ["quorum ok"], "this node is still to be started")
     }
 
+    @Test func `a controller that answers and has lost its vote is found`() {
+        #expect(judged(ClusterFacts(controllers: [node(1), node(2), node(3)], absentVoters: [1])) == ["quorum warn"])
+    }
+
     @Test func `a second node with one id, an address that leads nowhere and a clock that is wrong are found`() {
         var facts = ClusterFacts()
         facts.brokers = [node(1), node(2)]

@@ -22,7 +22,7 @@ struct DescribeClusterCommand: AsyncParsableCommand {
 
     @Flag(name: [.short, .long], help: "Also show the versions of each API.")
     var verbose = false
-    @Flag(help: "Wait until every partition has a leader and all its replicas in sync, as long as --timeout says.")
+    @Flag(help: "Wait until all replicas are in sync and all voters are there, as long as --timeout says.")
     var untilInSync = false
     @Option(help: "How to answer: text or json.")
     var output: OutputFormat = .text
@@ -40,16 +40,24 @@ struct DescribeClusterCommand: AsyncParsableCommand {
         }
     }
 
+    /// A cluster that will not tell is not waited for; one without a leader is.
+    private func hasAllVoters(_ admin: AdminClient) async -> Bool {
+        do throws(ClientError) { return try await admin.describeQuorum().absentVoters.isEmpty } catch {
+            guard let answer = error.server else { return error.code == .unsupportedVersion }
+            return !answer.isRetriable
+        }
+    }
+
     private func waitUntilInSync(_ admin: AdminClient) async throws {
         let end = ContinuousClock.now + .seconds(connection.timeout)
         while true {
             let cluster = try await admin.describeCluster()
             let replicas = ReplicaReport(try await admin.listTopics(includingInternal: true))
             // A node that has just gone may still count as in sync.
-            if replicas.isWhole, cluster.fencedBrokers.isEmpty { return }
+            if replicas.isWhole, cluster.fencedBrokers.isEmpty, await hasAllVoters(admin) { return }
             guard ContinuousClock.now < end else {
                 throw CommandFailure(
-                    "Not all replicas are in sync yet.", kind: .timedOut,
+                    "Not all replicas and voters are in sync yet.", kind: .timedOut,
                     advice: "'broker cluster describe' shows which, and --timeout says how long to wait.")
             }
             try await Task.sleep(for: .milliseconds(200))

@@ -13,6 +13,13 @@ enum ClusterChecks {
         // A node that does not run yet is not missed.
         let others = facts.controllers.filter { isRunning != false || $0.id != nodeID }
         let silent = others.filter { $0.unreachable != nil }
+        if silent.isEmpty, let absent = facts.absentVoters.first(where: { isRunning != false || $0 != nodeID }) {
+            return [
+                .warn(
+                    "quorum", "The vote of node \(absent) is missing.",
+                    advice: "Start it; if it has a new directory, with controller.quorum.auto.join.enable=true.")
+            ]
+        }
         guard facts.controllers.count > 1 else { return [] }
         let (count, answering) = (facts.controllers.count, others.count - silent.count)
         let summary = "\(answering) of \(count) controllers answer."

@@ -20,6 +20,8 @@ struct ClusterFacts: Hashable, Sendable {
     var brokers: [Node] = []
     /// How many controllers vote, as the cluster tells.
     var voterCount: Int?
+    /// Those of them that do not follow the leader.
+    var absentVoters: [NodeID] = []
     /// By how many milliseconds the active controller's clock is ahead of this machine's; nil if it does not tell.
     var clockLead: Int64?
     /// Whether no controller tells how the quorum stands.
@@ -51,6 +53,7 @@ struct ClusterFacts: Hashable, Sendable {
         do throws(ClientError) {
             let quorum = try await admin.describeQuorum()
             facts.voterCount = quorum.voters.count
+            facts.absentVoters = quorum.absentVoters
             // Of itself the leader tells the time that it has now.
             let leader = quorum.voters.first { $0.id == quorum.leader }
             facts.clockLead = leader?.lastCaughtUpTimestamp.map { $0 - World.system.wallTime() }

@@ -11,6 +11,16 @@ public struct QuorumDescription: Sendable, Hashable {
     public var voters: [Replica]
     public var observers: [Replica]
 
+    /// The voters that do not follow the leader: silent for five seconds, or back with another directory, which has no vote.
+    package var absentVoters: [NodeID] {
+        let newest: Timestamp = voters.compactMap(\.lastFetchTimestamp).max() ?? 0
+        return voters.filter { voter in
+            let last: Timestamp = voter.lastFetchTimestamp ?? 0
+            let isReplaced = observers.contains { $0.id == voter.id && ($0.lastFetchTimestamp ?? 0) > last }
+            return voter.id != leader && (isReplaced || last + 5_000 < newest)
+        }.map(\.id)
+    }
+
     /// How far a member of the quorum has come.
     public struct Replica: Sendable, Hashable {
         public var id: NodeID

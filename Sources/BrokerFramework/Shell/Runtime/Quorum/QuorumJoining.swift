@@ -24,6 +24,8 @@ final class QuorumJoining: Sendable {
     private let isRegistered = Atomic(false)
     private let isStopped = Atomic(false)
     private let pauseMilliseconds = Atomic<Int64>(5)
+    /// When the voter with this id had last fetched, as of the last look.
+    private let formerFetch = Atomic<Int64>(.max)
 
     /// - Parameter port: the one that the controller listens on.
     init(_ basis: BrokerBasis, port: Int?, _ controller: ControllerDriver) {
@@ -60,6 +62,11 @@ final class QuorumJoining: Sendable {
             register()
             guard quorum.kraftVersion > 0 else { return }
             guard let own = quorum.voters[key.id], own.key == key else {
+                if !joins, quorum.voters[key.id] != nil {
+                    logger.warning(
+                        "this node's vote is with another directory; controller.quorum.auto.join.enable=true takes it over"
+                    )
+                }
                 return joins ? join(replacing: quorum.voters[key.id]) : ()
             }
             if own.endpoints != [endpoint] { tellEndpoint(epoch: quorum.description.leader.epoch) }
@@ -96,6 +103,9 @@ final class QuorumJoining: Sendable {
             let voter = quorum.currentVoters.first { $0.replicaID == key.id }
             let newest = quorum.currentVoters.map(\.lastFetchTimestamp).max() ?? 0
             if let voter, voter.lastFetchTimestamp > 0, newest - voter.lastFetchTimestamp < Self.longestSilence {
+                // One that has only just ended fetches no more.
+                let before = formerFetch.exchange(voter.lastFetchTimestamp, ordering: .relaxed)
+                guard voter.lastFetchTimestamp > before else { return again() }
                 logger.error(
                     "another node with this id is a voter and runs; give this one its own node.id",
                     metadata: ["node.id": "\(key.id)"])
