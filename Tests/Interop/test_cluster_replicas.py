@@ -45,6 +45,15 @@ def lead(cluster, topic, replicas):
         wire.call(ELECT_LEADERS, 2, type=0, topics=[{"name": topic, "partitions": [0]}])
 
 
+def test_a_drain_names_what_it_cannot_copy_and_a_second_one_adds_no_replica(cluster):
+    topic = create(cluster, [2], {"min.insync.replicas": 1})
+    cluster[2].stop()
+    commands = CommandLine(cluster[1].executable, cluster[1])
+    until(lambda: commands.rows("cluster", "describe")[0]["partitions"]["lacking"], what="no leader")
+    assert f"{topic}-0 has no leader" in commands.fails("cluster", "drain", 2, "--timeout", 2)
+    assert commands.rows("cluster", "drain", 2, "--dry-run")[0]["changes"] == []
+
+
 def test_what_compaction_has_left_out_does_not_count_as_lost_after_a_crash(cluster):
     topic = create(cluster, [1, 2], {"cleanup.policy": "compact", "segment.bytes": 1 << 20, "min.insync.replicas": 1})
     for number in range(48):

@@ -1,5 +1,6 @@
 import ArgumentParser
 import BrokerClient
+import BrokerModel
 import BrokerPrimitives
 
 /// `cluster drain`: makes a broker one that can go.
@@ -7,7 +8,8 @@ struct DrainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drain", abstract: "Move everything that a node has to the others, its vote included.",
         discussion: """
-            Clients go on meanwhile. When it is done, the broker can be stopped for good without a loss.
+            Clients go on meanwhile. When it is done, the broker can be stopped for good without a loss. What a dead \
+            one had is copied from the other replicas.
 
             EXAMPLES
               broker cluster drain 3 --dry-run
@@ -31,20 +33,44 @@ struct DrainCommand: AsyncParsableCommand {
                 throw CommandFailure(
                     "Nobody could take what broker \(node) has.", advice: "Start another broker first.")
             }
-            let plan = try await desk.plan(of: node, brokers: others, balances: false)
+            var held = try await desk.findPartitions { $0.replicas.contains(node) }
+            var plan = try await desk.plan(of: node, brokers: others, balances: false)
             let voter = try? await admin.describeQuorum().voters.first { $0.id == node }
             guard voter != nil || !plan.changes.isEmpty || known.brokers.contains(where: { $0.id == node }) else {
                 throw CommandFailure("The cluster knows no node \(node).", kind: .notFound)
             }
             if dryRun || !plan.changes.isEmpty { ReassignmentDesk.show(plan, output) }
             if dryRun { return }
-            try await desk.apply(plan.changes.map { ($0.partition, $0.after) })
-            try await desk.waitForTheEnd(of: Set(plan.changes.map(\.partition)))
+            while true {
+                try await desk.apply(plan.changes.map { ($0.partition, $0.after) })
+                held = try await remainder(after: held.union(plan.changes.map(\.partition)), desk)
+                if held.isEmpty { break }
+                plan = try await desk.plan(of: node, brokers: others, balances: false)
+                ReassignmentDesk.show(plan, output)
+            }
             // With fewer voters fewer make a majority, also when it has stopped.
             if let voter, voter.directoryID != .zero {
                 try await admin.removeVoter(node, directoryID: voter.directoryID)
             }
             Output.note("Node \(node) has no partition and no vote any more: it can be stopped.")
+        }
+    }
+
+    /// Waits until these have left the node, and answers those that it was given meanwhile.
+    private func remainder(after moving: Set<TopicPartition>, _ desk: ReassignmentDesk) async throws -> Set<
+        TopicPartition
+    > {
+        try await desk.waitForTheEnd(of: moving, patience: .seconds(connection.timeout))
+        // Brokers hear of the end a little later than the controller.
+        let end = ContinuousClock.now + .seconds(connection.timeout)
+        while true {
+            let held = try await desk.findPartitions { $0.replicas.contains(node) }
+            guard let stayed = held.intersection(moving).min() else { return held }
+            guard ContinuousClock.now < end else {
+                throw CommandFailure(
+                    "\(stayed) is still on node \(node).", advice: "Its move may have been cancelled: drain again.")
+            }
+            try await Task.sleep(for: .milliseconds(200))
         }
     }
 }

@@ -41,7 +41,7 @@ extension ConsumeCommand {
         let admin = AdminClient(cluster: cluster)
         let known = try await admin.describeTopic(topic)
         guard exit else { return [:] }
-        let specs = known.available.map { (TopicPartition(topic: topic, partition: $0), OffsetSpec.latest) }
+        let specs = known.partitions.map { (TopicPartition(topic: topic, partition: $0.index), OffsetSpec.latest) }
         let isolation: IsolationLevel = committed ? .readCommitted : .readUncommitted
         return try await admin.listOffsets(Dictionary(uniqueKeysWithValues: specs), isolation: isolation)
             .compactMapValues(\.offset)

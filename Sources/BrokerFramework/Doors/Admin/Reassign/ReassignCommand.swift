@@ -96,7 +96,9 @@ struct ApplyReassignmentCommand: AsyncParsableCommand {
             try await desk.apply(targets)
             Output.note(
                 "\(HumanUnits.count(targets.count, "partition")) on the way; see 'broker reassign status'.")
-            if watch { try await desk.waitForTheEnd(of: Set(targets.map(\.partition))) }
+            if watch {
+                try await desk.waitForTheEnd(of: Set(targets.map(\.partition)), patience: .seconds(connection.timeout))
+            }
             guard rate != nil else { return }
             if watch { return try await limit.end() }
             Output.note("Take the limit away when everything is there: broker reassign unthrottle")
@@ -133,7 +135,7 @@ struct ReassignmentStatusCommand: AsyncParsableCommand {
     func run() async throws {
         try await connection.withCluster(isStream: true) { cluster in
             let desk = ReassignmentDesk(cluster)
-            if watch { try await desk.waitForTheEnd() }
+            if watch { try await desk.waitForTheEnd(patience: .seconds(connection.timeout)) }
             let moves = try await desk.progress()
             var out = Output()
             switch output {

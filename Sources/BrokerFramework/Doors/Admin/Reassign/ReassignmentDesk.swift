@@ -14,6 +14,11 @@ struct ReassignmentDesk {
         topics: [String] = [], of holder: NodeID? = nil, brokers: [NodeID]?, replicationFactor: Int? = nil,
         balances: Bool
     ) async throws -> ReassignmentPlan {
+        // A partition on its way has its old replicas and its new ones; those count that it will keep.
+        var targets: [TopicPartition: [NodeID]] = [:]
+        for move in try await admin.listReassignments() {
+            targets[move.partition] = move.replicas.filter { !move.removing.contains($0) }
+        }
         var chosen: [TopicMetadata] = []
         for name in topics { chosen.append(try await admin.describeTopic(name)) }
         if topics.isEmpty { chosen = try await admin.listTopics(includingInternal: true) }
@@ -26,12 +31,24 @@ struct ReassignmentDesk {
                 partition in
                 let name = TopicPartition(topic: topic.name, partition: partition.index)
                 return ReassignmentPlan.Partition(
-                    partition: name, replicas: partition.replicas, byteCount: sizes[name]?.values.max() ?? 0)
+                    partition: name, replicas: targets[name] ?? partition.replicas,
+                    byteCount: sizes[name]?.values.max() ?? 0)
             }
         }
         return try ReassignmentPlan(
             partitions, on: live.filter { brokers?.contains($0.id) ?? true }.map { .init(id: $0.id, rack: $0.rack) },
             replicationFactor: replicationFactor, balances: balances)
+    }
+
+    /// Of all topics, as a broker knows them.
+    func findPartitions(where isWanted: (PartitionMetadata) -> Bool) async throws -> Set<TopicPartition> {
+        var found: Set<TopicPartition> = []
+        for topic in try await admin.listTopics(includingInternal: true) {
+            for partition in topic.partitions where isWanted(partition) {
+                found.insert(TopicPartition(topic: topic.name, partition: partition.index))
+            }
+        }
+        return found
     }
 
     /// The bytes of each replica, by broker.
@@ -94,11 +111,24 @@ struct ReassignmentDesk {
     /// Returns when none of the partitions is on its way any more.
     ///
     /// - Parameter partitions: nil for all there are.
-    func waitForTheEnd(of partitions: Set<TopicPartition>? = nil) async throws {
+    /// - Parameter patience: how long to wait when none that is left has a leader to copy from.
+    func waitForTheEnd(of partitions: Set<TopicPartition>? = nil, patience: Duration) async throws {
+        var end = ContinuousClock.now + patience
         var shown = Progress()
         while true {
             let moves = try await progress().filter { partitions?.contains($0.reassignment.partition) ?? true }
             if moves.isEmpty { return Progress.clear() }
+            let leaderless = try await findPartitions { $0.leader == nil }
+            if moves.contains(where: { !leaderless.contains($0.reassignment.partition) }) {
+                end = ContinuousClock.now + patience
+            } else if ContinuousClock.now > end {
+                Progress.clear()
+                throw CommandFailure(
+                    "\(moves[0].reassignment.partition) has no leader to copy from.", kind: .timedOut,
+                    advice:
+                        "Start a broker that has it. Or give up its records: delete the topic, or set unclean.leader.election.enable=true for it."
+                )
+            }
             let (copied, total) = moves.reduce((Int64(0), Int64(0))) {
                 ($0.0 + $1.copiedByteCount, $0.1 + $1.byteCount)
             }
