@@ -14,6 +14,8 @@ private final class LogBroker: Sendable {
         var start: Offset = 0
         var end: Offset = 30
         var fetchCount = 0
+        /// Where the first epoch ends, once a second has begun.
+        var cut: Offset?
     }
 
     let state = Mutex(State())
@@ -57,16 +59,19 @@ private final class LogBroker: Sendable {
             state.fetchCount += 1
             return state.fetchCount
         }
+        let cut = state.withLock { $0.cut }
         let fault = fault(count)
         if fault == .networkException { return .close }
         let answers = (asked.topics.first?.partitions ?? []).map { partition in
             var answer = FetchResponse.PartitionData(partitionIndex: partition.partition, highWatermark: end)
             if let fault {
                 answer.errorCode = fault
+            } else if let cut, partition.lastFetchedEpoch == 0, partition.fetchOffset > cut {
+                answer.divergingEpoch = .init(epoch: 0, endOffset: cut)
             } else if !(start...end).contains(partition.fetchOffset) {
                 answer.errorCode = .offsetOutOfRange
             } else {
-                answer.records = .bytes(records(from: partition.fetchOffset, end: end))
+                answer.records = .bytes(records(from: partition.fetchOffset, end: end, cut: cut ?? .max))
             }
             return answer
         }
@@ -74,14 +79,16 @@ private final class LogBroker: Sendable {
     }
 
     /// Two whole batches, the first of which holds `offset`.
-    private func records(from offset: Offset, end: Offset) -> ByteBuffer {
+    private func records(from offset: Offset, end: Offset, cut: Offset) -> ByteBuffer {
         var bytes = ByteBuffer()
         for base in [offset / 3 * 3, offset / 3 * 3 + 3] where base < end {
             var builder = RecordBatchBuilder(baseOffset: base)
             for value in base..<min(base + 3, end) {
                 builder.append(timestamp: 0, key: nil, value: ByteBuffer(string: "\(value)"))
             }
+            let epochIndex = bytes.writerIndex + 12
             bytes.writeImmutableBuffer(builder.build())
+            bytes.setInteger(base < cut ? 0 : 1, at: epochIndex, as: Int32.self)
         }
         return bytes
     }
@@ -127,6 +134,25 @@ private final class LogBroker: Sendable {
             await consumer.assign([partition(0), partition(1)])
             try await expect(consumer, gives: [Array(0..<30), Array(0..<30)])
             #expect(await consumer.position(partition(1)) == 30)
+        }
+    }
+
+    @Test func `what has taken the place of records that were read is read, too`() async throws {
+        let model = LogBroker()
+        try await with(model) { consumer, _ in
+            await consumer.assign([partition(0)])
+            try await expect(consumer, gives: [Array(0..<30), []])
+            model.state.withLock { $0.cut = 24 }
+            try await expect(consumer, gives: [Array(24..<30), []])
+        }
+    }
+
+    @Test func `a topic that is not there does not hold up another`() async throws {
+        try await with(LogBroker()) { consumer, _ in
+            let both = [TopicPartition(topic: "gone", partition: 0), partition(0)]
+            await consumer.assign(both)
+            for one in both { try await consumer.seek(one, to: .offset(0)) }
+            try await expect(consumer, gives: [Array(0..<30), []])
         }
     }
 

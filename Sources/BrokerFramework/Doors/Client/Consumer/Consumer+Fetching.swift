@@ -10,6 +10,7 @@ extension Consumer {
         let partition: TopicPartition
         let topicID: TopicID
         let offset: Offset
+        let lastEpoch: LeaderEpoch
         let generation: Int
     }
 
@@ -112,6 +113,7 @@ extension Consumer {
     private func fetch(_ wanted: [TopicPartition: Int]) async {
         var rest = wanted
         var failure: ClientError?
+        var refusals: [String: ClientError] = [:]
         do throws(ClientError) {
             if !topicsToRefresh.isEmpty {
                 let names = topicsToRefresh.sorted()
@@ -119,7 +121,11 @@ extension Consumer {
                 try await cluster.refresh(names)
             }
             for topic in Set(wanted.keys.map(\.topic)).sorted() where await cluster.cached(topic) == nil {
-                _ = try await cluster.topic(topic, timeoutMilliseconds: 0)
+                do throws(ClientError) { _ = try await cluster.topic(topic, timeoutMilliseconds: 0) } catch {
+                    // What a broker says of one topic does not hold up the others.
+                    guard error.server != nil else { throw error }
+                    refusals[topic] = error
+                }
             }
         } catch { failure = error }
         if let failure {
@@ -128,10 +134,13 @@ extension Consumer {
             let metadata = await cluster.metadata
             var groups: [NodeID: [Asked]] = [:]
             for (partition, generation) in wanted.sorted(by: { $0.key < $1.key }) {
-                guard let topic = metadata.topics[partition.topic], let known = topic[partition.partition],
+                guard refusals[partition.topic] == nil, let topic = metadata.topics[partition.topic],
+                    let known = topic[partition.partition],
                     let leader = known.leader
                 else {
-                    failed([partition], .server(.leaderNotAvailable, "\(partition)"))
+                    failed(
+                        [partition],
+                        refusals[partition.topic] ?? ClientError.server(.leaderNotAvailable, "\(partition)"))
                     continue
                 }
                 if isReplaced(partition, by: topic.id) { continue }
@@ -145,7 +154,9 @@ extension Consumer {
                 // Another fetch is under way there; its end brings this one's turn.
                 guard !fetching.contains(source) else { continue }
                 groups[source, default: []].append(
-                    Asked(partition: partition, topicID: topic.id, offset: offset, generation: generation))
+                    Asked(
+                        partition: partition, topicID: topic.id, offset: offset, lastEpoch: reading.lastEpoch,
+                        generation: generation))
             }
             for (source, asked) in groups.sorted(by: { $0.key < $1.key }) {
                 fetching.insert(source)
@@ -154,7 +165,7 @@ extension Consumer {
             }
         }
         end(rest)
-        if failure != nil { wake() }
+        if failure != nil || !refusals.isEmpty { wake() }
     }
 
     /// Whether the topic was made anew since its partition was last read: then the position is in a log that is gone, and
@@ -181,7 +192,7 @@ extension Consumer {
             let timeout = cluster.configuration.requestTimeoutMilliseconds.later(
                 by: Int64(configuration.maximumFetchWaitMilliseconds))
             let response = try await connection.send(
-                request(asked), within: version...version, timeoutMilliseconds: timeout)
+                request(asked, version: version), within: version...version, timeoutMilliseconds: timeout)
             guard response.errorCode == .none else { throw .server(response.errorCode, "fetch from broker \(source)") }
             take(response, asked, isByID: version >= 13)
         } catch {
@@ -194,11 +205,12 @@ extension Consumer {
         wake()
     }
 
-    private func request(_ asked: [Asked]) -> FetchRequest {
+    private func request(_ asked: [Asked], version: Int16) -> FetchRequest {
         var topics: [FetchRequest.FetchTopic] = []
         for item in asked {
             let partition = FetchRequest.FetchPartition(
                 partition: item.partition.partition, currentLeaderEpoch: -1, fetchOffset: item.offset,
+                lastFetchedEpoch: version >= 12 ? item.lastEpoch : -1,
                 partitionMaxBytes: configuration.maximumPartitionFetchByteCount)
             if topics.last?.topic == item.partition.topic {
                 topics[topics.count - 1].partitions.append(partition)
@@ -237,14 +249,15 @@ extension Consumer {
 
     private func take(_ answer: FetchResponse.PartitionData, _ item: Asked) {
         let partition = item.partition
-        if answer.errorCode != .none, partitions[partition]?.nearest != nil {
+        let isCut = answer.divergingEpoch.endOffset >= 0
+        if answer.errorCode != .none || isCut, partitions[partition]?.nearest != nil {
             // The leader knows better, also where the log begins and ends.
             partitions[partition]?.nearest = nil
             partitions[partition]?.notBefore = now.later(by: cluster.configuration.retryBackoffMilliseconds)
             return
         }
         switch answer.errorCode {
-        case .none:
+        case .none where !isCut:
             partitions[partition]?.failures = nil
             partitions[partition]?.highWatermark = answer.highWatermark
             if answer.preferredReadReplica >= 0 {
@@ -258,7 +271,14 @@ extension Consumer {
                 ? AbortedTransactions((answer.abortedTransactions ?? []).map { ($0.producerID, $0.firstOffset) }) : nil
             partitions[partition]?.fetched = FetchedRecords(
                 partition: partition, position: item.offset, bytes: bytes, aborted: aborted)
-        case .offsetOutOfRange:
+        case .none where resetPosition != nil:
+            // Other records have taken the place of some that were read.
+            let offset = min(item.offset, answer.divergingEpoch.endOffset)
+            partitions[partition]?.seek(.offset(offset), generation: nextGeneration())
+        case .offsetOutOfRange where item.lastEpoch >= 0:
+            // It may be only the epoch that the broker does not know.
+            partitions[partition]?.lastEpoch = -1
+        case .none, .offsetOutOfRange:
             guard let reset = resetPosition else {
                 failure = ClientError(
                     .offsetOutOfRange, "\(partition): offset \(item.offset) is outside of the log",

@@ -230,6 +230,7 @@ public actor Consumer {
             guard let reading = partitions[partition], reading.isReadable, var fetched = reading.fetched else {
                 continue
             }
+            defer { partitions[partition]?.lastEpoch = fetched.lastEpoch }
             var isAtEnd = false
             // Taken out while it is read, so that its buffers are not shared.
             partitions[partition]?.fetched = nil

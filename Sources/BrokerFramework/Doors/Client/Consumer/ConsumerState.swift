@@ -17,6 +17,8 @@ struct PartitionReading: Sendable {
     var position: Position
     /// Another one with every seek, so that what was fetched before it is known as stale.
     private(set) var generation: Int
+    /// Of the batch that led to the position, by which a leader tells that its log was cut (KIP-320); -1 after a seek.
+    var lastEpoch: LeaderEpoch = -1
     var isPaused = false
     /// Of the topic that the position is in; nil before the first fetch.
     var topicID: TopicID?
@@ -67,5 +69,6 @@ struct PartitionReading: Sendable {
         fetched = nil
         isFetching = false
         position = new
+        lastEpoch = -1
     }
 }

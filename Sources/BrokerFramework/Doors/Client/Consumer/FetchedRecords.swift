@@ -15,6 +15,8 @@ struct FetchedRecords: Sendable {
     let partition: TopicPartition
     /// The offset of the next record to give out; grows past what is skipped, too.
     private(set) var position: Offset
+    /// Of the last batch that was opened.
+    private(set) var lastEpoch: LeaderEpoch = -1
     private var batches: RecordBatchSequence
     private var records: RecordSequence?
     private var header: RecordBatchHeader?
@@ -80,6 +82,7 @@ struct FetchedRecords: Sendable {
         header = batch.header
         guard batch.header.lastOffset >= position else { return true }
         if reader.verifiesChecksums { try batch.validateChecksum() }
+        lastEpoch = batch.header.partitionLeaderEpoch
         let hides = aborted?.hides(batch.header) ?? false
         if batch.header.attributes.contains(.control) {
             var control = batch.records
