@@ -12,6 +12,7 @@ extension ProducerDriver {
         let now = now
         let (plan, connections, topics) = state.withLock { state in
             let plan = state.core.plan(now: now)
+            state.hold(plan.deliveries)
             if let time = plan.wakeAt { wake(at: time, &state) }
             return (plan, state.connections, state.topics)
         }
@@ -138,8 +139,9 @@ extension ProducerDriver {
                 case .success(let answers?): answers[partition]
                 }
             }
+            state.hold(answered)
             // Nobody would send it again any more.
-            return state.isStopped ? answered + state.core.abandon(state.refusal ?? .closed) : answered
+            return state.isStopped ? answered + state.abandon(state.refusal ?? .closed) : answered
         }
         settle(deliveries)
         wake()
@@ -244,7 +246,7 @@ extension ProducerDriver {
                 // Without an id nothing can be sent: what waits has failed, for this reason.
                 let deliveries = state.withLock { state in
                     state.isAskingForIdentity = false
-                    return state.core.abandon(error)
+                    return state.abandon(error)
                 }
                 settle(deliveries)
             }

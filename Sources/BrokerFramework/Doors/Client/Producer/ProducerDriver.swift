@@ -40,6 +40,19 @@ final class ProducerDriver: Sendable {
         /// Set when no more records are taken.
         var refusal: ClientError?
         var isStopped = false
+        /// Batches that the core is done with, and whose waiters are still to be told.
+        var unsettled: Set<Int> = []
+
+        /// Keeps a flush waiting for them until `settle` has had them.
+        mutating func hold(_ deliveries: [BatchDelivery<Waiter>]) {
+            for delivery in deliveries { unsettled.insert(delivery.batch.id) }
+        }
+
+        mutating func abandon(_ error: ClientError) -> [BatchDelivery<Waiter>] {
+            let deliveries = core.abandon(error)
+            hold(deliveries)
+            return deliveries
+        }
     }
 
     let cluster: Cluster
@@ -260,11 +273,13 @@ final class ProducerDriver: Sendable {
             }
         }
         let (memory, flushed) = state.withLock { state in
+            for delivery in deliveries { state.unsettled.remove(delivery.batch.id) }
+            let oldest = state.unsettled.min() ?? Int.max
             let memory = state.memoryWaiters
             state.memoryWaiters = []
             var flushed: [CheckedContinuation<Void, Never>] = []
             state.flushWaiters.removeAll { waiter in
-                guard state.core.isFlushed(waiter.mark) else { return false }
+                guard oldest >= waiter.mark, state.core.isFlushed(waiter.mark) else { return false }
                 flushed.append(waiter.continuation)
                 return true
             }
@@ -280,7 +295,8 @@ final class ProducerDriver: Sendable {
         await withCheckedContinuation { continuation in
             let isDone = state.withLock { state in
                 let mark = state.core.flush()
-                guard !state.core.isFlushed(mark), !state.isStopped else { return true }
+                if state.isStopped { return true }
+                if state.unsettled.isEmpty, state.core.isFlushed(mark) { return true }
                 state.flushWaiters.append((mark, continuation))
                 return false
             }
@@ -313,7 +329,7 @@ final class ProducerDriver: Sendable {
             state.refusal = error
             state.isStopped = true
             state.timer?.cancel()
-            return state.core.abandon(error)
+            return state.abandon(error)
         }
         wakeUp.finish()
         settle(deliveries)
