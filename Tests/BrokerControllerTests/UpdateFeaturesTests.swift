@@ -65,6 +65,11 @@ struct UpdateFeaturesTests {
         #expect(try update(&cluster, (name, level)) == .invalidUpdateVersion)
     }
 
+    @Test func `a feature that is not known may stay off`() throws {
+        var cluster = try cluster()
+        #expect(try update(&cluster, ("no.such", 0), type: 2) == .none)
+    }
+
     @Test func `one broker that cannot do it is enough`() throws {
         var cluster = try cluster()
         try cluster.add(2)

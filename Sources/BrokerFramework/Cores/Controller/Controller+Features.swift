@@ -61,6 +61,8 @@ extension Controller {
         let level = update.maxVersionLevel
         guard level >= 0 else { throw Self.invalid(update, "A level cannot be less than 0.") }
         guard let own = supported.first(where: { $0.name == update.feature }) else {
+            // Kafka's tool names all features of a release, also those that are off.
+            if level == 0, (image.features[update.feature] ?? 0) == 0 { return false }
             throw Self.invalid(update, "This controller does not know the feature.")
         }
         guard (own.minimum...own.maximum).contains(level) else {
