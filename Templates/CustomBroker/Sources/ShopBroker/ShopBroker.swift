@@ -1,7 +1,7 @@
 import BrokerFramework
 import ShopPlugins
 
-/// The reference broker's plug-ins, and those of this package.
+/// The default plug-ins, and those of this package.
 @main
 struct ShopBroker: BrokerComposition {
     static var plugins: [any PluginComponent] {

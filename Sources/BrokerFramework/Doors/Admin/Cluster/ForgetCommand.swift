@@ -7,7 +7,7 @@ struct ForgetCommand: AsyncParsableCommand {
         commandName: "forget", abstract: "Count on a node that has gone for good no more.",
         discussion: """
             It is taken out of the metadata quorum, which needs a majority of its voters, and out of the list of brokers. Drain it \
-            and stop it first.
+            and stop it first. One that is dead can be drained, too.
 
             EXAMPLES
               broker cluster drain 3
@@ -31,7 +31,7 @@ struct ForgetCommand: AsyncParsableCommand {
             }
             guard left.isEmpty else {
                 throw CommandFailure(
-                    "\(left.count) partitions have a replica on node \(node), \(left[0]) among them.",
+                    "Node \(node) still has \(HumanUnits.count(left.count, "partition")), such as \(left[0]).",
                     advice: "Move them with 'broker cluster drain \(node)'.")
             }
             let voter = try await admin.describeQuorum().voters.first { $0.id == node }

@@ -51,7 +51,8 @@ struct ReplicaReport {
         guard !isWhole else { return out.line("Partitions  \(partitionCount), all replicas in sync") }
         out.line("Partitions  \(partitionCount), \(lacking.count) of them lack replicas or a leader")
         var table = TextTable(["TOPIC", "PARTITION", "LEADER", "IN SYNC", "NOT THERE", "CATCHING UP"])
-        for (topic, partition) in lacking.prefix(Self.shownCount) {
+        let worstFirst = lacking.filter { $0.partition.leader == nil } + lacking.filter { $0.partition.leader != nil }
+        for (topic, partition) in worstFirst.prefix(Self.shownCount) {
             let late = lags(topic, partition).map { id, count in
                 "\(id)" + (count.map { " (\(HumanUnits.size($0)) behind)" } ?? "")
             }

@@ -5,7 +5,8 @@ struct NewBrokerCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "broker", abstract: "Write a package for a broker with plug-ins of its own.",
         discussion: """
-            Its executable, NAME-broker, has the whole command line, with the plug-ins of this broker and its own in it. \
+            Its executable, NAME-broker, has the whole command line, with the default plug-ins and its own in it; \
+            TLS, SCRAM and OAUTHBEARER are products to add. \
             The first build compiles the framework and takes some minutes, later ones seconds.
 
             EXAMPLES

@@ -13,7 +13,7 @@ struct BrokerCommand<Composition: BrokerComposition>: AsyncParsableCommand {
                   broker start --data ./data
                   kcat -b localhost:9092 -L
 
-                or with the commands below. Each explains itself: 'broker help topics create'. All but start take \
+                or with the commands below. Each explains itself: 'broker help topics create'. Most take \
                 --output json, and then answer with one JSON value per line on standard output; what goes wrong is \
                 one JSON object on standard error: {"error":{"code":…,"message":…,"advice":…,"kafkaError":…,"exitCode":…}}.
 
