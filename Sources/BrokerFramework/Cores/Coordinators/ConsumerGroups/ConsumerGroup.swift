@@ -33,7 +33,7 @@ package struct ConsumerGroup: Sendable {
     var patterns: [String: TopicMatcher] = [:]
     /// When partitions were last shared out, on the monotonic clock; nil if not since the group was loaded. Not written down.
     var sharedAt: Int64?
-    /// When its last member went, likewise; nil while it has members.
+    /// When its last member went, or it was loaded without any; nil while it has members.
     var emptiedAt: Int64?
 
     init(id: String) { self.id = id }

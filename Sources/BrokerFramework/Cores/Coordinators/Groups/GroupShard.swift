@@ -155,6 +155,7 @@ package struct GroupShard: CoordinatorShard {
         for id in offsets.keys { makeGroup(id) }
         for id in groups.keys { beginClassic(id) }
         for (id, group) in consumerGroups {
+            if group.members.isEmpty { consumerGroups[id]?.emptiedAt = now.monotonic }
             for member in group.members.values {
                 keepAlive(member, of: id)
                 if member.state == .unrevoked {

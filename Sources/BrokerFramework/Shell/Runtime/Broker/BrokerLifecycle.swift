@@ -40,9 +40,10 @@ final class BrokerLifecycle: Sendable {
                     .init(name: $0.name, minSupportedVersion: $0.minimum, maxSupportedVersion: $0.maximum)
                 }, rack: config.text("broker.rack"), logDirs: [directory.id],
                 previousBrokerEpoch: directory.opened.vouchedEpoch))
-        intervalMilliseconds = config.long("broker.heartbeat.interval.ms")
         timeoutMilliseconds = config.long("initial.broker.registration.timeout.ms")
         sessionMilliseconds = config.long("broker.session.timeout.ms")
+        // Where only the session was made shorter, it would be fenced between any two heartbeats.
+        intervalMilliseconds = min(config.long("broker.heartbeat.interval.ms"), max(1, sessionMilliseconds / 3))
         self.controller = controller
         partitions = data.partitions
         metadata = data.metadata

@@ -62,8 +62,6 @@ struct BrokerQuorum: Sendable {
             let channel = ControllerChannel(
                 threads.outbound(
                     config, requestTimeout: config.long("controller.socket.timeout.ms"), to: \.controllers))
-            var settings = settings
-            settings.kraftVersion = quorum.kraftVersion
             let controller = try ControllerDriver(
                 eventLoop: loop, quorum: quorum,
                 metadata: MetadataPublisher(

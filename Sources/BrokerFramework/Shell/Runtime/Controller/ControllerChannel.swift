@@ -47,10 +47,10 @@ package final class ControllerChannel: Sendable {
         }
     }
 
-    /// Calls `then` on any thread with whether a node answers at an address.
+    /// Calls `then` on any thread with whether a controller answers at an address, and not a node's listener for clients.
     func find(_ host: String, _ port: Int, then: @escaping @Sendable (Bool) -> Void) {
         OutboundConnection.open(host: host, port: port, configuration: configuration) { result in
-            then((try? result.get()) != nil)
+            then((try? result.get().version(of: VoteRequest.self)) != nil)
         }
     }
 

@@ -207,8 +207,7 @@ final class QuorumController {
             case .following: resign(KafkaError(.notController, "Another controller was elected; try again."))
             }
         }
-        // A node that began with an empty log learns it from the voters that it finds there.
-        status.kraftVersion.store(max(quorum.kraftVersion, quorum.namesVotersInLog ? 1 : 0), ordering: .relaxed)
+        status.kraftVersion.store(quorum.kraftVersion, ordering: .relaxed)
         guard quorum.hasCaughtUp, !hasJoined else { return }
         hasJoined = true
         metadata.begin()
@@ -235,7 +234,9 @@ final class QuorumController {
     // MARK: Leading
 
     private func lead() throws {
-        var active = ActiveController(Controller(image: metadata.image, settings: settings), at: now())
+        var current = self.settings
+        current.kraftVersion = quorum.kraftVersion
+        var active = ActiveController(Controller(image: metadata.image, settings: current), at: now())
         // No cluster is without a metadata version: this one is new, or ended before its first leader could begin it.
         if metadata.image.features["metadata.version"] == nil {
             let begin = BeginTransactionRecord(name: "Bootstrap records")

@@ -33,8 +33,6 @@ struct ProduceHandler: APIHandler {
         return actions
     }
 
-    func isFromNode(_ request: ProduceRequest) -> Bool { false }
-
     /// Most of a request are records, which are not looked at one by one.
     static var quickByteCount: Int { 4 << 20 }
 

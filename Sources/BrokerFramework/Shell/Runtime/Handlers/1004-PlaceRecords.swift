@@ -11,6 +11,8 @@ struct PlaceRecordsHandler: APIHandler {
 
     let partitions: ReplicaManager
 
+    func isFromNode(_ request: PlaceRecordsRequest) -> Bool { true }
+
     func actions(for request: PlaceRecordsRequest) -> [AuthorizableAction] { [.cluster(.clusterAction)] }
 
     func handle(_ request: PlaceRecordsRequest, _ call: Call<PlaceRecordsRequest>) {

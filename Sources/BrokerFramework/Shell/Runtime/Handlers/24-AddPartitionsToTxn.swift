@@ -13,6 +13,8 @@ struct AddPartitionsToTxnHandler: APIHandler {
     let coordinator: TransactionCoordinator
     let metadata: MetadataCache
 
+    func isFromNode(_ request: AddPartitionsToTxnRequest) -> Bool { !request.transactions.isEmpty }
+
     func actions(for request: AddPartitionsToTxnRequest) -> [AuthorizableAction] {
         if !request.transactions.isEmpty { return [.cluster(.clusterAction)] }
         return [.init(.write, on: .transactionalID, named: request.v3AndBelowTransactionalID)]

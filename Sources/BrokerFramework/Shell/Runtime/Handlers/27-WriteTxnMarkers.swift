@@ -8,6 +8,8 @@ import BrokerWire
 struct WriteTxnMarkersHandler: APIHandler {
     let ends: TransactionEnds
 
+    func isFromNode(_ request: WriteTxnMarkersRequest) -> Bool { true }
+
     func actions(for request: WriteTxnMarkersRequest) -> [AuthorizableAction] {
         [.cluster(.clusterAction), .cluster(.alter)]
     }

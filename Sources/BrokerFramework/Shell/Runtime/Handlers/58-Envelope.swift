@@ -63,6 +63,8 @@ struct EnvelopeHandler: APIHandler {
         }
     }
 
+    func isFromNode(_ request: EnvelopeRequest) -> Bool { true }
+
     func actions(for request: EnvelopeRequest) -> [AuthorizableAction] { [.cluster(.clusterAction)] }
 
     func handle(_ request: EnvelopeRequest, _ call: Call<EnvelopeRequest>) {

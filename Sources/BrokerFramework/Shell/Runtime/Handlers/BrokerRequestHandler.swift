@@ -8,6 +8,8 @@ import BrokerWire
 struct BrokerRequestHandler<Request: ControllerCommand>: APIHandler {
     let controller: ControllerDriver
 
+    func isFromNode(_ request: Request) -> Bool { true }
+
     func actions(for request: Request) -> [AuthorizableAction] { [.cluster(.clusterAction)] }
 
     func handle(_ request: Request, _ call: Call<Request>) {

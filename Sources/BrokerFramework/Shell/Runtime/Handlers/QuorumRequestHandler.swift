@@ -6,6 +6,8 @@ import BrokerWire
 struct QuorumRequestHandler<Request: QuorumRequest>: APIHandler {
     let controller: ControllerDriver
 
+    func isFromNode(_ request: Request) -> Bool { true }
+
     func actions(for request: Request) -> [AuthorizableAction] { [.cluster(.clusterAction)] }
 
     func isQuick(_ request: Request) -> Bool { true }

@@ -26,15 +26,13 @@ package struct MetadataSnapshotter {
 
     private let policy: Policy
     private let log: MetadataLog
-    private let membership: QuorumMembership
     private var byteCountSince: Int64 = 0
     private var isDue = false
     private var lastTime: Int64
 
-    init(policy: Policy, log: MetadataLog, membership: QuorumMembership, now: Int64) {
+    init(policy: Policy, log: MetadataLog, now: Int64) {
         self.policy = policy
         self.log = log
-        self.membership = membership
         lastTime = now
     }
 
@@ -43,7 +41,9 @@ package struct MetadataSnapshotter {
     mutating func makeDue() { isDue = true }
 
     /// Writes a snapshot of `image`, if one is due; answers what was written.
-    mutating func writeIfDue(_ image: MetadataImage, _ voters: VoterHistory, world: World) throws -> Snapshot? {
+    mutating func writeIfDue(_ image: MetadataImage, _ voters: VoterHistory, kraftVersion: Int16, world: World) throws
+        -> Snapshot?
+    {
         let now = world.monotonicMilliseconds
         let isOld = policy.intervalMilliseconds > 0 && now - lastTime >= policy.intervalMilliseconds
         guard isDue || byteCountSince >= policy.byteCountBetween || isOld && byteCountSince > 0 else { return nil }
@@ -51,7 +51,8 @@ package struct MetadataSnapshotter {
         let wall = world.wallTime()
         let size = try log.snapshots.write(
             "\(name)", epoch: name.epoch, records: image.records,
-            control: try membership.snapshotRecords(voters.voters(below: image.offset + 1)),
+            control: kraftVersion > 0
+                ? try voters.voters(below: image.offset + 1).controlRecords(kraftVersion: kraftVersion) : [],
             metadataVersion: image.features["metadata.version"] ?? Controller.latestMetadataVersion,
             lastContainedTimestamp: wall, now: wall)
         (byteCountSince, lastTime, isDue) = (0, now, false)

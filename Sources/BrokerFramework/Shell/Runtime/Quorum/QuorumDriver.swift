@@ -32,7 +32,7 @@ package final class QuorumDriver {
     private let metadataLog: MetadataLog
     private let peers: (any QuorumPeers)?
     private let world: World
-    private let membership: QuorumMembership
+    private let firstKraftVersion: Int16
     package var voters: VoterSet { replica.voters }
     /// Whether followers find the voters in the log, and not only in what this node's directory was formatted with.
     var namesVotersInLog: Bool { replica.voterHistory.changes(from: 0) }
@@ -69,10 +69,11 @@ package final class QuorumDriver {
         self.peers = peers
         metadataLog = log
         self.world = world
-        membership = try log.membership()
+        let membership = try log.membership()
+        firstKraftVersion = membership.kraftVersion
         let voters = membership.history ?? VoterHistory(configured)
         snapshotter = MetadataSnapshotter(
-            policy: snapshotPolicy, log: log, membership: membership, now: world.monotonicMilliseconds)
+            policy: snapshotPolicy, log: log, now: world.monotonicMilliseconds)
         replica = RaftReplica(
             local: local, clusterID: clusterID, voters: voters, configuration: configuration,
             electionState: try directory.quorumState(in: MetadataLog.directory).map(ElectionState.init),
@@ -89,8 +90,8 @@ package final class QuorumDriver {
     private var log: PartitionLog { metadataLog.log }
     /// The offset that the next record will have.
     package var endOffset: Offset { log.logEndOffset }
-    /// The finalized level of the feature kraft.version.
-    package var kraftVersion: Int16 { membership.kraftVersion }
+    /// The finalized level of the feature kraft.version. A node that began with an empty log learns it from the voters there.
+    package var kraftVersion: Int16 { max(firstKraftVersion, namesVotersInLog ? 1 : 0) }
     /// When `tick` is due, in monotonic milliseconds; nil if never.
     package var nextDeadline: Int64? { replica.nextDeadline }
     /// Whether the log has had all that was committed at some time after the start.
@@ -183,7 +184,10 @@ package final class QuorumDriver {
 
     /// Writes a snapshot of `image` if enough has changed or enough time has passed.
     package func snapshotIfDue(_ image: MetadataImage) throws {
-        guard let written = try snapshotter.writeIfDue(image, replica.voterHistory, world: world) else { return }
+        guard
+            let written = try snapshotter.writeIfDue(
+                image, replica.voterHistory, kraftVersion: kraftVersion, world: world)
+        else { return }
         try step(.snapshotCreated(written))
         guard let dropped = try snapshotter.dropPrefixIfDue() else { return }
         try step(.logPrefixDropped(before: dropped))

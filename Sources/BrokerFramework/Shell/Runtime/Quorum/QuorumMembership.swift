@@ -52,8 +52,4 @@ package struct QuorumMembership: Sendable {
         return all
     }
 
-    /// The control records of a snapshot.
-    func snapshotRecords(_ voters: VoterSet) throws -> [(ControlRecordType, ByteBuffer)] {
-        kraftVersion > 0 ? try voters.controlRecords(kraftVersion: kraftVersion) : []
-    }
 }

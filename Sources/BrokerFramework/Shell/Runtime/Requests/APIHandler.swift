@@ -23,7 +23,7 @@ package protocol APIHandler: Sendable {
     /// No by default: only what clients do all the time is worth an answer.
     func isQuick(_ request: Request) -> Bool
 
-    /// Whether it is one that nodes send each other, for which clients' quotas do not hold. By default its actions tell.
+    /// Whether it is one that nodes send each other, for which clients' quotas do not hold. No by default.
     func isFromNode(_ request: Request) -> Bool
 
     /// A request of more bytes is decoded on another thread, too, and never quick.
@@ -40,7 +40,7 @@ extension APIHandler {
 
     package func actions(for request: Request) -> [AuthorizableAction] { [] }
 
-    package func isFromNode(_ request: Request) -> Bool { actions(for: request).contains(.cluster(.clusterAction)) }
+    package func isFromNode(_ request: Request) -> Bool { false }
 
     package func isQuick(_ request: Request) -> Bool { false }
 
