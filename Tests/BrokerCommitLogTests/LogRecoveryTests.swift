@@ -45,7 +45,7 @@ struct LogRecoveryTests {
     @Test func `an epoch that a power cut has altered is copied anew, though no checksum tells of it`() throws {
         _ = try written(closed: false)
         try storage.file(path(6, .log)).write(ByteBuffer(integer: Int32(64)), at: 12)
-        #expect(try reopen(clean: false, recoveryPoint: 0).takeGap() == 6)
+        #expect(try reopen(clean: false, recoveryPoint: 0).gap == 6)
     }
 
     @Test func `A: nothing stored, so the log is empty at its checkpointed start`() throws {

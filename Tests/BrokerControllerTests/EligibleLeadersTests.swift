@@ -54,6 +54,8 @@ struct EligibleLeadersTests {
     @Test(
         arguments: [
             ([LogEnd(epoch: 0, offset: 9), LogEnd(epoch: 4096, offset: 3), .none], 1),
+            // It led in between, and nobody copied what it wrote.
+            ([LogEnd(epoch: 1, offset: 2), LogEnd(epoch: 0, offset: 4), .none], 2),
             // Nobody tells: the last one that led.
             ([LogEnd.unknown, .unknown, .unknown], 2),
             ([LogEnd(epoch: 0, offset: 9), .unknown, .unknown], 2),

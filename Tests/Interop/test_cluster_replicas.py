@@ -8,7 +8,7 @@ from command_line import CommandLine
 from groups import fresh
 from messages import ALTER_CLIENT_QUOTAS, ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, DELETE_RECORDS, ELECT_LEADERS, PRODUCE
 from records import ZSTD, Record, batch
-from talk import list_offset, produce
+from talk import fetch, list_offset, produce, values
 from test_cluster import cluster, leader, start_together  # noqa: F401
 
 
@@ -105,3 +105,23 @@ def test_the_quotas_of_clients_do_not_hold_for_followers(cluster):
         topic = create(cluster, [1, 2, 3], {})
         for _ in range(3):
             assert produce(wire, topic, batch([Record(bytes(500_000))]), timeout=5000).error == 0
+
+
+def test_a_gap_that_a_power_cut_has_left_is_not_forgotten_by_an_orderly_restart(cluster):
+    topic = create(cluster, [1, 2], {"min.insync.replicas": 1})
+    for _ in range(10):
+        put(cluster[1], topic, b"x" * 2000)
+    cluster[2].kill()
+    with open(cluster[2].data / f"{topic}-0" / f"{0:020}.log", "r+b") as segment:
+        segment.seek(8192)
+        segment.write(bytes(4096))
+    end(cluster, topic, {1})
+    cluster[1].stop()
+    cluster[2].start()
+    cluster[2].stop()
+    start_together([cluster[2], cluster[1]])
+    end(cluster, topic, {1, 2})
+    cluster[1].stop()
+    end(cluster, topic, {2})
+    with cluster[2].connect() as wire:
+        assert len(values(fetch(wire, topic))) == 10

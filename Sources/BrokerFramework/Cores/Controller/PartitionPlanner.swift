@@ -182,7 +182,10 @@ struct PartitionPlanner {
         let heard = others.filter { live.contains($0) || partition.logEnd(of: $0) != nil }
         guard let end = partition.logEnd(of: last), end != .unknown else { return [last] }
         // That there never was a record needs a witness.
-        return end == .none && heard.isEmpty && !others.isEmpty ? [] : partition.longest(of: [last] + heard)
+        if end == .none, heard.isEmpty, !others.isEmpty { return [] }
+        // A crash takes records from the end. A younger epoch in a log that is no longer is of a leader whom nobody followed.
+        let rivals = heard.filter { partition.logEnd(of: $0).map { $0 == end || $0.offset > end.offset } ?? true }
+        return partition.longest(of: [last] + rivals)
     }
 }
 

@@ -183,15 +183,17 @@ extension PartitionLog {
         } catch { throw .closed }
     }
 
-    /// A file that is gone because its segment was deleted meanwhile is no failure of the storage.
+    /// A file that is gone because its segment was deleted or rewritten meanwhile is no failure of the storage.
     func readFailure(_ error: StorageError, at offset: Offset) -> LogError {
         state.withLock { state in
             if error.code == .notFound, offset < state.logStartOffset || state.failure != nil {
                 return state.failure
                     ?? .offsetOutOfRange(offset, logStart: state.logStartOffset, logEnd: state.logEndOffset)
             }
-            if error.code == .notFound && state.isExchanging { return .offline(error) }
-            return state.fail(error)
+            guard error.code == .notFound else { return state.fail(error) }
+            let current = state.segment(at: state.segmentIndex(for: offset))
+            let size = (try? storage.file(state.path(current.baseOffset, .log)).size()) ?? 0
+            return state.isExchanging || size >= current.size ? .offline(error) : state.fail(error)
         }
     }
 

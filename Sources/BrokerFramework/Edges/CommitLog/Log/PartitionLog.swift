@@ -28,7 +28,7 @@ package final class PartitionLog: Sendable {
     private let isCleaningDue = Atomic(false)
     private let hasDirectory: Atomic<Bool>
     private let committed = Atomic<Offset>(0)
-    private let gap: Atomic<Offset>
+    private let openGap: Atomic<Offset>
 
     init(partition: TopicPartition, state: consuming LogState, recovery: LogRecoveryReport, hasDirectory: Bool) {
         self.partition = partition
@@ -36,15 +36,17 @@ package final class PartitionLog: Sendable {
         self.recovery = recovery
         self.state = Mutex(state)
         self.hasDirectory = Atomic(hasDirectory)
-        gap = Atomic(recovery.firstGap ?? -1)
+        openGap = Atomic(recovery.firstGap ?? -1)
     }
 
-    /// Where opening the log found that something may be missing before what follows. Answered once: whoever has another
-    /// replica copies it from there, and with nobody else what there is counts.
-    package func takeGap() -> Offset? {
-        let offset = gap.exchange(-1, ordering: .relaxed)
+    /// Where opening the log found that something may be missing before what follows, until that is settled.
+    package var gap: Offset? {
+        let offset = openGap.load(ordering: .relaxed)
         return offset == -1 ? nil : offset
     }
+
+    /// The log was cut at its gap, to be copied from another replica; or with nobody else what there is counts.
+    package func settleGap() { openGap.store(-1, ordering: .relaxed) }
 
     /// Opens a partition's log, repairing what a crash left (see `LogLoader`). May block.
     ///

@@ -271,8 +271,14 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
 
     /// Nothing was ever written to a new partition: it can answer at once.
     private func load(_ slot: Slot) {
-        if slot.log.partition.log.logEndOffset == 0 { return replay(slot) }
-        workers.run { self.replay(slot) }
+        let partition = slot.log.partition
+        let end = partition.log.logEndOffset
+        if end == 0 { return replay(slot) }
+        // A decision that this replica alone has must not be carried out: the next leader may decide otherwise.
+        let decided = partition.topic.topic == TopicName.transactionState ? end : 0
+        partition.whenAcknowledged(below: decided, by: .all, within: .max) { [self] error in
+            workers.run { [self] in error == nil ? replay(slot) : giveUp(slot) }
+        }
     }
 
     private func replay(_ slot: Slot) {
@@ -300,8 +306,12 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
             logger.critical(
                 "a coordinator's log cannot be read; its keys are not served",
                 metadata: ["partition": "\(slot.log.partition.topic)", "error": "\(error)"])
-            carryOut(slot.end(with: .coordinatorNotAvailable, at: now), slot)
-            followLater()
+            giveUp(slot)
         }
+    }
+
+    private func giveUp(_ slot: Slot) {
+        carryOut(slot.end(with: .coordinatorNotAvailable, at: now), slot)
+        followLater()
     }
 }

@@ -77,7 +77,7 @@ extension DirectoryLogs {
                 }
                 let end = log.end(at: log.recovery.firstGap ?? log.logEndOffset)
                 let partition = topic.partitions[Int(name.partition)]
-                if partition.replicas.count > 1 { cutDamagedEnd(of: log) }
+                if partition.replicas.count > 1 { cutDamagedEnd(of: log) } else { log.settleGap() }
                 let countedOn = partition.isr + partition.eligibleLeaderReplicas
                 let isDamaged = isShort(name, endingAt: end.offset)
                 // Where all depends on one other replica, the controller has to know who comes next.

@@ -26,7 +26,13 @@ package final class DirectoryLogs: Sendable {
         var leaves: PartitionDirectoryName.Suffix?
 
         /// Whether the next start may trust it without reading.
-        var isInOrder: Bool { log?.isClosed ?? facts.wasClean || leaves != nil }
+        var isInOrder: Bool { log.map { $0.isClosed && $0.gap == nil } ?? facts.wasClean || leaves != nil }
+
+        /// For the checkpoint. It does not move on while there is a gap, which the next start must find again.
+        var recoveryPoint: Offset {
+            guard let log else { return facts.recoveryPoint }
+            return min(log.recoveryPoint, log.gap == nil ? .max : facts.recoveryPoint)
+        }
     }
 
     struct State {
@@ -339,7 +345,7 @@ package final class DirectoryLogs: Sendable {
         for (partition, entry) in entries where entry.leaves == nil {
             // Logs that were not opened keep what was noted of them before.
             let start = entry.log?.logStartOffset ?? entry.facts.logStartOffset
-            recovery[partition] = entry.log?.recoveryPoint ?? entry.facts.recoveryPoint
+            recovery[partition] = entry.recoveryPoint
             starts[partition] = start > 0 ? start : nil
             ends[partition] = entry.log?.highWatermark ?? entry.highWatermark
             for (policy, offset) in entry.cleaned where offset > 0 {

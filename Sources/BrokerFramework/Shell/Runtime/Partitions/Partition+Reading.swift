@@ -67,6 +67,10 @@ extension Partition {
                 fetched.aborted = try log.abortedTransactions(in: wanted.offset..<end).map {
                     .init(producerID: $0.producerID, firstOffset: $0.firstOffset)
                 }
+                // Retention may have taken them along with their segment.
+                if case let start = log.logStartOffset, start > wanted.offset {
+                    throw .offsetOutOfRange(wanted.offset, logStart: start, logEnd: limit)
+                }
             }
             // Last, since it fails if the cleaner has come between, which forgets the transactions whose records it removes.
             fetched.records = try records(in: slice, isFirst: wanted.minOneBatch && logs.threads == nil)

@@ -105,8 +105,12 @@ extension Partition {
 
     /// After a crash something may be missing in the middle: the leader has it, and all that comes behind. May block.
     func mendGap() throws(LogError) {
-        guard let gap = log.takeGap() else { return }
-        _ = try whileFollowing { () throws(LogError) in try truncate(to: gap) }
+        guard log.gap != nil else { return }
+        _ = try whileFollowing { () throws(LogError) in
+            guard let gap = log.gap else { return }
+            try truncate(to: gap)
+            log.settleGap()
+        }
     }
 
     private func truncate(to offset: Offset) throws(LogError) {

@@ -331,8 +331,13 @@ final class ReplicaFetcher: Sendable {
         guard byteCount > 0, partition.settings.config.throttledOnFollower.names(key.partition, on: node),
             !partition.state.withLock({ $0.replica.partition.isr.contains(node) })
         else { return }
-        let wait = surroundings.throttle.note(byteCount)
-        if wait > 0 { letRest(key, for: min(wait, 60_000)) }
+        throttle(key, for: min(surroundings.throttle.note(byteCount), 60_000))
+    }
+
+    /// A second at a time: the limit may be raised meanwhile.
+    private func throttle(_ key: Key, for wait: Int64) {
+        if wait > 0 { letRest(key, for: min(wait, 2000)) }
+        if wait > 2000 { later(1000) { $0.throttle(key, for: min(wait - 1000, $0.surroundings.throttle.note())) } }
     }
 
     /// This log ends before the leader's begins: what is between was deleted.

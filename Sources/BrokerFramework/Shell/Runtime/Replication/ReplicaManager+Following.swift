@@ -166,8 +166,10 @@ extension ReplicaManager {
 
     /// Returns when nothing of another leader's is written to the log any more.
     func endFollowing(_ key: Key) {
-        guard let partition = state.withLock({ $0.followed.removeValue(forKey: key) }) else { return }
+        guard let partition = state.withLock({ $0.followed[key] }) else { return }
         fetchers.forget(key)
+        // It stays known until then, so that whoever comes meanwhile waits, too.
         partition.leave()
+        state.withLock { if $0.followed[key] === partition { $0.followed[key] = nil } }
     }
 }

@@ -72,11 +72,12 @@ package final class Dispatcher: FrameHandler {
         reply.close()
     }
 
-    /// Those that ask what a waiting request may change or learn: a later answer must not tell of an earlier time.
+    /// Those that go by what a waiting request may change or learn: a later answer must not tell of an earlier time.
     package func waitsForEarlier(_ key: Int16) -> Bool {
         switch APIKey(rawValue: key) {
         case .listOffsets, .offsetForLeaderEpoch, .offsetFetch, .metadata, .describeProducers, .describeGroups,
-            .consumerGroupDescribe, .listGroups, .describeTransactions, .listTransactions:
+            .consumerGroupDescribe, .listGroups, .describeTransactions, .listTransactions, .deleteRecords,
+            .deleteGroups, .offsetDelete:
             true
         default: false
         }
