@@ -263,6 +263,8 @@ def start_again(bench, title, members, opened):
 
     async def served(member):
         nonlocal lost
+        # A heartbeat is answered without a look while its group is loaded; this waits.
+        await member.connection.request(FIND_COORDINATOR, string(member.group))
         while (error := await member.heartbeat()) in LOADING:
             await asyncio.sleep(0.002)
         lost += error != 0

@@ -37,7 +37,7 @@ def serving(broker, group):
     """Waits until the group's coordinator exists and has loaded, as clients do, and gives the group's id back."""
     with broker.connect() as wire:
         until(lambda: wire.call(FIND_COORDINATOR, 0, key=group).error == 0, 20, what="a coordinator")
-        until(lambda: wire.call(HEARTBEAT, 0, group=group, generation=0, member="nobody").error not in (14, 15, 16), 20,
+        until(lambda: wire.call(HEARTBEAT, 0, group=group, generation=0, member="nobody").error not in (0, 15, 16), 20,
               what="a coordinator that has loaded")
     return group
 

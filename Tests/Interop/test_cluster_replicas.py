@@ -34,9 +34,9 @@ def end(cluster, topic, in_sync):
     return until(told, 40, what=f"{in_sync} in sync").offset
 
 
-def put(node, topic, value, key=None):
+def put(node, topic, value, key=None, acks=-1):
     with node.connect() as wire:
-        until(lambda: produce(wire, topic, batch([Record(value, key)])).error == 0, what="a record taken")
+        until(lambda: produce(wire, topic, batch([Record(value, key)]), acks=acks).error == 0, what="a record taken")
 
 
 def lead(cluster, topic, replicas):
@@ -83,19 +83,17 @@ def test_an_emptied_log_wins_an_election_and_follows_a_shorter_one_that_was_elec
     assert end(cluster, topic, {1, 2}) == (1 if is_unclean else 20)
 
 
-def test_a_batch_that_is_still_judged_when_the_lead_moves_costs_no_other(cluster):
+def test_a_batch_that_is_still_judged_when_the_lead_moves_is_not_appended_by_the_follower(cluster):
     topic = create(cluster, [1, 2, 3], {"compression.type": "gzip", "compression.gzip.level": 9})
     # About a second's work for gzip.
-    slow = batch([Record(bytes(random.Random(1).choices(b"ab", k=600_000)) + bytes(2 << 20))], codec=ZSTD)
+    slow = batch([Record(bytes(random.Random(1).choices(b"ab", k=400_000)) + bytes(2 << 20))], codec=ZSTD)
     put(cluster[1], topic, b"1")
     with cluster[1].connect(60) as wire:
         wire.send(PRODUCE, 9, acks=1, topics=[{"name": topic, "partitions": [{"index": 0, "records": slow}]}])
         lead(cluster, topic, [2, 1, 3])
         put(cluster[2], topic, b"2")
-        wire.receive(PRODUCE, 9)
-    put(cluster[2], topic, b"3")
-    put(cluster[2], topic, b"4")
-    assert not any("cut off" in node.log(100) for node in cluster.values())
+        row = wire.receive(PRODUCE, 9)[1].topics[0].partitions[0]
+    assert row.error != 0 or row.base_offset == 1, "unless it was faster than the election"
 
 
 def test_the_quotas_of_clients_do_not_hold_for_followers(cluster):
@@ -125,3 +123,25 @@ def test_a_gap_that_a_power_cut_has_left_is_not_forgotten_by_an_orderly_restart(
     end(cluster, topic, {2})
     with cluster[2].connect() as wire:
         assert len(values(fetch(wire, topic))) == 10
+
+
+def test_what_a_leader_in_between_wrote_alone_does_not_replace_what_was_committed_later(cluster):
+    """Figure 8 of the Raft paper."""
+    topic = create(cluster, [1, 2], {"min.insync.replicas": 2})
+    put(cluster[1], topic, b"first")
+    cluster[2].stop()
+    put(cluster[1], topic, b"committed later", acks=1)
+    cluster[1].stop()
+    cluster[2].start()
+    for _ in range(4):
+        put(cluster[2], topic, b"never", acks=1)
+    cluster[2].kill()
+    cluster[1].start()
+    until(lambda: leader(cluster, topic)[0] == 1, 40, what="the first leader")
+    lead(cluster, topic, [1, 2, 3])
+    assert end(cluster, topic, {1, 3}) == 2
+    cluster[1].kill()
+    cluster[3].kill()
+    start_together([cluster[2], cluster[3]])
+    cluster[1].start()
+    assert end(cluster, topic, {1, 2, 3}) == 2

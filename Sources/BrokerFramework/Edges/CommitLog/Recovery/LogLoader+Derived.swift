@@ -14,9 +14,11 @@ extension LogLoader {
             state.epochsAreDirty = true
         }
         let before = state.epochs
+        let end = state.logEndOffset
+        report.epochAtEnd = before.entries.last.flatMap { $0.startOffset == end && end > 0 ? $0.epoch : nil }
         // Of an emptied log only its epoch tells an election how far it has come. The metadata has snapshots for that.
-        let isEmptied = state.logEndOffset == state.logStartOffset && state.logEndOffset > 0 && !facts.isAlwaysFlushed
-        state.epochs.truncate(toEnd: state.logEndOffset + (isEmptied ? 1 : 0))
+        let isEmptied = end == state.logStartOffset && end > 0 && !facts.isAlwaysFlushed
+        state.epochs.truncate(toEnd: end + (isEmptied ? 1 : 0))
         for entry in readEpochs where entry.epoch != state.epochs.epoch(for: entry.startOffset) {
             state.epochs.assign(entry.epoch, startOffset: entry.startOffset)
         }

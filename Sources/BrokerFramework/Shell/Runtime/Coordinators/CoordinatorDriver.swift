@@ -112,12 +112,12 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
 
     /// Calls `then` when the shard of `key` can answer, or is known not to; at once if that is so now.
     package func whenReady(_ key: String, then: @escaping @Sendable () -> Void) {
-        guard let slot = try? slot(of: key) else { return then() }
+        guard let slot = try? slot(of: key), slot.log.partition.hasEnoughInSync else { return then() }
         if !slot.wait(then) { then() }
     }
 
-    /// How many shards are being loaded.
-    package var loadingCount: Int { slots.count { $0.isLoading } }
+    /// How many shards are being loaded. Those that lack replicas may have to wait for other brokers, and do not count.
+    package var loadingCount: Int { slots.count { $0.isLoading && $0.log.partition.hasEnoughInSync } }
 
     /// How many shards are not there because their partition's log cannot be opened or read.
     package var failedCount: Int { slots.count { $0.hasFailed } + state.withLock { $0.unopenable.count } }

@@ -16,7 +16,10 @@ struct HeartbeatHandler: APIHandler {
         do throws(KafkaError) {
             try call.rights.check(.group(.read, request.groupID))
             response.errorCode = try groups.ask(request.groupID) { shard, now in shard.heartbeat(request, at: now) }
-        } catch { response.errorCode = error.code }
+        } catch {
+            // As in Kafka: sessions begin anew when the group is loaded, and aiokafka does not survive that error here.
+            response.errorCode = error.code == .coordinatorLoadInProgress ? .none : error.code
+        }
         call.respond(response)
     }
 }

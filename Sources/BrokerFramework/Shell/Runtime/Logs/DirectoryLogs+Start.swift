@@ -75,11 +75,16 @@ extension DirectoryLogs {
                 guard let log = entries[name]?.log else {
                     return RecoveredLog(topic.id, name.partition, end: .unknown, isDamaged: true)
                 }
-                let end = log.end(at: log.recovery.firstGap ?? log.logEndOffset)
+                var end = log.end(at: log.recovery.firstGap ?? log.logEndOffset)
                 let partition = topic.partitions[Int(name.partition)]
                 if partition.replicas.count > 1 { cutDamagedEnd(of: log) } else { log.settleGap() }
                 let countedOn = partition.isr + partition.eligibleLeaderReplicas
                 let isDamaged = isShort(name, endingAt: end.offset)
+                // The last leader has all that it took over: what others have of epochs before its own was never committed.
+                let last = partition.leader == -1 ? partition.lastKnownEligibleLeaderReplicas.first : partition.leader
+                if last == broker, !isDamaged, log.recovery.firstGap == nil, let epoch = log.recovery.epochAtEnd {
+                    end.epoch = epoch
+                }
                 // Where all depends on one other replica, the controller has to know who comes next.
                 let isTold =
                     !wasInOrder || isDamaged || countedOn.count <= 1 && !countedOn.contains(broker)

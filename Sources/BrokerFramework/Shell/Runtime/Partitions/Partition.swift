@@ -90,6 +90,9 @@ package final class Partition: Sendable {
         state.withLock { $0.replica.isAcknowledged(below: end, byAll: true) }
     }
 
+    /// Whether anything can be committed now.
+    var hasEnoughInSync: Bool { state.withLock { $0.replica.hasEnoughInSync } }
+
     /// Where consumers may read to.
     package var highWatermark: Offset { log.highWatermark }
 
@@ -147,9 +150,20 @@ package final class Partition: Sendable {
 
     /// Lets the log know where this leader's records begin, also if there never are any: consumers ask for it.
     func noteEpoch() {
-        guard let threads = logs.threads else { return log.assignEpoch(leaderEpoch) }
+        guard let threads = logs.threads else { return beginEpoch() }
         // A log is held while it is written to.
-        threads.run { [self] in log.assignEpoch(leaderEpoch) }
+        threads.run { [self] in beginEpoch() }
+    }
+
+    private func beginEpoch() {
+        let (epoch, before) = (leaderEpoch, log.latestEpoch)
+        log.assignEpoch(epoch)
+        guard before != epoch, highWatermark < log.logEndOffset, log.end(at: log.logEndOffset).epoch < epoch - 1 else {
+            return
+        }
+        // It is about to commit records that a leader in between may have others for (Raft §5.4.2). After a crash its epoch must speak for
+        // them, and any flush writes that down.
+        flusher.flush(self, upTo: 1)
     }
 
     func reconfigure(_ settings: TopicSettings) {
