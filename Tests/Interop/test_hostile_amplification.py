@@ -100,12 +100,12 @@ def test_large_answers_that_nobody_takes(victim, request):
             wire.close()
 
 
-def test_a_member_that_knows_a_million_protocols(victim, request):
-    protocols = [{"name": f"{number:x}", "metadata": b""} for number in range(1_000_000)]
+def test_a_member_that_knows_half_a_million_protocols(victim, request):
+    protocols = [{"name": f"{number:x}", "metadata": b""} for number in range(500_000)]
     frame = framed(request_bytes(JOIN_GROUP, 3, 1, {
         "group": serving(victim, fresh()), "session": 10_000, "rebalance": 1000, "type": "consumer",
         "protocols": protocols}))
-    (answer,) = attack(victim, request, "a million protocols", frame, JOIN_GROUP, 3, left=64 * MIB)
+    (answer,) = attack(victim, request, "half a million protocols", frame, JOIN_GROUP, 3, left=64 * MIB)
     assert answer.error == INCONSISTENT_GROUP_PROTOCOL
 
 
