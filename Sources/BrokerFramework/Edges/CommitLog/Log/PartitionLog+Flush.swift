@@ -236,9 +236,6 @@ extension PartitionLog {
     /// A closed log is on the disk as it was written.
     package func wasSecured() { state.withLock { $0.recoveryPoint = $0.logEndOffset } }
 
-    /// Where many logs are closed, a last segment of this size is read again sooner than its indexes are written and read.
-    private static let unindexedByteCount = 16 << 10
-
     private func settleActive(now: Timestamp, durably: Bool) throws(LogError) {
         let (active, preallocates) = try state.withLock { state throws(LogError) in
             try state.cutTornTail()
@@ -257,12 +254,8 @@ extension PartitionLog {
         sealed.seal(nextOffset: active.nextOffset)
         let files = SegmentFiles(storage: storage, directory: directory)
         do {
-            if !durably, active.size <= Self.unindexedByteCount, active.aborted?.isEmpty == true {
-                try files.removeIndexes(of: active.baseOffset)
-            } else {
-                // Whoever finds no mark of a clean stop makes those of the last segment anew, whatever is there.
-                _ = try files.writeIndexesIfThereIsRoom(of: sealed, durably: durably, inPlace: !durably)
-            }
+            // Whoever finds no mark of a clean stop makes those of the last segment anew, whatever is there.
+            _ = try files.writeIndexesIfThereIsRoom(of: sealed, durably: durably, inPlace: !durably)
             if durably { try storage.secureDirectory(files.directory) }
         } catch { throw state.withLock { $0.fail(error) } }
         try removeOldSnapshots()
