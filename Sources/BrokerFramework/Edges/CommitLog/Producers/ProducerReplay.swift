@@ -6,7 +6,7 @@ internal import NIOCore
 struct ProducerReplay {
     let files: SegmentFiles
     let configuration: LogConfiguration
-    /// Producers in the snapshot that have been idle for too long by then are left out; nil for none.
+    /// Producers in the snapshot that have been idle for too long by then are left out, and those of later batches count as seen then.
     var now: Timestamp?
 
     struct Outcome {

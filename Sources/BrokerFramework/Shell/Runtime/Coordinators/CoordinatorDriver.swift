@@ -110,7 +110,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         return results
     }
 
-    /// Calls `then` when the shard of `key` can answer, or is known not to; at once if that is so now.
+    /// Calls `then` when the shard of `key` can answer, or is known not to; at once if that is so now, or its partition lacks replicas.
     package func whenReady(_ key: String, then: @escaping @Sendable () -> Void) {
         guard let slot = try? slot(of: key), slot.log.partition.hasEnoughInSync else { return then() }
         if !slot.wait(then) { then() }
