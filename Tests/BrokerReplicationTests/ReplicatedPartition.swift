@@ -164,6 +164,7 @@ struct ReplicatedPartition {
         guard let node = nodes[id], node.isUp, let image = node.news.first else { return }
         nodes[id]?.news.removeFirst()
         carryOut(nodes[id]?.replica.assigned(image, at: now) ?? [], of: id)
+        nodes[id]?.replica.secured(epoch: image.leaderEpoch)
     }
 
     /// The controller looks at what it was asked for first.

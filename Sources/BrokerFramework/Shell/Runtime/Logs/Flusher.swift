@@ -37,7 +37,8 @@ package final class Flusher: Sendable {
     /// Whether records wait for a flush that has been under way for so many milliseconds.
     func hangs(_ partition: Partition, for milliseconds: Int64) -> Bool {
         guard let since = pending.withLock({ $0[ObjectIdentifier(partition)]?.since }) else { return false }
-        return world.monotonicMilliseconds - since > milliseconds && partition.unflushedEnd != nil
+        return world.monotonicMilliseconds - since > milliseconds
+            && (partition.unflushedEnd != nil || partition.awaitsEpoch)
     }
 
     private func run(_ partition: Partition, _ key: ObjectIdentifier) {
@@ -48,11 +49,14 @@ package final class Flusher: Sendable {
                 return end
             }
             guard end > 0 else { return }
+            let epoch = partition.awaitsEpoch ? partition.log.latestEpoch : nil
             var succeeded = true
             let begun = world.monotonicNanoseconds()
             do { _ = try partition.log.flush(upTo: end, now: world.wallTime()) } catch { succeeded = false }
             durations.record(nanoseconds: UInt64(clamping: world.monotonicNanoseconds() - begun))
             partition.flushed(to: end, succeeded: succeeded)
+            // Also where it found no room: only what is committed can be deleted to make some.
+            if let epoch, partition.log.failure == nil { partition.secured(epoch: epoch) }
             if succeeded { try? partition.log.removeOldSnapshots() }
         }
     }
