@@ -145,3 +145,14 @@ def test_what_a_leader_in_between_wrote_alone_does_not_replace_what_was_committe
     start_together([cluster[2], cluster[3]])
     cluster[1].start()
     assert end(cluster, topic, {1, 2, 3}) == 2
+
+
+def test_a_compacted_replica_that_is_moved_off_a_stopped_broker_and_back_is_copied_anew(cluster):
+    topic = create(cluster, [1, 2], {"cleanup.policy": "compact", "min.insync.replicas": 1})
+    put(cluster[1], topic, b"value", b"key")
+    cluster[2].stop()
+    lead(cluster, topic, [1])
+    lead(cluster, topic, [1, 2])
+    cluster[2].start()
+    assert end(cluster, topic, {1, 2}) == 1
+    assert list(cluster[2].data.glob(f"{topic}-0.*-delete"))

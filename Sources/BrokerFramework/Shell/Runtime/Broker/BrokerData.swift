@@ -120,7 +120,9 @@ struct BrokerData: Sendable {
     /// Brings the logs in order. Answers the partitions that may have lost records which clients have seen.
     func recover(_ basis: BrokerBasis, progress: StartProgress) async -> [RecoveredLog] {
         let image = metadata.image
-        return await storages.start(image, workers: basis.threads.workers, progress: progress) { [config] topic in
+        return await storages.start(image, workers: basis.threads.workers, progress: progress) { [partitions] topic in
+            partitions.settings(of: topic).plugins.rewritesRecords
+        } configuration: { [config] topic in
             TopicConfig(topic: topic.name, image: image, config: basis.config).logConfiguration(
                 producerExpirationMilliseconds: config.current.long("producer.id.expiration.ms"))
         }

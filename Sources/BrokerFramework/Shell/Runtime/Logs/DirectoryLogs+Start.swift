@@ -49,6 +49,22 @@ extension DirectoryLogs {
         if !strays.isEmpty { try? directory.storage.synchronizeDirectory("") }
     }
 
+    /// Lets go of the compacted logs that are being moved here, where another replica has everything. They may be left from before a move
+    /// away, and nobody kept tombstones and markers for them since. May block.
+    func deleteReturning(_ image: MetadataImage, to broker: NodeID, isCompacted: (TopicImage) -> Bool) {
+        for topic in image.topics.all {
+            let returning = topic.partitions.indices.filter { number in
+                let partition = topic.partitions[number]
+                guard partition.addingReplicas.contains(broker) else { return false }
+                // An election may go by the end that it has told since it was added.
+                if partition.fallenReplicas.contains(where: { $0.id == broker }) { return false }
+                let countedOn = partition.isr + partition.eligibleLeaderReplicas
+                return !countedOn.isEmpty && !countedOn.contains(broker)
+            }
+            if !returning.isEmpty, isCompacted(topic) { delete(topic, only: returning.map { PartitionIndex($0) }) }
+        }
+    }
+
     /// Recovers every log, if the directory was not left in order; otherwise looks at the ends of those that have other replicas, which
     /// would go by them. Answers the logs that may lack records.
     ///

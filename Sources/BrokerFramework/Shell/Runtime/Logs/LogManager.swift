@@ -197,10 +197,11 @@ package final class LogManager: Sendable {
     ///
     /// - Returns: the logs that may have lost records which clients have seen.
     package func start(
-        _ image: MetadataImage, workers: Workers, progress: StartProgress,
+        _ image: MetadataImage, workers: Workers, progress: StartProgress, isCompacted: @Sendable (TopicImage) -> Bool,
         configuration: @escaping @Sendable (TopicImage) -> LogConfiguration
     ) async -> [RecoveredLog] {
         main.sweep(image) { self.chosen(by: $0) == nil && self.isReplica($1) }
+        main.deleteReturning(image, to: owner.nodeID, isCompacted: isCompacted)
         let known = image.brokers[owner.nodeID]
         let isCurrent =
             known?.epoch == main.opened.vouchedEpoch
@@ -213,6 +214,7 @@ package final class LogManager: Sendable {
             guard let name, let logs = try? logs(in: name) else { continue }
             let isPersistent = choice.providers.isPersistent(name) != false
             if isPersistent {
+                logs.deleteReturning(image, to: owner.nodeID, isCompacted: isCompacted)
                 lost += await logs.recover(
                     image, of: owner.nodeID, isCurrent: isCurrent, threads: logs.threads ?? workers, progress: progress,
                     configuration: configuration)
