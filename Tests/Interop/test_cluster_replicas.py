@@ -156,3 +156,19 @@ def test_a_compacted_replica_that_is_moved_off_a_stopped_broker_and_back_is_copi
     cluster[2].start()
     assert end(cluster, topic, {1, 2}) == 1
     assert list(cluster[2].data.glob(f"{topic}-0.*-delete"))
+
+
+def test_an_emptied_log_copies_what_an_uncleanly_elected_leader_has_written_below_its_start(cluster):
+    topic = create(cluster, [1, 2], {"min.insync.replicas": 1, "unclean.leader.election.enable": "true"})
+    put(cluster[1], topic, b"of both")
+    cluster[2].stop()
+    put(cluster[1], topic, b"of one")
+    with cluster[1].connect() as wire:
+        wire.call(DELETE_RECORDS, 2, topics=[{"name": topic, "partitions": [{"index": 0, "offset": 2}]}])
+    cluster[1].stop()
+    cluster[2].start()
+    put(cluster[2], topic, b"below")
+    put(cluster[2], topic, b"above")
+    cluster[1].start()
+    end(cluster, topic, {1, 2})
+    assert any(b"below" in file.read_bytes() for file in cluster[1].data.glob(f"{topic}-0/*.log"))

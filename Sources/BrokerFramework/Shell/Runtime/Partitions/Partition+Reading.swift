@@ -38,6 +38,8 @@ extension Partition {
                 for: wanted.follower == nil || wanted.currentLeaderEpoch < 0
                     ? wanted.lastFetchedEpoch : min(wanted.lastFetchedEpoch, wanted.currentLeaderEpoch))
             guard end.epoch >= 0, end.endOffset >= 0 else {
+                // The log is about to hear of this leader's epoch: no reason for a follower to begin anew.
+                if wanted.follower != nil, wanted.currentLeaderEpoch >= 0 { throw PartitionError(.unknownLeaderEpoch) }
                 throw PartitionError(.offsetOutOfRange, "The epoch \(wanted.lastFetchedEpoch) is not in this log.")
             }
             if end.epoch < wanted.lastFetchedEpoch || end.endOffset < wanted.offset {

@@ -48,9 +48,7 @@ extension Partition {
             ($0.replica.partition.leaderEpoch, $0.isGone, $0.formerStarts.first)
         }
         guard !isGone, log.failure == nil else { return nil }
-        var end = log.end(at: log.logEndOffset)
-        // Without a record there is nothing to be cut.
-        if end.offset == log.logStartOffset { end.epoch = -1 }
+        let end = log.end(at: log.logEndOffset)
         return FollowedEnd(log: end, leaderEpoch: epoch, logStartOffset: start ?? log.logStartOffset)
     }
 
@@ -100,6 +98,8 @@ extension Partition {
             let own = log.endOffset(for: epoch)
             let effects = tell { $0.diverged(leaders: (epoch, end), own: (own.epoch, own.endOffset)) }
             for case .truncate(let offset) in effects { try truncate(to: offset) }
+            // Where there was nothing to cut, the same question would get the same answer for ever.
+            if log.logEndOffset == asked.log.offset { log.replaceEpochIfEmpty(with: epoch) }
         }
     }
 
