@@ -82,7 +82,7 @@ BUGS = [
      "hasServed ? life.brokerEpoch : nil",
      "BUG ? data.metadata.image.brokers[basis.config.nodeID]?.epoch : hasServed ? life.brokerEpoch : nil", "cluster"),
     ("a former leader's answer is carried out", f"{RUNTIME}/Replication/Partition+Following.swift",
-     "if let asked, asked", "if let asked, !BUG, asked", "cluster"),
+     "if asked.leaderEpoch", "if !BUG, asked.leaderEpoch", "cluster"),
     ("an EndTxn that is repeated is refused", TRANSACTIONS, "                    isSame\n", "                    isSame && !BUG\n", "cluster"),
     ("a new follower cuts its log at its high watermark (before KIP-101)", f"{RUNTIME}/Replication/ReplicaManager+Following.swift",
      "let made = try makePartition(key, topic, image)",

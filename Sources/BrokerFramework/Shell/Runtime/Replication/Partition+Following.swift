@@ -48,7 +48,8 @@ extension Partition {
             ($0.replica.partition.leaderEpoch, $0.isGone, $0.formerStarts.first)
         }
         guard !isGone, log.failure == nil else { return nil }
-        let end = log.end(at: log.logEndOffset)
+        // One with a gap must not count as having anything. It asks out of range, which only a leader that is there tells it.
+        let end: LogEnd = log.gap != nil && !isInSync ? .unknown : log.end(at: log.logEndOffset)
         return FollowedEnd(log: end, leaderEpoch: epoch, logStartOffset: start ?? log.logStartOffset)
     }
 
@@ -103,10 +104,9 @@ extension Partition {
         }
     }
 
-    /// After a crash something may be missing in the middle: the leader has it, and all that comes behind. May block.
-    func mendGap() throws(LogError) {
-        guard log.gap != nil else { return }
-        _ = try whileFollowing { () throws(LogError) in
+    /// After a crash something may be missing in the middle: the leader that has answered has it, and all that comes behind. May block.
+    func mendGap(askedAt asked: FollowedEnd) throws(LogError) {
+        _ = try whileFollowing(from: asked) { () throws(LogError) in
             guard let gap = log.gap else { return }
             try truncate(to: gap)
             log.settleGap()
@@ -139,12 +139,12 @@ extension Partition {
     ///
     /// - Parameter asked: what a leader was told whose answer is carried out. It says nothing of a log that has another leader by
     ///   now, or another end.
-    private func whileFollowing<Answer>(from asked: FollowedEnd? = nil, _ body: () throws(LogError) -> Answer)
+    private func whileFollowing<Answer>(from asked: FollowedEnd, _ body: () throws(LogError) -> Answer)
         throws(LogError) -> Answer?
     {
         try following.withLock { _ throws(LogError) in
             guard let now = followedEnd else { return nil }
-            if let asked, asked.leaderEpoch != now.leaderEpoch || asked.log.offset != now.log.offset { return nil }
+            if asked.leaderEpoch != now.leaderEpoch || asked.log.offset != now.log.offset { return nil }
             return try body()
         }
     }

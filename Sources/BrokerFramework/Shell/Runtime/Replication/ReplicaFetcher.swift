@@ -299,6 +299,7 @@ final class ReplicaFetcher: Sendable {
                     if mustFlush { state.unflushed.insert(key) }
                 }
                 throttle(partition, key, answer.records?.buffer?.readableBytes ?? 0)
+            case .offsetOutOfRange where asked.log == .unknown: try partition.mendGap(askedAt: asked)
             case .offsetOutOfRange: findStart(of: partition, key, asked)
             default: backOff(key)
             }

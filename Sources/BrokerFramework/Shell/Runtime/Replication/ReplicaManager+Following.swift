@@ -126,9 +126,6 @@ extension ReplicaManager {
             configure(partition, topic)
         }
         partition.follow(image)
-        if !image.isr.contains(nodeID) {
-            do throws(LogError) { try partition.mendGap() } catch { throw PartitionError(error) }
-        }
         // What was published meanwhile found nothing to change: whoever leads has been told after this.
         guard let newest = metadata.image.topics.partition(key.partition, of: key.topic), isFollowed(newest) else {
             endFollowing(key)
