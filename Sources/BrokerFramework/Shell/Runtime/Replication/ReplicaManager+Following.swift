@@ -72,11 +72,20 @@ extension ReplicaManager {
         for (number, partition) in topic.partitions.enumerated() where !isFollowed(partition) {
             endFollowing(Key(topic: topic.id, partition: PartitionIndex(number)))
         }
-        guard topic.partitions.contains(where: isFollowed) else { return }
-        // Their logs are opened.
+        if topic.partitions.contains(where: isFollowed) { keepCopiesSoon(of: topic.id) }
+    }
+
+    /// On a worker, since logs are opened.
+    private func keepCopiesSoon(of topic: TopicID) {
         workers.run { [self] in
-            if let newest = metadata.image.topics[topic.id] { copy(newest) }
+            if let newest = metadata.image.topics[topic] { copy(newest) }
         }
+    }
+
+    /// Whom this broker is to follow now; nil for nobody.
+    private func source(of key: Key) -> NodeID? {
+        guard let image = metadata.image.topics.partition(key.partition, of: key.topic) else { return nil }
+        return isFollowed(image) ? image.leader : nil
     }
 
     /// Where the logs of a topic end that an election waits to hear of, as far as they can be opened. May block.
@@ -127,11 +136,13 @@ extension ReplicaManager {
         }
         partition.follow(image)
         // What was published meanwhile found nothing to change: whoever leads has been told after this.
-        guard let newest = metadata.image.topics.partition(key.partition, of: key.topic), isFollowed(newest) else {
+        guard let leader = source(of: key) else {
             endFollowing(key)
             return storages.deleteMoved(metadata.image.topics[key.topic] ?? topic)
         }
-        fetchers.follow(partition, key, from: newest.leader)
+        fetchers.follow(partition, key, from: leader)
+        // That may have taken the place of what a faster thread had told the fetchers.
+        if partition.isGone || source(of: key) != leader { keepCopiesSoon(of: key.topic) }
     }
 
     /// A replica that another broker leads, for consumers that read where it is nearer (KIP-392); nil unless it is in sync.
@@ -168,5 +179,7 @@ extension ReplicaManager {
         // It stays known until then, so that whoever comes meanwhile waits, too.
         partition.leave()
         state.withLock { if $0.followed[key] === partition { $0.followed[key] = nil } }
+        // Who was to follow anew meanwhile has found the one that is gone now.
+        if source(of: key) != nil { keepCopiesSoon(of: key.topic) }
     }
 }
