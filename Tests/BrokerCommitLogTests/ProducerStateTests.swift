@@ -193,6 +193,15 @@ struct ProducerStateTests {
         #expect(log.activeProducers.map(\.producerID) == [2])
     }
 
+    @Test func `truncation does not make a producer as old as its records`() throws {
+        let log = try open(MemoryStorageBackend(), smallSegments { $0.producerExpirationMilliseconds = 100 })
+        try log.append(idempotent(0, producer: 1), now: 5000)
+        try log.append(idempotent(0, producer: 2), now: 5000)
+        try log.truncate(to: 1, now: 5000)
+        log.removeExpiredProducers(now: 5099)
+        #expect(log.activeProducers.map(\.producerID) == [1])
+    }
+
     @Test func `truncation takes producers back to what the log still says`() throws {
         let log = try open(CrashStorage())
         for sequence in 0..<30 { try log.append(idempotent(Int32(sequence), transactional: true)) }

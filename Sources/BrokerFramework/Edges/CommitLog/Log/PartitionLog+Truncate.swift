@@ -23,7 +23,7 @@ extension PartitionLog {
                 try restart(at: offset, now: now)
                 return offset
             }
-            return try flusher.withLock { _ throws(LogError) in try cut(to: offset) }
+            return try flusher.withLock { _ throws(LogError) in try cut(to: offset, now: now) }
         }
     }
 
@@ -71,7 +71,7 @@ extension PartitionLog {
 
     // MARK: Cutting
 
-    private func cut(to offset: Offset) throws(LogError) -> Offset {
+    private func cut(to offset: Offset, now: Timestamp) throws(LogError) -> Offset {
         let (index, bases) = state.withLock { state in
             (state.segmentIndex(for: offset), state.sealed.map(\.baseOffset) + [state.active.baseOffset])
         }
@@ -98,7 +98,7 @@ extension PartitionLog {
 
         var segment = try rebuildTail(of: kept, file: file, to: position)
         let end = segment.nextOffset
-        let producers = try replay(upTo: end, segments: bases[..<index], tail: segment, file: file)
+        let producers = try replay(upTo: end, segments: bases[..<index], tail: segment, file: file, now: now)
         let stale = state.withLock { state -> [Offset] in
             state.generation += 1
             state.sealed.removeSubrange(index...)
@@ -186,7 +186,7 @@ extension PartitionLog {
 
     /// The producers as of `end`: from the newest snapshot that is usable, and the batches after it.
     private func replay(
-        upTo end: Offset, segments: ArraySlice<Offset>, tail: Segment, file: any StorageFile
+        upTo end: Offset, segments: ArraySlice<Offset>, tail: Segment, file: any StorageFile, now: Timestamp
     ) throws(LogError) -> ProducerStateTable {
         let (snapshots, pending, configuration, directory, known) = state.withLock { state in
             (state.snapshots, state.pendingSnapshots, state.configuration, state.directory, state.sealed)
@@ -197,7 +197,7 @@ extension PartitionLog {
         }
         if tail.size > 0 { sources.append((tail, file)) }
         do {
-            return try ProducerReplay(files: files, configuration: configuration).run(
+            return try ProducerReplay(files: files, configuration: configuration, now: now).run(
                 fromSnapshotUpTo: end, snapshots: snapshots, pending: pending, segments: sources
             ).producers
         } catch { throw readFailure(error, at: end) }

@@ -113,6 +113,7 @@ extension DirectoryLogs {
         guard let lost = log.recovery.damage.last?.offsets, lost.upperBound == log.logEndOffset else { return }
         // A failure takes the log offline.
         _ = try? log.truncate(to: lost.lowerBound, now: world.wallTime())
+        truncated(log, to: log.logEndOffset)
         needCheckpoint()
     }
 

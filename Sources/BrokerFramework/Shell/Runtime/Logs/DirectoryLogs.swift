@@ -286,6 +286,14 @@ package final class DirectoryLogs: Sendable {
         }
     }
 
+    /// A log was cut: no policy has judged what it gets from there on.
+    func truncated(_ log: PartitionLog, to end: Offset) {
+        state.withLock { state in
+            guard let entry = state.entries[log.partition], entry.log === log else { return }
+            state.entries[log.partition]?.cleaned = entry.cleaned.mapValues { min($0, end) }
+        }
+    }
+
     /// Forgets how far policies have judged a topic's logs, except for these, which have not changed. The checkpoints do not know
     /// yet: see ``checkpointIfNeeded()``.
     package func judgeAnew(_ topic: TopicImage, exceptBy unchanged: Set<String> = []) {
