@@ -9,7 +9,7 @@ import Testing
         var replica = PartitionReplica(
             id: 1, partition: partition, logEnd: 0, highWatermark: 0, minInSyncReplicas: minInSyncReplicas,
             maximumLag: 100)
-        _ = replica.assigned(partition, at: 0)
+        replica.assigned(partition, at: 0)
         return replica
     }
 
@@ -49,12 +49,12 @@ import Testing
         var partition = replica.partition
         partition.isr = [1, 3]
         partition.partitionEpoch = 1
-        _ = replica.assigned(partition, at: 2)
+        replica.assigned(partition, at: 2)
         #expect(replica.readable(from: 4).map(\.id) == [1, 3])
         partition.leader = 3
         partition.leaderEpoch = 1
         partition.partitionEpoch = 2
-        _ = replica.assigned(partition, at: 3)
+        replica.assigned(partition, at: 3)
         #expect(replica.readable(from: 4).isEmpty)
     }
 
@@ -68,7 +68,7 @@ import Testing
         var partition = replica.partition
         partition.isr = [1]
         partition.partitionEpoch = 1
-        _ = replica.assigned(partition, at: 103)
+        replica.assigned(partition, at: 103)
         #expect(replica.highWatermark == 5)
     }
 
@@ -78,7 +78,7 @@ import Testing
         var partition = replica.partition
         partition.isr = [1, 3]
         partition.partitionEpoch = 1
-        _ = replica.assigned(partition, at: 2)
+        replica.assigned(partition, at: 2)
         replica.reachable([1, 3])
         #expect(replica.fetched(by: 2, from: 0, at: 2).isEmpty, "it cannot be in sync again")
         replica.appended(to: 5)
@@ -93,7 +93,7 @@ import Testing
         var replica = replica([1, 2])
         var partition = replica.partition
         (partition.isr, partition.partitionEpoch) = ([1], 1)
-        _ = replica.assigned(partition, at: 0)
+        replica.assigned(partition, at: 0)
         #expect(replica.fetched(by: 2, from: 0, at: 1) == [.alterISR([1, 2], partitionEpoch: 1)])
         replica.appended(to: 5)
         _ = replica.passed(to: 1000)
@@ -108,7 +108,7 @@ import Testing
         replica.appended(to: 5)
         var partition = replica.partition
         (partition.leader, partition.leaderEpoch, partition.partitionEpoch) = (1, 2, 2)
-        _ = replica.assigned(partition, at: 0)
+        replica.assigned(partition, at: 0)
         _ = replica.fetched(by: 2, from: 5, at: 1)
         replica.secured(epoch: 1)
         #expect(replica.highWatermark == 0)
@@ -121,7 +121,7 @@ import Testing
         var partition = replica.partition
         partition.isr = [1]
         partition.partitionEpoch = 1
-        _ = replica.assigned(partition, at: 0)
+        replica.assigned(partition, at: 0)
         replica.appended(to: 1)
         #expect(replica.highWatermark == 0 && !replica.hasEnoughInSync)
     }
@@ -131,7 +131,7 @@ import Testing
         var partition = replica.partition
         partition.isr = [1]
         partition.partitionEpoch = 1
-        _ = replica.assigned(partition, at: 0)
+        replica.assigned(partition, at: 0)
         var effects: [PartitionReplica.Effect] = []
         for round in 1...3 {
             // It always has what there was when it last asked.

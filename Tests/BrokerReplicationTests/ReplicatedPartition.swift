@@ -163,7 +163,7 @@ struct ReplicatedPartition {
     mutating func hear(_ id: NodeID) {
         guard let node = nodes[id], node.isUp, let image = node.news.first else { return }
         nodes[id]?.news.removeFirst()
-        carryOut(nodes[id]?.replica.assigned(image, at: now) ?? [], of: id)
+        nodes[id]?.replica.assigned(image, at: now)
         nodes[id]?.replica.secured(epoch: image.leaderEpoch)
     }
 

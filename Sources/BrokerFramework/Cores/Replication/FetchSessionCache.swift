@@ -60,7 +60,7 @@ package struct FetchSessionCache<Session: Sendable>: Sendable {
     /// - Parameter now: monotonic milliseconds.
     package mutating func admit(
         size: Int, isPrivileged: Bool, now: Int64, generator: inout some RandomNumberGenerator,
-        make: (Int32) -> Session
+        make: () -> Session
     ) -> Int32 {
         guard size > 0, slots > 0, size <= partitionLimit else { return 0 }
         while entries.count >= slots || partitionCount + size > partitionLimit {
@@ -69,7 +69,7 @@ package struct FetchSessionCache<Session: Sendable>: Sendable {
         }
         var id: Int32 = 0
         while id == 0 || entries[id] != nil { id = Int32(truncatingIfNeeded: generator.next() & 0x7FFF_FFFF) }
-        entries[id] = Entry(session: make(id), size: size, isPrivileged: isPrivileged, lastUsed: now, created: now)
+        entries[id] = Entry(session: make(), size: size, isPrivileged: isPrivileged, lastUsed: now, created: now)
         partitionCount += size
         return id
     }

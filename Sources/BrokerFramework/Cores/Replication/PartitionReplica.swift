@@ -113,20 +113,20 @@ package struct PartitionReplica: Sendable {
     }
 
     /// The controller says who leads, and who is in sync. What is older than what is known is passed over.
-    package mutating func assigned(_ partition: PartitionImage, at now: Int64) -> [Effect] {
+    package mutating func assigned(_ partition: PartitionImage, at now: Int64) {
         let isFirst = role == .offline
-        guard isFirst || partition.partitionEpoch >= self.partition.partitionEpoch else { return [] }
+        guard isFirst || partition.partitionEpoch >= self.partition.partitionEpoch else { return }
         let isNewEpoch = isFirst || partition.leaderEpoch != self.partition.leaderEpoch
         if partition.partitionEpoch != self.partition.partitionEpoch { proposedISR = nil }
         self.partition = partition
         guard partition.leader != -1, partition.replicas.contains(id) else {
             role = .offline
-            return []
+            return
         }
         guard partition.leader == id else {
             role = .follower
             followers = []
-            return []
+            return
         }
         if isNewEpoch || role != .leader {
             epochStart = logEnd
@@ -141,7 +141,6 @@ package struct PartitionReplica: Sendable {
                 ?? FollowerProgress(id: replica, caughtUpAt: partition.isr.contains(replica) ? now : .min / 2)
         }
         advance()
-        return []
     }
 
     /// The controller has refused what it was asked for in that epoch. Not to be told where it may have done it: whoever it

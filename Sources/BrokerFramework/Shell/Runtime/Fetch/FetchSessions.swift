@@ -124,7 +124,6 @@ package final class FetchSessions: Sendable {
             let id = state.cache.admit(
                 size: requests.count, isPrivileged: isPrivileged, now: now, generator: &generator
             ) {
-                _ in
                 let entry = Entry(FetchSession(usesTopicIDs: usesTopicIDs, requests: requests))
                 made = entry
                 return entry

@@ -137,7 +137,7 @@ package final class Partition: Sendable {
             if !isr.allSatisfy(image.isr.contains) { state.traffic.isrShrinks &+= 1 }
             if !image.isr.allSatisfy(isr.contains) { state.traffic.isrExpansions &+= 1 }
         }
-        _ = tell { $0.assigned(image, at: world.monotonicMilliseconds) }
+        tell { $0.assigned(image, at: world.monotonicMilliseconds) }
         guard image.leaderEpoch != before else { return }
         noteEpoch()
         for waiter in state.withLock({ Array($0.waiters.values) }) { waiter.disturbed() }
@@ -145,7 +145,7 @@ package final class Partition: Sendable {
 
     /// Follows what the metadata says of the partition, which another broker leads.
     func follow(_ image: PartitionImage) {
-        following.withLock { _ in _ = tell { $0.assigned(image, at: world.monotonicMilliseconds) } }
+        following.withLock { _ in tell { $0.assigned(image, at: world.monotonicMilliseconds) } }
     }
 
     /// Lets the log know where this leader's records begin, also if there never are any: consumers ask for it.
