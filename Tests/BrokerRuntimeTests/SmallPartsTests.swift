@@ -60,18 +60,14 @@ struct FetchWaiterTests {
         #expect(fixture.wakes.value == 0, "never inside the append")
         #expect(fixture.count() == 1)
         fixture.waiter.appended(100)
-        fixture.waiter.expired()
-        fixture.waiter.disturbed()
+        fixture.waiter.wakeNow()
         #expect(fixture.count() == 1)
     }
 
     @Test func `time and changes wake a fetch at once`() {
         let expired = Fixture(missing: 10)
-        expired.waiter.expired()
+        expired.waiter.wakeNow()
         #expect(expired.count() == 1 && !expired.waiter.isAbandoned)
-        let disturbed = Fixture(missing: 10)
-        disturbed.waiter.disturbed()
-        #expect(disturbed.count() == 1)
     }
 
     @Test func `an abandoned fetch wakes to let go, and knows it`() {

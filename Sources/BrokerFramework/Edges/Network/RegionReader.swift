@@ -1,4 +1,3 @@
-import BrokerCLibrary
 import NIOCore
 
 /// Reads ranges of files for a connection that encrypts, and so cannot leave them to sendfile: piece by piece, as the client takes
@@ -72,17 +71,8 @@ final class RegionReader: ChannelDuplexHandler {
     /// The next bytes of a range; nil if they are not there. May block if they are not cached, as sendfile does.
     private static func piece(of region: FileRegion) -> ByteBuffer? {
         let count = min(region.readableBytes, pieceByteCount)
-        var bytes = ByteBufferAllocator().buffer(capacity: count)
-        while bytes.readableBytes < count {
-            let (missing, place) = (count - bytes.readableBytes, region.readerIndex + bytes.readableBytes)
-            let readCount = bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: missing) { memory in
-                let result = try? region.fileHandle.withUnsafeFileDescriptor {
-                    pread($0, memory.baseAddress, missing, off_t(place))
-                }
-                return max(0, result ?? 0)
-            }
-            if readCount == 0 { return nil }
+        return try? region.fileHandle.withUnsafeFileDescriptor { descriptor -> ByteBuffer? in
+            ByteBuffer.contents(of: descriptor, at: Int64(region.readerIndex), count: count)
         }
-        return bytes
     }
 }

@@ -115,12 +115,6 @@ extension Broker {
         round.ask(for: ()) { () throws(PartitionError) in (work, try parts.data.partitions.place(of: topic, number)) }
         round.finish(parts.data.partitions.timers) { continuation.resume(returning: $0.result) }
     }
-
-    private struct OneAnswer<Work: PartitionWork>: PartitionAnswers {
-        var result: Result<Work.Answer, PartitionError> = .failure(.stuck)
-
-        mutating func note(_ result: Result<Work.Answer, PartitionError>, at position: Void) { self.result = result }
-    }
 }
 
 extension AppendedBatch {

@@ -124,7 +124,7 @@ struct BrokerAssembly {
             }
         }
         shutdown.add { renewal.cancel() }
-        let periodicTasks = PeriodicTasks(basis, data, quorum.controller)
+        let periodicTasks = PeriodicTasks(basis, data, quorum.inSync)
         periodicTasks.start()
         shutdown.add { periodicTasks.stop() }
         tell(operations, of: basis, data, quorum, clients)

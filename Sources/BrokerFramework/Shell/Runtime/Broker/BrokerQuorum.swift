@@ -15,6 +15,7 @@ struct BrokerQuorum: Sendable {
     let controller: ControllerDriver
     let log: PartitionLog
     let policyReview: TopicPolicyReview
+    let inSync: InSyncReplicas
     private let peers: NetworkPeers
     private let channel: ControllerChannel
 
@@ -74,6 +75,7 @@ struct BrokerQuorum: Sendable {
             data.watch.whenGone { [weak controller] in controller?.isGone($0) }
             return BrokerQuorum(
                 controller: controller, log: log.log, policyReview: policyReview,
+                inSync: InSyncReplicas(controller: controller, metadata: data.metadata, nodeID: config.nodeID),
                 peers: peers, channel: channel)
         }.get()
     }

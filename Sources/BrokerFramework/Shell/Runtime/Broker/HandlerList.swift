@@ -29,7 +29,7 @@ struct HandlerList {
         table.add(
             FetchHandler(
                 partitions: partitions, sessions: sessions, parked: parked, endpoints: endpoints,
-                inSync: InSyncReplicas(controller: controller, metadata: metadata, nodeID: config.nodeID),
+                inSync: quorum.inSync,
                 selector: data.replicaSelector, maxResponseByteCount: config.int("fetch.max.bytes"),
                 threads: threads.side))
         table.add(ListOffsetsHandler(partitions: partitions))

@@ -21,11 +21,11 @@ final class PeriodicTasks: Sendable {
     /// One round at a time of each kind, however long it takes.
     private let running = Mutex<Set<String>>([])
 
-    init(_ basis: BrokerBasis, _ data: BrokerData, _ controller: ControllerDriver) {
+    init(_ basis: BrokerBasis, _ data: BrokerData, _ inSync: InSyncReplicas) {
         (config, threads, world, logger) = (basis.config, basis.threads, basis.world, basis.logger)
         partitions = data.partitions
         storages = data.storages
-        inSync = InSyncReplicas(controller: controller, metadata: data.metadata, nodeID: config.nodeID)
+        self.inSync = inSync
         flusher = data.flusher
         cleaner = data.cleaner
     }

@@ -30,11 +30,8 @@ package final class DelayedFetch: Identifiable, Sendable {
     /// Bytes were appended to one of the partitions.
     package func appended(_ byteCount: Int) { notice { $0.missing -= byteCount } }
 
-    /// One of the partitions changed in a way that the fetch must be told of.
-    package func disturbed() { notice { $0.missing = 0 } }
-
-    /// Wakes the fetch at once, unless it was woken before.
-    package func expired() { notice { $0.missing = 0 } }
+    /// Wakes the fetch at once, unless it was woken before: its time is over, or a partition has changed.
+    package func wakeNow() { notice { $0.missing = 0 } }
 
     /// There is news that is no record: the fetch is to be answered with what there is.
     func hurry() { notice { ($0.missing, $0.isHurried) = (0, true) } }
@@ -44,7 +41,7 @@ package final class DelayedFetch: Identifiable, Sendable {
     /// The connection has gone: wakes the fetch so that it lets go of everything.
     package func abandon() {
         state.withLock { $0.isAbandoned = true }
-        expired()
+        wakeNow()
     }
 
     /// Whether there is nobody left to answer.

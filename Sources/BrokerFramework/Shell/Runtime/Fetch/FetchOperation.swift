@@ -214,7 +214,7 @@ final class FetchOperation: Sendable {
         let waiter = DelayedFetch(id: handler.parked.nextID(), missing: missing, eventLoop: call.eventLoop) {
             self.inTurn { self.woken() }
         }
-        let timer = handler.timers.schedule(at: deadline) { waiter.expired() }
+        let timer = handler.timers.schedule(at: deadline) { waiter.wakeNow() }
         waiting.withLock {
             $0 = Waiting(waiter: waiter, partitions: partitions.map(\.partition), timer: timer)
         }

@@ -30,7 +30,7 @@ package final class FetchPurgatory: Sendable {
             state.waiters[peer.id, default: [:]][waiter.id] = waiter
             return (state.isStopping, state.waiters[peer.id]?.count ?? 0)
         }
-        if isStopping { waiter.expired() }
+        if isStopping { waiter.wakeNow() }
         return count
     }
 
@@ -52,6 +52,6 @@ package final class FetchPurgatory: Sendable {
             state.isStopping = true
             return state.waiters.values.flatMap(\.values)
         }
-        for waiter in waiters { waiter.expired() }
+        for waiter in waiters { waiter.wakeNow() }
     }
 }

@@ -7,10 +7,7 @@ import Synchronization
 ///
 /// Safe on any thread.
 final class TopicStorages: Sendable {
-    private struct Key: Hashable {
-        var topic: TopicID
-        var partition: PartitionIndex
-    }
+    private typealias Key = ReplicaManager.Key
 
     private let storages: LogManager
     private let isInUse = Atomic(false)

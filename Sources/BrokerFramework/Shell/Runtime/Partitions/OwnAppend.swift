@@ -39,9 +39,3 @@ struct OwnAppend: PartitionWork {
         }
     }
 }
-
-private struct OneAnswer<Work: PartitionWork>: PartitionAnswers {
-    var result = Result<Work.Answer, PartitionError>.failure(.stuck)
-
-    mutating func note(_ result: Result<Work.Answer, PartitionError>, at position: Void) { self.result = result }
-}

@@ -155,7 +155,7 @@ extension Partition {
             }
             return state.isGone
         }
-        if isGone || (isFollower ? log.logEndOffset : highWatermark) != end { waiter.disturbed() }
+        if isGone || (isFollower ? log.logEndOffset : highWatermark) != end { waiter.wakeNow() }
     }
 
     func remove(_ waiter: DelayedFetch) {

@@ -140,7 +140,7 @@ package final class Partition: Sendable {
         tell { $0.assigned(image, at: world.monotonicMilliseconds) }
         guard image.leaderEpoch != before else { return }
         noteEpoch()
-        for waiter in state.withLock({ Array($0.waiters.values) }) { waiter.disturbed() }
+        for waiter in state.withLock({ Array($0.waiters.values) }) { waiter.wakeNow() }
     }
 
     /// Follows what the metadata says of the partition, which another broker leads.
@@ -225,7 +225,7 @@ package final class Partition: Sendable {
             }
         }
         router?.end()
-        for waiter in waiters { waiter.disturbed() }
+        for waiter in waiters { waiter.wakeNow() }
         due.give()
     }
 

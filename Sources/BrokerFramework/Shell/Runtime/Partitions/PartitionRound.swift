@@ -65,6 +65,13 @@ package protocol PartitionAnswers: Sendable {
     mutating func note(_ result: Result<Work.Answer, PartitionError>, at position: Position)
 }
 
+/// The answer of a round that asks one partition.
+struct OneAnswer<Work: PartitionWork>: PartitionAnswers {
+    var result = Result<Work.Answer, PartitionError>.failure(.stuck)
+
+    mutating func note(_ result: Result<Work.Answer, PartitionError>, at position: Void) { self.result = result }
+}
+
 /// Where a partition is in a request that names partitions by topic.
 package struct RequestPosition: Sendable {
     package var topic: Int
