@@ -250,12 +250,13 @@ package struct PartitionReplica: Sendable {
         guard role == .follower else { return [] }
         // Where the leader's epoch is not known here, the next answer tells of an older one.
         let end = own.epoch == leaders.epoch ? min(own.end, leaders.end) : own.end
-        truncated(to: min(end, logEnd))
+        truncated(to: end)
         return [.truncate(to: logEnd)]
     }
 
-    private mutating func truncated(to end: Offset) {
-        logEnd = end
+    /// The log was cut there.
+    package mutating func truncated(to end: Offset) {
+        logEnd = min(logEnd, end)
         flushedEnd = min(flushedEnd, end)
         flushNeededBelow = min(flushNeededBelow, end)
         acknowledgedEnd = min(acknowledgedEnd, end)

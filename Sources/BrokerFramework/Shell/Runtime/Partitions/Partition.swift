@@ -72,7 +72,7 @@ package final class Partition: Sendable {
         self.lane = lane
         self.throttle = throttle
         state = Mutex(State(replica: replica, settings: settings, isSettling: settings.placesNoMore))
-        if settings.placesNoMore { lane.isWanted(true) }
+        if settings.placesNoMore { lane.setWanted(true) }
     }
 
     package var settings: TopicSettings { state.withLock { $0.settings } }
@@ -178,7 +178,7 @@ package final class Partition: Sendable {
             return state.isSettling
         }
         tell { $0.configured(minInSyncReplicas: settings.config.minInSyncReplicas) }
-        lane.isWanted(settings.plugins.seeRecords || logs.threads != nil || isSettling)
+        lane.setWanted(settings.plugins.seeRecords || logs.threads != nil || isSettling)
     }
 
     /// Everything below `end` is on the disk, or could not be brought there.
@@ -277,7 +277,7 @@ package final class Partition: Sendable {
             }
             try waitForRouters()
             if admitted.header.hasProducerID,
-                let answer = try follow(admitted.header, in: log, after: router().intake.log)
+                let answer = try carryOver(admitted.header, in: log, after: router().intake.log)
             {
                 return answer
             }

@@ -378,6 +378,9 @@ package final class ReplicaManager: Sendable {
     /// The partitions that were touched, and those that are copied from others.
     package var all: [Partition] { state.withLock { Array($0.partitions.values) + $0.followed.values } }
 
+    /// The partitions that this broker leads, and that were touched.
+    var led: [Partition] { state.withLock { Array($0.partitions.values) } }
+
     /// The partitions that were touched, and what went in and out of those that are no longer here.
     package var traffic: (partitions: [Partition], departed: Traffic) {
         state.withLock { (Array($0.partitions.values), $0.departed) }
@@ -395,7 +398,7 @@ package final class ReplicaManager: Sendable {
         }
         rehearse(topics.unused, image)
         // By then they know how many replicas must have a record, which those who elect leaders go by.
-        for id in delta.changedTopics { follow(id, image) }
+        for id in delta.changedTopics { topicChanged(id, image) }
         resumeRouting(after: delta, image)
         if delta.brokersChanged { forgetLostFollowers(image) }
     }
@@ -428,7 +431,7 @@ package final class ReplicaManager: Sendable {
         storages.delete(topic)
     }
 
-    private func follow(_ id: TopicID, _ image: MetadataImage) {
+    private func topicChanged(_ id: TopicID, _ image: MetadataImage) {
         guard let topic = image.topics[id] else { return }
         let known = state.withLock { state in
             topic.partitions.indices.compactMap { state.partitions[Key(topic: id, partition: PartitionIndex($0))] }

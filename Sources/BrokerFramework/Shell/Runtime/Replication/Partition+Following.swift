@@ -116,7 +116,7 @@ extension Partition {
     private func truncate(to offset: Offset) throws(LogError) {
         // The batch that holds the offset goes as a whole.
         let end = try log.truncate(to: offset, now: world.wallTime())
-        _ = tell { $0.diverged(leaders: (0, end), own: (0, end)) }
+        tell { $0.truncated(to: end) }
         logs.truncated(log, to: end)
         // What is appended from now on is not durable, though it may lie below the point that the checkpoint has.
         try? logs.checkpoint()

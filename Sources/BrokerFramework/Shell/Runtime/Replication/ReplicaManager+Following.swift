@@ -13,7 +13,9 @@ extension ReplicaManager {
     /// From now on copies what other brokers lead and this one has replicas of. May block.
     package func beginFollowing() {
         isFollowing.store(true, ordering: .releasing)
-        for topic in metadata.image.topics.all where topic.partitions.contains(where: isFollowed) { copy(topic) }
+        for topic in metadata.image.topics.all where topic.partitions.contains(where: isFollowed) {
+            keepCopies(of: topic)
+        }
     }
 
     /// Not ready before its copies have caught up once: whoever restarts one node after the other waits for that.
@@ -78,7 +80,7 @@ extension ReplicaManager {
     /// On a worker, since logs are opened.
     private func keepCopiesSoon(of topic: TopicID) {
         workers.run { [self] in
-            if let newest = metadata.image.topics[topic] { copy(newest) }
+            if let newest = metadata.image.topics[topic] { keepCopies(of: newest) }
         }
     }
 
@@ -105,10 +107,10 @@ extension ReplicaManager {
             defer { state.unopenable = [] }
             return state.unopenable
         }
-        for topic in Set(keys.map(\.topic)).compactMap({ metadata.image.topics[$0] }) { copy(topic) }
+        for topic in Set(keys.map(\.topic)).compactMap({ metadata.image.topics[$0] }) { keepCopies(of: topic) }
     }
 
-    private func copy(_ topic: TopicImage) {
+    private func keepCopies(of topic: TopicImage) {
         for (number, partition) in topic.partitions.enumerated() where isFollowed(partition) {
             let key = Key(topic: topic.id, partition: PartitionIndex(number))
             do throws(PartitionError) { try follow(key, topic, partition) } catch {
@@ -169,7 +171,7 @@ extension ReplicaManager {
     /// Nobody waits for followers whose brokers are gone, though they may have had everything until then.
     func forgetLostFollowers(_ image: MetadataImage) {
         let live = Set(image.liveBrokers.map(\.id))
-        for partition in state.withLock({ Array($0.partitions.values) }) { partition.keepFollowers(live) }
+        for partition in led { partition.keepFollowers(live) }
     }
 
     /// Returns when nothing of another leader's is written to the log any more.

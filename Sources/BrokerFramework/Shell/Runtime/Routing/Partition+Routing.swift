@@ -9,7 +9,7 @@ extension Partition {
     /// Hands over what a client sent to whom it may concern: the topic's partitioner.
     func route(_ admitted: BatchAdmission.Admitted) throws(PartitionError) -> AppendedBatch {
         let router = try router()
-        if let answer = follow(admitted.header, in: router.intake.log, after: log) { return answer }
+        if let answer = carryOver(admitted.header, in: router.intake.log, after: log) { return answer }
         let batch = admitted.bytes
         let taken = try router.intake.append(batch, from: .client)
         // A new batch has got its offset in place; a repeated one has not.
@@ -36,7 +36,7 @@ extension Partition {
             state.isSettling = false
             return state.settings
         }
-        lane.isWanted(settings.plugins.seeRecords || logs.threads != nil)
+        lane.setWanted(settings.plugins.seeRecords || logs.threads != nil)
     }
 
     /// In milliseconds; less than what makes a lane count as stuck.
@@ -44,7 +44,7 @@ extension Partition {
 
     /// Lets an idempotent producer go on in one log where it was in another, since the topic's `partitioner.mode` has changed.
     /// Answers if that other log has the batch.
-    func follow(
+    func carryOver(
         _ header: RecordBatchHeader, in log: PartitionLog, after other: PartitionLog
     ) -> AppendedBatch? {
         guard header.hasProducerID else { return nil }

@@ -458,7 +458,7 @@ final class Router: Sendable {
         if let partitions, let position, position > intake.log.logStartOffset {
             next = Release(
                 position: position,
-                ends: partitions.traffic.partitions.filter { $0.id == topic }.map { ($0, $0.log.logEndOffset) },
+                ends: partitions.led.filter { $0.id == topic }.map { ($0, $0.log.logEndOffset) },
                 since: world.monotonicMilliseconds)
         }
         state.withLock { $0.release = next }

@@ -31,7 +31,7 @@ package final class SideLane: Sendable {
     var isInUse: Bool { inUse.load(ordering: .relaxed) }
 
     /// Whether plug-ins look at records from now on. What is on its way is still appended here.
-    func isWanted(_ isWanted: Bool) {
+    func setWanted(_ isWanted: Bool) {
         state.withLock { state in
             state.isWanted = isWanted
             inUse.store(isWanted || state.isRunning, ordering: .relaxed)
