@@ -274,8 +274,8 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         let partition = slot.log.partition
         let end = partition.log.logEndOffset
         if end == 0 { return replay(slot) }
-        // A decision that this replica alone has must not be carried out: the next leader may decide otherwise.
-        let decided = partition.topic.topic == TopicName.transactionState ? end : 0
+        // A decision that this replica alone has must not be carried out elsewhere: the next leader may decide otherwise.
+        let decided = Shard.Errand.self == Never.self ? 0 : end
         partition.whenAcknowledged(below: decided, by: .all, within: .max) { [self] error in
             workers.run { [self] in error == nil ? replay(slot) : giveUp(slot) }
         }

@@ -1,0 +1,66 @@
+import BrokerCommitLog
+import BrokerCoordinators
+import BrokerModel
+import BrokerPluginAPI
+import BrokerPrimitives
+import BrokerReplication
+import BrokerTestKit
+import BrokerTesting
+import BrokerWire
+import BrokerWorld
+import Logging
+import Synchronization
+import Testing
+
+@testable import BrokerRuntime
+
+/// Coordinators that keep their transactions in the topic `t`, and do everything on the test's thread.
+@Suite(.timeLimit(.minutes(2)))
+struct CoordinatorDriverTests {
+    private let clock = VirtualClock(start: 1_700_000_000_000)
+
+    private func load(
+        _ broker: Broker, perform: @escaping @Sendable (CoordinatorErrand<TransactionShard>) -> Void = { _ in }
+    ) -> TransactionCoordinator {
+        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        let coordinator = TransactionCoordinator(
+            topic: "t", metadata: broker.metadata, nodeID: broker.nodeID, partitions: broker.partitions,
+            workers: Workers(execute: { $0() }), world: clock.world, timers: clock.timers, logger: logger,
+            perform: perform, makeShard: { TransactionShard(settings: .init()) })
+        coordinator.start()
+        return coordinator
+    }
+
+    private func begin(_ id: String, at coordinator: TransactionCoordinator) throws {
+        let request = InitProducerIdRequest(transactionalID: id, transactionTimeoutMs: 60_000)
+        try coordinator.ask(id) { shard, now in shard.begin(request, fresh: 7, CallToken(0), at: now) }
+    }
+
+    @Test func `who loads a decision sends no markers before it is committed`() async throws {
+        let broker = try await TestBroker().start(world: clock.world, timers: clock.timers)
+        try await TestClient(broker).create("t")
+        await broker.settle()
+        let first = load(broker)
+        try begin("x", at: first)
+        let change = TransactionChange(
+            transactionalID: "x", producerID: 7, epoch: 0, partitions: [TopicPartition(topic: "u", partition: 0)],
+            version: 0)
+        try first.ask("x") { shard, now in shard.add(change, CallToken(0), at: now) }
+        let partition = try broker.partitions.leading("t", 0)
+        let end = partition.log.logEndOffset + 1
+        // The next record waits for a flush that nobody has asked for.
+        partition.tell { $0.appended(to: end, mustFlush: true) }
+        let commit = EndTxnRequest(transactionalID: "x", producerID: 7, producerEpoch: 0, committed: true)
+        try first.ask("x") { shard, now in shard.end(commit, version: 3, fresh: 8, CallToken(0), at: now) }
+        first.stop()
+
+        let sent = Mutex(0)
+        let second = load(broker) { _ in sent.withLock { $0 += 1 } }
+        let before = sent.withLock { $0 }
+        partition.flushed(to: end, succeeded: true)
+        let after = sent.withLock { $0 }
+        #expect(before == 0 && after == 1)
+        second.stop()
+        await broker.stop()
+    }
+}
