@@ -63,4 +63,25 @@ struct CoordinatorDriverTests {
         second.stop()
         await broker.stop()
     }
+
+    @Test func `after a write that failed midway a shard knows what its log has`() async throws {
+        let storage = CrashStorage()
+        let broker = try await TestBroker(storage: storage).start(world: clock.world, timers: clock.timers)
+        try await TestClient(broker).create("t", configs: [("max.message.bytes", "200")])
+        let first = load(broker)
+        for number in 0..<100 { try begin("\(number)", at: first) }
+        await broker.settle()
+        storage.inject(.full(from: 5))
+        // All of them expire, which takes a dozen batches.
+        let weeks: Int64 = 2_000_000_000
+        try first.ask("") { shard, now in
+            shard.passed(to: CoordinatorTime(monotonic: now.monotonic + weeks, wall: now.wall + weeks))
+        }
+        storage.inject(nil)
+        let known = try first.ask("") { shard, _ in shard.transactions.count }
+        let loaded = try load(broker).ask("") { shard, _ in shard.transactions.count }
+        #expect(known == loaded)
+        #expect(loaded > 0 && loaded < 100)
+        await broker.stop()
+    }
 }

@@ -147,6 +147,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
 
     /// What is done outside of the slot's lock: answers, waiting for records to be committed, the next deadline.
     private func carryOut(_ followUp: Slot.FollowUp, _ slot: Slot) {
+        if followUp.isTorn { reload(slot) }
         for answer in followUp.answers { answer() }
         for errand in followUp.errands {
             perform(
@@ -308,6 +309,12 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
                 metadata: ["partition": "\(slot.log.partition.topic)", "error": "\(error)"])
             giveUp(slot)
         }
+    }
+
+    /// A shard must not go on with something else than whoever loads its log would know.
+    private func reload(_ slot: Slot) {
+        carryOut(slot.end(with: .coordinatorNotAvailable, at: now), slot)
+        if state.withLock({ $0.isStarted }) { workers.run { self.follow() } }
     }
 
     private func giveUp(_ slot: Slot) {

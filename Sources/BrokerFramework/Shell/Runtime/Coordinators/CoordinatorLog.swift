@@ -14,9 +14,12 @@ struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
     ///
     /// More than one batch may hold goes into several. Each is written whole or not at all.
     ///
-    /// - Parameter transaction: the client in whose transaction they are written, if there is one.
+    /// - Parameters:
+    ///   - transaction: the client in whose transaction they are written, if there is one.
+    ///   - isTorn: set if it throws with some of the batches in the log.
     func append(
-        _ records: [Record], in transaction: TransactionalWriter?, version: (Record) -> Int16, now: Timestamp
+        _ records: [Record], in transaction: TransactionalWriter?, version: (Record) -> Int16, now: Timestamp,
+        isTorn: inout Bool
     ) throws(PartitionError) -> (end: Offset, isAcknowledged: Bool) {
         let limit = partition.settings.config.maxMessageBytes
         let empty =
@@ -27,7 +30,7 @@ struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
             transaction.map { AppendOrigin.transaction($0.verification.map(VerificationGuard.init(token:))) }
             ?? .coordinator
         var builder = empty
-        var appended: (end: Offset, isAcknowledged: Bool) = (0, true)
+        var full: [ByteBuffer] = []
         for record in records {
             let key: ByteBuffer
             let value: ByteBuffer?
@@ -37,12 +40,24 @@ struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
             } catch { throw PartitionError(.unknownServerError, "\(error)") }
             let byteCount = key.readableBytes + (value?.readableBytes ?? 0) + Self.recordOverhead
             if !builder.isEmpty, builder.byteCount + byteCount > limit {
-                appended = try partition.append(builder.build(), from: origin)
+                full.append(builder.build())
                 builder = empty
             }
             builder.append(timestamp: now, key: key, value: value)
         }
-        return builder.isEmpty ? appended : try partition.append(builder.build(), from: origin)
+        if builder.isEmpty { return (0, true) }
+        if full.isEmpty { return try partition.append(builder.build(), from: origin) }
+        full.append(builder.build())
+        // Nothing that a client sends may tear a write.
+        guard full.allSatisfy({ $0.readableBytes <= limit }) else { throw PartitionError(.messageTooLarge) }
+        var appended = try partition.append(full[0], from: origin)
+        do throws(PartitionError) {
+            for batch in full.dropFirst() { appended = try partition.append(batch, from: origin) }
+        } catch {
+            isTorn = true
+            throw error
+        }
+        return appended
     }
 
     /// The most that a record takes beside its key and value.

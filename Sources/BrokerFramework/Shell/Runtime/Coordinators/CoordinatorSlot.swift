@@ -17,6 +17,8 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         var awaited: Offset?
         /// When the shard wants to be told of time, if no timer is set for as early.
         var deadline: Int64?
+        /// Whether the log has a part of a write, of which the shard was told that nothing counts.
+        var isTorn = false
     }
 
     private enum Phase: Equatable {
@@ -171,9 +173,12 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
                         followUp.answers.append { answer(reply) }
                     }
                 case .write(let records, let transaction, let token):
+                    var isTorn = false
                     write(token, &state, &followUp, now) { () throws(PartitionError) in
-                        try log.append(records, in: transaction, version: Shard.valueVersion, now: now.wall)
+                        try log.append(
+                            records, in: transaction, version: Shard.valueVersion, now: now.wall, isTorn: &isTorn)
                     }
+                    if isTorn { followUp.isTorn = true }
                 case .end(let end, let token):
                     write(token, &state, &followUp, now) { () throws(PartitionError) in try log.partition.append(end) }
                 case .perform(let errand): followUp.errands.append(errand)
