@@ -5,11 +5,26 @@ internal import BrokerPrimitives
 package import BrokerWire
 internal import Synchronization
 
-/// The way to the other brokers, for what this one asks of them now and then: one connection to each, which is opened when it is
-/// first needed. Safe on any thread.
+/// The way to the other brokers, for what this one asks of them now and then. Safe on any thread.
+///
+/// Answers come in the order of a connection's requests, and one may wait long for replicas. So requests that are under way together
+/// get a connection each, as far as there are any, and arrive in any order. Connections are opened when they are first needed.
 package final class BrokerChannels: Sendable {
+    private typealias Use = @Sendable (OutboundConnection?) -> Void
+
+    private struct Line {
+        var connection: OutboundConnection?
+        /// Who waits for it to be opened.
+        var waiting: [Use] = []
+        /// The requests that are not answered.
+        var load = 0
+    }
+
+    /// To each broker.
+    private static let lineCount = 16
+
     private struct State {
-        var connections: [NodeID: OutboundConnection] = [:]
+        var lines: [NodeID: [Line]] = [:]
         var isStopped = false
     }
 
@@ -25,18 +40,26 @@ package final class BrokerChannels: Sendable {
         self.configuration = configuration
     }
 
-    package func stop() { state.withLock { $0 = State(isStopped: true) } }
+    package func stop() {
+        state.withLock { $0.isStopped = true }
+        close(sparing: [])
+    }
 
     /// Nobody waits for the answer of a broker that counts as gone: it may stand still, and others lead what it led.
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
-        guard delta.brokersChanged else { return }
-        let live = Set(image.liveBrokers.map(\.id))
-        let gone = state.withLock { state in
-            let gone = state.connections.filter { !live.contains($0.key) }
-            for broker in gone.keys { state.connections[broker] = nil }
-            return gone.values
+        if delta.brokersChanged { close(sparing: Set(image.liveBrokers.map(\.id))) }
+    }
+
+    private func close(sparing live: Set<NodeID>) {
+        let gone = state.withLock { state -> [Line] in
+            let gone = state.lines.filter { !live.contains($0.key) }
+            for (broker, lines) in gone { state.lines[broker] = lines.map { Line(load: $0.load) } }
+            return Array(gone.values.joined())
         }
-        for connection in gone { connection.close() }
+        for line in gone {
+            line.connection?.close()
+            for use in line.waiting { use(nil) }
+        }
     }
 
     /// Sends a request.
@@ -45,25 +68,42 @@ package final class BrokerChannels: Sendable {
     package func ask<Request: WireRequest>(
         _ request: Request, of broker: NodeID, then: @escaping @Sendable (Request.Response?) -> Void
     ) {
-        connect(to: broker) { connection in
-            guard let connection, let version = try? connection.version(of: Request.self) else { return then(nil) }
-            connection.submit(request, version: version) { then(try? $0.get()) }
+        let number = state.withLock { state -> Int in
+            var lines = state.lines.removeValue(forKey: broker) ?? Array(repeating: Line(), count: Self.lineCount)
+            let number = lines.indices.min { lines[$0].load < lines[$1].load } ?? 0
+            lines[number].load += 1
+            state.lines[broker] = lines
+            return number
+        }
+        let finish: @Sendable (Request.Response?) -> Void = { [self] response in
+            state.withLock { $0.lines[broker]?[number].load -= 1 }
+            then(response)
+        }
+        connect(to: broker, line: number) { connection in
+            guard let connection, let version = try? connection.version(of: Request.self) else { return finish(nil) }
+            connection.submit(request, version: version) { finish(try? $0.get()) }
         }
     }
 
-    private func connect(to broker: NodeID, then: @escaping @Sendable (OutboundConnection?) -> Void) {
+    private func connect(to broker: NodeID, line number: Int, then: @escaping Use) {
         guard let endpoint = metadata.image.brokers[broker]?.endpoint(on: listener) else { return then(nil) }
-        if let known = state.withLock({ $0.connections[broker] }), known.isOpen, known.address == endpoint.address {
-            return then(known)
+        let known = state.withLock { $0.lines[broker]?[number].connection }
+        if let known, known.isOpen, known.address == endpoint.address { return then(known) }
+        let isFirst = state.withLock { state -> Bool in
+            state.lines[broker]?[number].waiting.append(then)
+            return state.lines[broker]?[number].waiting.count == 1
         }
+        guard isFirst else { return }
         OutboundConnection.open(host: endpoint.host, port: endpoint.port, configuration: configuration) {
             [self] result in
             let opened = try? result.get()
-            let isStopped = state.withLock { state in
-                if let opened, !state.isStopped { state.connections[broker] = opened }
-                return state.isStopped
+            let (waiting, isStopped) = state.withLock { state -> ([Use], Bool) in
+                let waiting = state.lines[broker]?[number].waiting ?? []
+                state.lines[broker]?[number].waiting = []
+                if let opened, !state.isStopped { state.lines[broker]?[number].connection = opened }
+                return (waiting, state.isStopped)
             }
-            then(isStopped ? nil : opened)
+            for use in waiting { use(isStopped ? nil : opened) }
         }
     }
 }
