@@ -41,6 +41,12 @@ import Testing
         #expect(policy(most: 500).plan(for: log(segments, firstUncleaned: 10)).rewrite == 0..<20)
     }
 
+    @Test func `a segment that nobody writes to is sealed when it has waited too long`() {
+        let idle = log([(100, 100)], now: 1000)
+        #expect(policy(most: 500).plan(for: idle) == CleanupPlan(sealsActive: true))
+        #expect(policy(most: 900).plan(for: idle) == .nothing)
+    }
+
     /// Runs a filter over records as a pass does, and answers what is left.
     private func pass(
         _ records: [Record], _ policy: CompactPolicy, seen: Offset = 0, now: Timestamp = 0, horizon: Timestamp? = nil,

@@ -31,18 +31,24 @@ public struct CompactPolicy: RecordCleanupPolicy, Plugin {
     public var requiresKeys: Bool { true }
 
     public func plan(for log: CleanupLog) -> CleanupPlan {
+        // A segment that nobody writes to any more is never sealed by itself.
+        let isOverdue = log.active.map { log.now - $0.largestTimestamp > configuration.maximumLagMilliseconds }
+        return CleanupPlan(rewrite: due(in: log), sealsActive: isOverdue ?? false)
+    }
+
+    private func due(in log: CleanupLog) -> Range<Offset>? {
         // Without a lag it does not matter what producers' clocks say.
         let lag = configuration.minimumLagMilliseconds
         let old = log.segments.prefix { lag <= 0 || log.now - $0.largestTimestamp >= lag }
         let unseen = old.drop { $0.nextOffset <= log.firstUncleanedOffset }
-        guard let last = unseen.last, let first = unseen.first, let start = old.first else { return .nothing }
+        guard let last = unseen.last, let first = unseen.first, let start = old.first else { return nil }
         let unseenBytes = unseen.reduce(0) { $0 + $1.byteCount }
         let bytes = old.reduce(0) { $0 + $1.byteCount }
         let isDirty = Double(unseenBytes) > configuration.dirtyRatio * Double(bytes)
         guard isDirty || log.now - first.largestTimestamp > configuration.maximumLagMilliseconds else {
-            return .nothing
+            return nil
         }
-        return CleanupPlan(rewrite: start.baseOffset..<last.nextOffset)
+        return start.baseOffset..<last.nextOffset
     }
 
     public func makeFilter(for log: CleanupLog) -> any RecordFilter {
