@@ -18,6 +18,8 @@ struct ClassicConsumer {
     let isCooperative: Bool
     var id = ""
     var instance: String?
+    /// What it gives everybody beside partitions, if it leads.
+    var userData: ByteBuffer?
     private(set) var generation: Int32 = -1
     private(set) var owned: Set<AssignablePartition> = []
     private var step = Step.outside
@@ -100,13 +102,13 @@ struct ClassicConsumer {
         request.generationID = generation
         request.protocolType = answer.protocolType
         request.protocolName = answer.protocolName
-        if answer.leader == id { request.assignments = Self.assign(answer.members, topics["t"] ?? 0, isCooperative) }
+        if answer.leader == id { request.assignments = assign(answer.members, topics["t"] ?? 0) }
         step = .syncing(bench.sync(request, topics.now))
     }
 
     /// Everybody in turn; what somebody has and is to give up is given to nobody yet.
-    private static func assign(
-        _ members: [JoinGroupResponse.JoinGroupResponseMember], _ count: Int, _ isCooperative: Bool
+    private func assign(
+        _ members: [JoinGroupResponse.JoinGroupResponseMember], _ count: Int
     ) -> [SyncGroupRequest.SyncGroupRequestAssignment] {
         var holders: [PartitionIndex: String] = [:]
         for member in members {
@@ -120,7 +122,7 @@ struct ClassicConsumer {
                 Int(number) % members.count == place
                     && (!isCooperative || holders[number].map { $0 == member.memberID } ?? true)
             }
-            var assignment = ConsumerProtocolAssignment()
+            var assignment = ConsumerProtocolAssignment(userData: userData)
             if !numbers.isEmpty { assignment.assignedPartitions = [.init(topic: "t", partitions: numbers)] }
             return .init(
                 memberID: member.memberID,

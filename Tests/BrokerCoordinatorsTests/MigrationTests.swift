@@ -4,6 +4,7 @@ import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerTestKit
 import BrokerWire
+import NIOCore
 import Testing
 
 /// Groups that go from one protocol to the other while they work (KIP-848).
@@ -174,5 +175,17 @@ import Testing
         settle(&crowd, bench, rounds: 500)
         #expect(crowd.owned.reduce(0, +) == 6, "\(crowd.owned)")
         #expect(bench.answeredTwice.isEmpty)
+    }
+
+    @Test(arguments: [false, true])
+    func `a group keeps its protocol where its assignor's data would be missed`(isSticky: Bool) {
+        let bench = GroupBench()
+        var crowd = Crowd(old: [ClassicConsumer(isCooperative: isSticky)])
+        crowd.old[0].userData = ByteBuffer(string: "tasks")
+        settle(&crowd, bench)
+        var newcomer = BenchConsumer(id: "a")
+        bench.heartbeat(&newcomer, topics)
+        let refusal: ErrorCode? = isSticky ? nil : .groupIdNotFound
+        #expect(newcomer.refusal == refusal)
     }
 }

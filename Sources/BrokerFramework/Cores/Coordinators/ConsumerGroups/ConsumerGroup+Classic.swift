@@ -15,7 +15,7 @@ extension ConsumerGroup {
 
     /// The records that make a group of the newer protocol of one of the older. Its members keep what they have.
     ///
-    /// - Throws: if the members are not consumers.
+    /// - Throws: if the members are not consumers, or are assigned more than partitions.
     static func upgrade(
         _ classic: ClassicGroup, _ topics: SubscribableTopics
     ) throws(KafkaError) -> [GroupCoordinatorRecord] {
@@ -39,6 +39,13 @@ extension ConsumerGroup {
                 supportedProtocols: member.protocols.map { .init(name: $0.name, metadata: $0.metadata) })
             (upgraded.epoch, upgraded.previousEpoch) = (classic.generation, classic.generation)
             let assignment = try? ConsumerProtocol.decodeAssignment(member.assignment)
+            // With this assignor librdkafka hands back what the member has said, which it can do without.
+            if let data = assignment?.userData, data.readableBytes > 0, classic.protocolName != "cooperative-sticky" {
+                throw KafkaError(
+                    .groupIdNotFound,
+                    "The assignor of \(id.excerpt) gives its members data that would be lost; use group.protocol=classic."
+                )
+            }
             upgraded.partitions = topics.partitions(
                 (assignment?.assignedPartitions ?? []).map { ($0.topic, $0.partitions) })
             members.append(upgraded)
