@@ -1,6 +1,8 @@
 import BrokerNetwork
 import BrokerTestKit
 import NIOCore
+import NIOPosix
+import Synchronization
 import Testing
 
 @Suite(.timeLimit(.minutes(2)))
@@ -44,6 +46,29 @@ struct ReplyOrderTests {
             let last = await connection.frame()
             #expect(last == ByteBuffer(string: "c"))
         }
+    }
+
+    /// That one may answer another connection, whose next request answers a third, until the stack is used up.
+    @Test func `the next request is not begun on the stack of who answers`() async throws {
+        let events = Mutex<[String]>([])
+        let handler = TestHandler { frame, _, reply in
+            let text = String(buffer: frame)
+            events.withLock { $0.append(text) }
+            guard text == "a" else { return }
+            MultiThreadedEventLoopGroup.currentEventLoop?.execute {
+                reply.send("a")
+                events.withLock { $0.append("answered") }
+            }
+        }
+        try await withServer(handler, .test(maximumUnanswered: 1)) { _, port in
+            var both = framed("a")
+            both.writeImmutableBuffer(framed("b"))
+            let connection = try await RawConnection.open(port: port, sending: both)
+            _ = await handler.requests.first(2)
+            try await connection.close()
+        }
+        let seen = events.withLock { $0 }
+        #expect(seen == ["a", "answered", "b"])
     }
 
     @Test func `closing waits for the answers before it`() async throws {

@@ -146,6 +146,19 @@ struct GroupCoordinatorTests {
         await broker.stop()
     }
 
+    @Test func `the metrics bear whatever number is committed`() async throws {
+        let broker = try await brokers.start(quick.merging(["http.listener": "127.0.0.1:0"]) { $1 })
+        let client = try await TestClient(broker)
+        try await client.create("t")
+        #expect(try await client.produce(producerBatch(1).build(), to: "t").errorCode == .none)
+        _ = try await find(client: client)
+        #expect(try await commit(.min, group: "lowest", client) == .none)
+        #expect(try await commit(.max, group: "highest", client) == .none)
+        let metrics = try await get("/metrics", of: broker)
+        #expect(metrics.contains("\"highest\"") && !metrics.contains("\"lowest\""))
+        await broker.stop()
+    }
+
     /// Allows everything but what concerns other topics than these.
     private struct Allowing: Authorizer {
         var topics: Set<String>

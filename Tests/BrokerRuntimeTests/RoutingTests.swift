@@ -3,13 +3,14 @@ import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
-import BrokerRuntime
 import BrokerTestKit
 import BrokerTesting
 import BrokerWire
 import DefaultPlugins
 import NIOCore
 import Testing
+
+@testable import BrokerRuntime
 
 /// Topics with `partitioner.mode=route`: the partitioner decides, whoever produces.
 struct RoutingTests {
@@ -141,6 +142,17 @@ struct RoutingTests {
         #expect(try await client.produce(producerBatch(1).build(), to: intake).errorCode == .invalidTopicException)
         #expect(try await delete("t") == ErrorCode.none)
         #expect(broker.metadata.image.topics[intake] == nil)
+        await broker.stop()
+    }
+
+    @Test func `an intake has one router, also if a partition that is gone asks for another`() async throws {
+        let broker = try await TestBroker().start()
+        try await TestClient(broker).create("t", partitions: 2, configs: Self.vip)
+        let partition = try broker.partitions.leading("t", 0)
+        let router = try partition.router()
+        partition.leave()
+        let other = try broker.partitions.makeRouter(from: partition)
+        #expect(other === router)
         await broker.stop()
     }
 
