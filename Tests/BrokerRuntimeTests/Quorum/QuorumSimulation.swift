@@ -62,7 +62,11 @@ final class QuorumSimulation: @unchecked Sendable {
     /// The first thing that was wrong.
     private(set) var violation: String?
 
-    init(nodeCount: Int32, seed: UInt64) throws {
+    /// Whom a node asks whose directory names no voters.
+    private var configured = VoterSet([])
+
+    /// - Parameter unaware: a node whose directory names no voters.
+    init(nodeCount: Int32, seed: UInt64, unaware: NodeID? = nil) throws {
         nodes = Array(1...nodeCount)
         random = SplitMix(seed: seed)
         // Some take a time of 0 for never.
@@ -72,9 +76,10 @@ final class QuorumSimulation: @unchecked Sendable {
                 key: ReplicaKey(id: $0, directoryID: id(UInt64($0))),
                 endpoints: [Endpoint(name: "CONTROLLER", host: "node-\($0)", port: 9093)])
         }
+        if unaware != nil { configured = VoterSet(voters) }
         for node in nodes {
             let disk = CrashStorage()
-            try MetadataBootstrap.write(voters: voters, storage: disk, now: 0)
+            try MetadataBootstrap.write(voters: node == unaware ? nil : voters, storage: disk, now: 0)
             try LogDirectory.format(
                 disk, MetaProperties(clusterID: "cluster", nodeID: node, directoryID: id(UInt64(node))))
             disks[node] = disk
@@ -108,7 +113,7 @@ final class QuorumSimulation: @unchecked Sendable {
         let logger = Logger(label: "quorum") { _ in SwiftLogNoOpLogHandler() }
         let quorum = try QuorumDriver(
             directory: opened.directory, log: log, clusterID: "cluster",
-            local: ReplicaKey(id: node, directoryID: id(UInt64(node))), voters: VoterSet([]),
+            local: ReplicaKey(id: node, directoryID: id(UInt64(node))), voters: configured,
             configuration: RaftConfiguration(),
             snapshotPolicy: .init(byteCountBetween: 2000, intervalMilliseconds: 0, retentionByteCount: 6000),
             peers: nodes.count == 1 ? nil : life, world: world)

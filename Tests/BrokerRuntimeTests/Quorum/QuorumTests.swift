@@ -2,9 +2,10 @@ import BrokerCommitLog
 import BrokerConsensus
 import BrokerModel
 import BrokerPluginAPI
-import BrokerRuntime
 import BrokerTestKit
 import Testing
+
+@testable import BrokerRuntime
 
 struct QuorumTests {
     @Test func `a new cluster begins with its metadata version, once`() throws {
@@ -26,6 +27,24 @@ struct QuorumTests {
         }
         simulation.addTopic(1)
         #expect(simulation.run(seconds: 1) { simulation.acknowledged.count == 1 })
+    }
+
+    @Test func `a node that has learned the voters from the log keeps them in its snapshots`() throws {
+        let simulation = try QuorumSimulation(nodeCount: 3, seed: 1, unaware: 3)
+        for node: NodeID in [1, 2] { try simulation.start(node) }
+        #expect(simulation.run(seconds: 30) { simulation.active != nil })
+        try simulation.start(3)
+        _ = simulation.run(seconds: 20) {
+            if let active = simulation.active { simulation.addTopic(active) }
+            return false
+        }
+        #expect(simulation.lives[3]?.controller?.kraftVersion == 1)
+        simulation.kill(3, cutsPower: false)
+        var voters: VoterSet?
+        try simulation.start(3) { log in
+            if let newest = try log.snapshots.list().last { voters = try log.snapshots.voters(in: newest) }
+        }
+        #expect(voters?.ids == [1, 2, 3])
     }
 
     /// For a minute nodes end, disks fail and messages get lost; then all is well, and work must get done.
