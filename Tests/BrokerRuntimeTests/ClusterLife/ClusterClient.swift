@@ -53,8 +53,11 @@ final class ClusterClient {
                 waiting.value = nil
                 continuation?.resume(returning: value)
             }
-            _ = life.clock.timers.schedule(afterMilliseconds: milliseconds) { end(nil) }
-            begin(end)
+            let timer = life.clock.timers.schedule(afterMilliseconds: milliseconds) { end(nil) }
+            begin { value in
+                timer.cancel()
+                end(value)
+            }
         }
     }
 

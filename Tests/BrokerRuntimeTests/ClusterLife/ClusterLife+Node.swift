@@ -35,4 +35,11 @@ extension ClusterLife {
         }
     }
 
+    static let settings = [
+        "log.dirs": "memory", "http.listener": "off", "offsets.topic.num.partitions": "1",
+        "transaction.state.log.num.partitions": "1",
+        "log.flush.offset.checkpoint.interval.ms": "10000", "metadata.log.segment.ms": "6000",
+        "metadata.log.max.record.bytes.between.snapshots": "4000", "metadata.max.retention.bytes": "6000",
+        "min.insync.replicas": "2", "connections.max.idle.ms": "-1", "replica.lag.time.max.ms": "10000",
+    ]
 }

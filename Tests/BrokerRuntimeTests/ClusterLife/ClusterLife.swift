@@ -400,6 +400,7 @@ final class ClusterLife {
             "offsets.topic.replication.factor": "\(shape.replicaCount)",
             "transaction.state.log.replication.factor": "\(shape.replicaCount)",
             "log.flush.interval.messages": "\(shape.flushes ? 1 : Int64.max)",
+            "controller.quorum.retry.backoff.ms": "\(shape.retryMilliseconds)",
         ]) { $1 }
         var world = fate.world
         world.wallTime = { [time = world.wallTime, skew = node.skew] in time() + skew.value }
@@ -421,14 +422,6 @@ final class ClusterLife {
             } catch { outcome.value = .failure(error) }
         }
     }
-
-    private static let settings = [
-        "log.dirs": "memory", "http.listener": "off", "offsets.topic.num.partitions": "1",
-        "transaction.state.log.num.partitions": "1",
-        "log.flush.offset.checkpoint.interval.ms": "10000", "metadata.log.segment.ms": "6000",
-        "metadata.log.max.record.bytes.between.snapshots": "4000", "metadata.max.retention.bytes": "6000",
-        "min.insync.replicas": "2", "connections.max.idle.ms": "-1", "replica.lag.time.max.ms": "10000",
-    ]
 
     private func end(_ node: Node, _ ending: LifeStep.Ending) async {
         guard node.process != nil else { return }

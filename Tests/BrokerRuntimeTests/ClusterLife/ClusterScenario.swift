@@ -37,6 +37,8 @@ extension ClusterScenario {
                 controllerCount: lines[1].number(0), brokerCount: lines[1].number(1), isCombined: lines[1].flag(2),
                 flushes: lines[1].flag(3)),
             steps: try lines.dropFirst(2).map { try $0.step })
+        guard lines[1].numbers.count > 4 else { return }
+        shape.retryMilliseconds = try lines[1].number(4)
     }
 
     private struct Line {

@@ -9,6 +9,8 @@ struct ClusterShape: Hashable, Sendable {
     var isCombined = true
     /// Whether records count only once they are on the disk: no power cut may take one then.
     var flushes = false
+    /// How soon a voter that is not there is asked again. Each time costs a socket.
+    var retryMilliseconds = 20
 
     var brokers: [NodeID] { Array(1...NodeID(brokerCount)) }
     var controllers: [NodeID] { (1...controllerCount).map { NodeID($0 + (isCombined ? 0 : brokerCount)) } }
@@ -18,9 +20,13 @@ struct ClusterShape: Hashable, Sendable {
     /// As a rule three of each, as most clusters are.
     static func random(_ random: inout SplitMix) -> ClusterShape {
         let flushes = random.number(0...3) == 0
-        if random.number(0...1) == 0 { return ClusterShape(flushes: flushes) }
-        return ClusterShape(
-            controllerCount: random.number(1...5), brokerCount: random.number(1...6),
-            isCombined: random.number(0...2) > 0, flushes: flushes)
+        var shape =
+            random.number(0...1) == 0
+            ? ClusterShape(flushes: flushes)
+            : ClusterShape(
+                controllerCount: random.number(1...5), brokerCount: random.number(1...6),
+                isCombined: random.number(0...2) > 0, flushes: flushes)
+        if random.number(0...3) > 0 { shape.retryMilliseconds = 100 }
+        return shape
     }
 }

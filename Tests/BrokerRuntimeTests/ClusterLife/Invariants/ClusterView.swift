@@ -68,10 +68,12 @@ struct ClusterView {
         }
         guard let image, summary &+ Int(image.offset) != self.summary else { return }
         self.summary = summary &+ Int(image.offset)
-        for (name, replicas) in Dictionary(grouping: all, by: \.partition.topic) {
+        for (name, replicas) in Dictionary(grouping: all, by: { $0.partition.topic }) {
             guard let newest = image.topics[name.topic]?.partitions[Int(name.partition)] else { continue }
             var view = partitions[name] ?? PartitionView(image: newest, imageBefore: newest)
-            if view.image == newest, view.replicas.map(\.core.summary) == replicas.map(\.core.summary) { continue }
+            if view.image == newest, view.replicas.elementsEqual(replicas, by: { $0.core.summary == $1.core.summary }) {
+                continue
+            }
             view.note(newest, replicas)
             partitions[name] = view
             note("\(time) \(name) \(view)")

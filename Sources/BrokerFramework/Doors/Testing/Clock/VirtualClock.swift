@@ -81,8 +81,12 @@ public final class VirtualClock: Sendable {
     /// Moves the clock to the next thing that is due until `end`, and takes it out.
     private func takeNext(until end: Int64, advancing length: Int64) -> (@Sendable () -> Void)? {
         state.withLock { state in
-            let next = state.entries.min { ($0.value.deadline, $0.key) < ($1.value.deadline, $1.key) }
-            guard let (id, entry) = next, entry.deadline <= end else { return nil }
+            // Not by `min(by:)` and tuples, which are dear in a debug build.
+            var (id, first) = (Int.max, end)
+            for (key, entry) in state.entries where entry.deadline < first || entry.deadline == first && key < id {
+                (id, first) = (key, entry.deadline)
+            }
+            guard let entry = state.entries[id] else { return nil }
             state.nanoseconds = max(state.nanoseconds, entry.deadline)
             if let interval = entry.interval {
                 state.entries[id]?.deadline =
