@@ -1,6 +1,8 @@
 import BrokerMetadata
 import BrokerModel
+import BrokerPluginAPI
 import BrokerTestKit
+import DefaultPlugins
 
 @testable import BrokerRuntime
 
@@ -32,6 +34,13 @@ extension ClusterLife {
             storage = CrashStorage()
             _ = try LogDirectoryFormat.write(
                 storage, clusterID: "cluster", nodeID: id, voters: .configured, generator: &random, now: 0)
+        }
+    }
+
+    static var plugins: PluginSet {
+        PluginSet {
+            DefaultPlugins()
+            Use(Compaction.self)
         }
     }
 

@@ -38,6 +38,10 @@ extension ClusterLife {
         try await verifyRouting()
         try await verifyTransactions()
         for (partition, image) in partitions[0].sorted(by: { $0.key < $1.key }) {
+            if let keyedWriter, partition.topic == keyedWriter.topic {
+                for id in image.replicas { try await verifyKeys(of: keyedWriter, on: id) }
+                continue
+            }
             do {
                 try await wait("have equal replicas of \(partition)") {
                     Set(try image.replicas.map { try bytes(of: partition, on: $0) }).count == 1
@@ -60,6 +64,17 @@ extension ClusterLife {
             throw Violation(description: "\(partition) had \(writer.seen), and now has \(values)")
         }
         writer.seen = values
+    }
+
+    /// Each replica compacts by itself, and has the last value of each key, and no key that was deleted.
+    private func verifyKeys(of writer: ClusterWriter, on id: NodeID) async throws {
+        let partition = TopicPartition(topic: writer.topic, partition: writer.partition)
+        let table = Compaction.table(writer.acknowledged.map(Compaction.record))
+        try await wait("find \(table) in \(partition) on \(id)") {
+            try Compaction.table(contents(of: partition, on: id)) == table
+        }
+        let count = try contents(of: partition, on: id).count
+        view.note("\(id) keeps \(count) of \(writer.acknowledged.count) records")
     }
 
     /// What was sent to a topic that places records itself is in one partition, once, and in the order in which it was sent.
@@ -130,13 +145,17 @@ extension ClusterLife {
     }
 
     private func values(of partition: TopicPartition, on id: NodeID) throws -> [Int64] {
-        var (batches, values) = (RecordBatchSequence(try bytes(of: partition, on: id)), [Int64]())
+        try contents(of: partition, on: id).map { $0.value ?? -1 }
+    }
+
+    private func contents(of partition: TopicPartition, on id: NodeID) throws -> [(key: Int64?, value: Int64?)] {
+        func number(_ buffer: ByteBuffer?) -> Int64? { buffer?.getInteger(at: buffer?.readerIndex ?? 0) }
+        var batches = RecordBatchSequence(try bytes(of: partition, on: id))
+        var all: [(key: Int64?, value: Int64?)] = []
         while let batch = try batches.next() {
             var records = batch.records
-            while let record = try records.next() {
-                values.append(record.value?.getInteger(at: record.value?.readerIndex ?? 0) ?? -1)
-            }
+            while let record = try records.next() { all.append((number(record.key), number(record.value))) }
         }
-        return values
+        return all
     }
 }

@@ -11,7 +11,6 @@ import BrokerTesting
 import BrokerWire
 import BrokerWorld
 import Codecs
-import DefaultPlugins
 import Logging
 import NIOCore
 
@@ -43,6 +42,8 @@ final class ClusterLife {
     private(set) var nodes: [Node] = []
     private(set) var writers: [ClusterWriter] = []
     private(set) var routedWriters: [ClusterWriter] = []
+    private(set) var keyedWriter: ClusterWriter?
+    private var allWriters: [ClusterWriter] = []
     private let flaws: Flaws
     private var workers: [ClusterWorker] = []
     /// Workers that others have taken the place of.
@@ -55,7 +56,7 @@ final class ClusterLife {
     private let ping: LoopPing
     /// How many processes that were killed still come to their end, which nobody hears of.
     private let dying = OnLoop(0)
-    private(set) var view = ClusterView()
+    var view = ClusterView()
     /// The first thing that was found wrong.
     private var violation: (any Error)?
     /// The newest producer epoch that was given out for each transactional id, and to which worker.
@@ -187,6 +188,13 @@ final class ClusterLife {
         routedWriters = (0..<ClusterStep.partitionCount).map { number in
             ClusterWriter(Self.routedTopic, PartitionIndex(number), from: Int64(number) * Self.numbersOfWriter, self)
         }
+        allWriters = writers + routedWriters
+        if shape.compacts {
+            ask(CreateTopicsRequest(topics: [Compaction.creation(on: assignments[0])]))
+            try await wait("create topics") { nodes.allSatisfy { $0.image?.topics[Compaction.topic] != nil } }
+            allWriters.append(ClusterWriter(Compaction.topic, 0, self))
+            keyedWriter = allWriters.last
+        }
         workers = (0..<ClusterStep.workerCount).map { hire($0) }
         readers = [hireReader(0, flaw: flaws.reader)]
     }
@@ -196,6 +204,7 @@ final class ClusterLife {
         case .produce(let partition, let count):
             writers[Int(partition)].write(count)
             routedWriters[Int(partition)].write(count)
+            keyedWriter?.write(count)
         case .end(let id, let ending): await end(node(id), ending)
         case .blackOut(let id):
             // What is on no disk any more cannot be there again.
@@ -234,10 +243,21 @@ final class ClusterLife {
         case .failDisk(let id, let call): inject(.fail(at: call, .failed), into: node(id))
         case .pass(let milliseconds): await pass(milliseconds)
         case .reassign(let partition, let replicas):
+            // The one that stays may be the one that has lost something.
+            if replicas.count == 1, hasLost { break }
+            let target: [NodeID]? = replicas.isEmpty ? nil : replicas
             ask(
                 AlterPartitionReassignmentsRequest(
-                    topics: [Self.topic, Self.routedTopic].map {
-                        .init(name: $0, partitions: [.init(partitionIndex: partition, replicas: replicas)])
+                    topics: [Self.topic, Self.routedTopic, Compaction.topic].map {
+                        .init(name: $0, partitions: [.init(partitionIndex: partition, replicas: target)])
+                    }))
+        case .lowerMinInSync:
+            let one = IncrementalAlterConfigsRequest.AlterableConfig(
+                name: "min.insync.replicas", configOperation: 0, value: "1")
+            ask(
+                IncrementalAlterConfigsRequest(
+                    resources: [Self.topic, Self.routedTopic].map {
+                        .init(resourceType: 2, resourceName: $0, configs: [one])
                     }))
         case .electPreferred: ask(ElectLeadersRequest(electionType: 0, topicPartitions: nil))
         case .replaceWorker(let number, let isDead):
@@ -249,7 +269,7 @@ final class ClusterLife {
         }
         await pass(5)
         if let violation { throw violation }
-        if let problem = (writers + routedWriters).lazy.compactMap(\.problem).first {
+        if let problem = allWriters.lazy.compactMap(\.problem).first {
             throw Violation(description: problem)
         }
     }
@@ -279,7 +299,7 @@ final class ClusterLife {
         hasFailingDisk = false
         try await wait("become whole") {
             for node in nodes where node.process == nil { start(node) }
-            return isWhole && (writers + routedWriters).allSatisfy(\.isIdle)
+            return isWhole && allWriters.allSatisfy(\.isIdle)
         }
         (spared, hasLost) = (nil, false)
     }
@@ -331,7 +351,7 @@ final class ClusterLife {
     func pass(_ milliseconds: Int) async {
         var left = milliseconds
         while left > 0 {
-            for writer in writers + routedWriters { writer.act() }
+            for writer in allWriters { writer.act() }
             let some = min(left, 50)
             await clock.advance(by: .milliseconds(some))
             left -= some
@@ -364,7 +384,7 @@ final class ClusterLife {
             let other = node.process == nil ? "off" : node.broker == nil ? "starting" : "without the topic"
             return "node \(node.id): \(partitions?.joined(separator: ", ") ?? other)"
         }
-        return (nodes + (writers + routedWriters).map(\.state) + workers.map(\.state) + [lastFailure])
+        return (nodes + allWriters.map(\.state) + workers.map(\.state) + [lastFailure])
             .joined(separator: "; ")
     }
 
@@ -400,6 +420,7 @@ final class ClusterLife {
             "offsets.topic.replication.factor": "\(shape.replicaCount)",
             "transaction.state.log.replication.factor": "\(shape.replicaCount)",
             "log.flush.interval.messages": "\(shape.flushes ? 1 : Int64.max)",
+            "log.cleaner.backoff.ms": shape.compacts ? "1000" : "15000",
             "controller.quorum.retry.backoff.ms": "\(shape.retryMilliseconds)",
         ]) { $1 }
         var world = fate.world
@@ -412,7 +433,7 @@ final class ClusterLife {
         node.starting = Task(executorPreference: executor) { [hooks, world] in
             do {
                 let broker = try await Broker.start(
-                    config: try BrokerConfig(layers: [settings], plugins: PluginSet { DefaultPlugins() }),
+                    config: try BrokerConfig(layers: [settings], plugins: Self.plugins),
                     plugins: BrokerPlugins(
                         codecs: BuiltInCodecs.all, authorizer: AllowAll(),
                         storage: { _ throws(StorageError) in storage }, ephemeralStorage: { storage }),

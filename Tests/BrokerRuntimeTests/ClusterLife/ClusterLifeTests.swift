@@ -39,6 +39,13 @@ struct ClusterLifeTests {
         for scenario in (0..<30).map(ClusterScenario.random) { #expect(try ClusterScenario(scenario.text) == scenario) }
     }
 
+    @Test func `the compacted topic is compacted on every replica`() async throws {
+        let steps: [ClusterStep] = [.produce(0, count: 30), .pass(milliseconds: 4000)]
+        let trace = try await ClusterLife.live(
+            ClusterScenario(seed: 1, shape: ClusterShape(compacts: true), steps: steps))
+        #expect(trace.filter { $0.hasSuffix(" of 30 records") && !$0.contains("keeps 30") }.count == 3)
+    }
+
     /// Without the variable each table of the process has an order of its own.
     @Test(
         .enabled(if: ProcessInfo.processInfo.environment["SWIFT_DETERMINISTIC_HASHING"] != nil), .serialized,

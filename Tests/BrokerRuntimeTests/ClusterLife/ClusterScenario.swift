@@ -39,6 +39,7 @@ extension ClusterScenario {
             steps: try lines.dropFirst(2).map { try $0.step })
         guard lines[1].numbers.count > 4 else { return }
         shape.retryMilliseconds = try lines[1].number(4)
+        shape.compacts = try lines[1].flag(5)
     }
 
     private struct Line {
@@ -79,6 +80,7 @@ extension ClusterScenario {
                 case "failDisk": try .failDisk(number(0), call: number(1))
                 case "pass": try .pass(milliseconds: number(0))
                 case "reassign": try .reassign(number(0), numbers.dropFirst().map { NodeID($0) })
+                case "lowerMinInSync": .lowerMinInSync
                 case "electPreferred": .electPreferred
                 case "replaceWorker": try .replaceWorker(number(0), isDead: flag(1))
                 case "verify": .verify

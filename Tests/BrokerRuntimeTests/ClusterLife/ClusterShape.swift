@@ -11,6 +11,8 @@ struct ClusterShape: Hashable, Sendable {
     var flushes = false
     /// How soon a voter that is not there is asked again. Each time costs a socket.
     var retryMilliseconds = 20
+    /// Whether there is a compacted topic.
+    var compacts = false
 
     var brokers: [NodeID] { Array(1...NodeID(brokerCount)) }
     var controllers: [NodeID] { (1...controllerCount).map { NodeID($0 + (isCombined ? 0 : brokerCount)) } }
@@ -27,6 +29,7 @@ struct ClusterShape: Hashable, Sendable {
                 controllerCount: random.number(1...5), brokerCount: random.number(1...6),
                 isCombined: random.number(0...2) > 0, flushes: flushes)
         if random.number(0...3) > 0 { shape.retryMilliseconds = 100 }
+        shape.compacts = random.number(0...2) == 0
         return shape
     }
 }

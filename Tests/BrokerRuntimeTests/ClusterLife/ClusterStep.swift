@@ -35,8 +35,10 @@ enum ClusterStep: Hashable, Sendable {
     /// One of the node's next writes fails.
     case failDisk(NodeID, call: Int)
     case pass(milliseconds: Int)
-    /// Other replicas, the first of which leads in the end.
+    /// Other replicas, the first of which leads in the end. None to cancel the move.
     case reassign(PartitionIndex, [NodeID])
+    /// One replica in sync is enough from now on: no disk may lose anything after it.
+    case lowerMinInSync
     case electPreferred
     /// Another process takes the place of a worker, which has died, or is thought to be dead and goes on.
     case replaceWorker(Int, isDead: Bool)
@@ -47,7 +49,8 @@ enum ClusterStep: Hashable, Sendable {
     static func life(of count: Int, _ shape: ClusterShape, _ random: inout SplitMix) -> [ClusterStep] {
         let faults = (0..<faultCount).filter { _ in random.number(0...1) == 0 }
         var down: Set<NodeID> = []
-        return (0..<count).map { _ in
+        let last = finale(shape, &random)
+        let first = (0..<max(0, count - last.count)).map { _ -> ClusterStep in
             let partition = PartitionIndex(random.number(0...partitionCount - 1))
             switch random.number(0...29) {
             case 0...7: return .produce(partition, count: [1, 2, 5, 30][random.number(0...3)])
@@ -61,6 +64,38 @@ enum ClusterStep: Hashable, Sendable {
                 return .verify
             default: return fault(faults.randomElement(using: &random) ?? 0, partition, shape, &random, &down)
             }
+        }
+        return first + last
+    }
+
+    /// Some lives end with a partition that loses its replicas one by one, in more steps than chance would put in a row.
+    private static func finale(_ shape: ClusterShape, _ random: inout SplitMix) -> [ClusterStep] {
+        guard shape.brokerCount >= 3 else { return [] }
+        let ids = shape.brokers.shuffled(using: &random)
+        let (a, b, c) = (ids[0], ids[1], ids[2])
+        let (soon, later) = (ClusterStep.pass(milliseconds: 700), ClusterStep.pass(milliseconds: 3000))
+        let (few, many) = (ClusterStep.produce(0, count: 2), ClusterStep.produce(0, count: 30))
+        switch random.number(0...11) {
+        case 0:
+            // A move is cancelled when only a new replica, which is down, has everything.
+            return [
+                .verify, .reassign(0, [a]), soon, .end(c, .stop), .reassign(0, [b, c]), soon, .end(a, .stop), few, soon,
+                .end(b, .stop), .start(a), .start(c), later, .reassign(0, []), soon,
+            ]
+        case 1:
+            // One of two eligible replicas goes on alone, and then the other is there alone.
+            return [
+                .verify, .reassign(0, [a, b]), soon, .end(b, .stop), .end(a, .stop), .lowerMinInSync, soon, .start(a),
+                few, later,
+                .end(a, .stop), .start(b), later,
+            ]
+        case 2...4 where shape.compacts:
+            // Logs that were just compacted stand for election against one that is behind.
+            return [
+                .verify, .reassign(0, [a, b, c]), many, soon, .end(a, .stop), few, later, .end(b, .kill),
+                .end(c, .kill), .start(a), .start(b),
+            ]
+        default: return []
         }
     }
 
@@ -91,7 +126,8 @@ enum ClusterStep: Hashable, Sendable {
         case 12: return .fillDisk(node, call: random.number(1...12))
         case 13: return .slowDisk(node, milliseconds: one(of: [20, 200, 2000]))
         case 14: return .setClock(node, seconds: one(of: [-3000, -7, 0, 7, 3000]))
-        case 15: return .reassign(partition, Array(shape.brokers.shuffled(using: &random).prefix(random.number(2...3))))
+        case 15:
+            return .reassign(partition, Array(shape.brokers.shuffled(using: &random).prefix(one(of: [0, 2, 2, 3, 3]))))
         case 16: return .electPreferred
         default: return .replaceWorker(random.number(0...workerCount - 1), isDead: one(of: [true, false, false]))
         }

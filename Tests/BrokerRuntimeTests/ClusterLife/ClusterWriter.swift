@@ -92,7 +92,11 @@ final class ClusterWriter {
         var builder = RecordBatchBuilder(
             producerID: 1000 + Int64(partition), producerEpoch: 0, baseSequence: own.value.sequence)
         for number in own.value.batch {
-            builder.append(timestamp: life.clock.now, key: nil, value: ByteBuffer(integer: number))
+            var record: (key: Int64?, value: Int64?) = (nil, number)
+            if topic == Compaction.topic { record = Compaction.record(number) }
+            builder.append(
+                timestamp: life.clock.now, key: record.key.map { ByteBuffer(integer: $0) },
+                value: record.value.map { ByteBuffer(integer: $0) })
         }
         let request = ProduceRequest(
             acks: -1, timeoutMs: 3000,

@@ -129,7 +129,16 @@ extension PartitionView.Replica {
             let batches = try? log.read(from: offset, maxBytes: 1 << 20, upperBound: core.highWatermark).batches(),
             let last = batches.last
         {
-            newlyCommitted += batches.map(\.header)
+            for batch in batches {
+                var header = batch.header
+                // Compaction leaves a batch its offsets, epoch, producer and sequence.
+                if partition.topic.topic == Compaction.topic {
+                    (header.batchLength, header.checksum, header.recordCount) = (0, 0, 0)
+                    (header.baseTimestamp, header.maxTimestamp) = (0, 0)
+                    header.attributes.subtract(.deleteHorizon)
+                }
+                newlyCommitted.append(header)
+            }
             offset = last.header.nextOffset
         }
     }
