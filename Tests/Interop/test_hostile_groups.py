@@ -260,6 +260,16 @@ def joins(target, count, group, content, **options):
     return members
 
 
+def test_joins_that_wait_take_no_room_from_other_requests(start_broker):
+    broker = start_broker({"queued.max.request.bytes": str(MIB), "group.initial.rebalance.delay.ms": "60000"})
+    group = serving(broker, fresh())
+    members = joins(broker, 8, group, bytes(MIB // 4), rebalance=60_000)
+    with broker.connect() as wire:
+        until(lambda: len(describe(wire, group).members) == 8, what="all of them in the group")
+    for one in members:
+        one.wire.close()
+
+
 def test_a_hundred_members_with_a_megabyte_each(target):
     before = target.rss()
     for group in (serving(target, fresh()), None):

@@ -287,6 +287,8 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     func hold(until number: UInt64) { heldFor = number }
 
+    func releaseFrame(_ number: UInt64) { budget.release(replies.discard(number)) }
+
     private func readIfAllowed() {
         guard wantsRead, let context else { return }
         guard mayHandle else {

@@ -90,6 +90,9 @@ package struct Reply: Sendable {
     /// Holds back the connection's next frame until this one is answered. On the connection's event loop.
     package func holdNext() { connection.value.hold(until: number) }
 
+    /// Nothing of the frame is kept any more: it takes no room from other requests while the answer is waited for.
+    package func releaseFrame() { connection.eventLoop.execute { connection.value.releaseFrame(number) } }
+
     private func complete(_ outcome: ReplyOutcome, _ pause: Int64) {
         if connection.eventLoop.inEventLoop {
             connection.value.completed(number, with: outcome, pausing: pause)

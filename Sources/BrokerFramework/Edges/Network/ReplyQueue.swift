@@ -52,7 +52,7 @@ struct ReplyQueue<Outcome> {
         for index in entries.indices { entries[index].outcome = nil }
     }
 
-    /// Ends a request that nobody is left to be answered, and answers how many bytes it had.
+    /// Counts a request's bytes no more, though no answer is given out, and answers how many it had.
     mutating func discard(_ number: UInt64) -> Int {
         guard number >= headNumber, number - headNumber < UInt64(count) else { return 0 }
         let index = entries.index(entries.startIndex, offsetBy: Int(number - headNumber))

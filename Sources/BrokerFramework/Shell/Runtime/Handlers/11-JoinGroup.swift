@@ -47,6 +47,7 @@ struct JoinGroupHandler: APIHandler {
                         request: request, version: call.version, client: client, call: token,
                         newMemberID: newMemberID, topics: SubscribableTopics(metadata.image)), at: now)
             }
+            call.releaseFrame()
         } catch { refuse(error.code) }
     }
 }

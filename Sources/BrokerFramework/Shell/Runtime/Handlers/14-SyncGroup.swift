@@ -24,6 +24,7 @@ struct SyncGroupHandler: APIHandler {
             } _: { shard, token, now in
                 shard.sync(request, token, topics: SubscribableTopics(metadata.image), at: now)
             }
+            call.releaseFrame()
         } catch { call.respond(.failure(error.code)) }
     }
 }

@@ -59,6 +59,9 @@ package final class Call<Request: WireRequest>: Sender {
     /// Lets the connection's next request wait for the answer to this one. On the event loop.
     package func holdNext() { reply.holdNext() }
 
+    /// Says that what is needed of a request has been copied, for one whose answer may take days.
+    func releaseFrame() { reply.releaseFrame() }
+
     /// When the request arrived, in monotonic nanoseconds.
     package var receivedAt: Int64 { reply.receivedAt }
 

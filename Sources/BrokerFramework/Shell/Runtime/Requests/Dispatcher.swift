@@ -52,7 +52,9 @@ package final class Dispatcher: FrameHandler {
         var body = frame
         do throws(WireError) {
             switch try RequestPreamble.decode(consuming: &body) {
-            case .supported(let key, let header):
+            case .supported(let key, var header):
+                // They would keep the whole frame until it is answered.
+                if !header.unknownTaggedFields.isEmpty { header.unknownTaggedFields = [] }
                 guard let route = handlers[key], route.versions.contains(header.requestApiVersion) else {
                     return refuse(key, header.requestApiVersion, header.correlationID, peer, reply)
                 }
