@@ -49,6 +49,8 @@ struct CodecContainmentTests {
         let fetched = try await client.fetch("t", offset: 3)
         #expect(try fetched.values.prefix(3) == ["value 0", "value 1", "value 2"])
         #expect(try await get("/readyz", of: broker).contains("'tired' fails (too tired): batches stay as"))
+        let damaged = producerBatch(1).build(payload: ByteBuffer(string: "garbage"), compression: .custom5)
+        #expect(try await client.produce(damaged, to: "t").errorCode == .corruptMessage, "it still decompresses")
         await broker.stop()
     }
 

@@ -5,18 +5,22 @@ internal import NIOCore
 /// A codec whose calls are counted. What comes from clients may be damaged: that says nothing against it.
 struct ContainedCodec: CompressionCodec {
     let codec: any CompressionCodec
-    let use: PluginUse
+    /// Each has its breaker: a topic that chooses a slow level must not keep the batches of all others from being read.
+    let compressing: PluginUse
+    let decompressing: PluginUse
 
     var type: CompressionType { codec.type }
     var levels: CompressionLevels? { codec.levels }
 
     func compress(_ bytes: ByteBuffer, level: Int?, into output: inout ByteBuffer) throws(CodecError) {
-        _ = try call { () throws(CodecError) in try codec.compress(bytes, level: level, into: &output) }
+        _ = try call(compressing) { () throws(CodecError) in try codec.compress(bytes, level: level, into: &output) }
     }
 
     func decompress(_ bytes: ByteBuffer, limit: Int, into output: inout ByteBuffer) throws(CodecError) {
         let start = output.readableBytes
-        let flaw = try call(flaw: { made in made > limit ? "made more bytes than it was allowed to" : nil }) {
+        let flaw = try call(
+            decompressing, flaw: { made in made > limit ? "made more bytes than it was allowed to" : nil }
+        ) {
             () throws(CodecError) in
             try codec.decompress(bytes, limit: limit, into: &output)
             return output.readableBytes - start
@@ -26,7 +30,7 @@ struct ContainedCodec: CompressionCodec {
 
     /// Answers what is wrong with what the codec did.
     private func call<Answer>(
-        flaw: (Answer) -> String? = { _ in nil }, _ body: () throws(CodecError) -> Answer
+        _ use: PluginUse, flaw: (Answer) -> String? = { _ in nil }, _ body: () throws(CodecError) -> Answer
     ) throws(CodecError) -> String? {
         let outcome = use.call(
             fault: { error in
@@ -46,6 +50,7 @@ extension PluginContainment {
     ///
     /// - Parameter topic: the topic whose options it has; nil for all.
     func contained(_ codec: any CompressionCodec, named name: String, topic: String?) -> ContainedCodec {
-        ContainedCodec(codec: codec, use: use(.codec, name, topic: topic))
+        ContainedCodec(
+            codec: codec, compressing: use(.codec, name, topic: topic), decompressing: use(.codec, name, topic: topic))
     }
 }

@@ -13,7 +13,7 @@ package struct TopicCodecs: Sendable {
     /// Those with options of the topic's own, by name.
     private var own: [String: ContainedCodec] = [:]
     private var tasks: [PluginTask] = []
-    var uses: [PluginUse] { own.values.map(\.use) }
+    var uses: [PluginUse] { own.values.flatMap { [$0.compressing, $0.decompressing] } }
 
     /// Those of a topic without options of its own.
     package init(_ registry: CodecRegistry) { self.registry = registry }
