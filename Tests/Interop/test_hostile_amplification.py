@@ -9,7 +9,7 @@ import urllib.request
 import pytest
 
 import hostile
-from broker import until
+from broker import partition_directory, until
 from bystander import MIB
 from conftest import create_topic
 from groups import INCONSISTENT_GROUP_PROTOCOL, MEMBER_ID_REQUIRED, fresh, serving, subscription
@@ -431,3 +431,11 @@ def test_a_topic_of_thousands_of_segments_goes_at_once(victim):
         assert answer.topics[0].error == 0
         assert wire.receive(DELETE_TOPICS, 5)[1].topics[0].error == 0
         assert time.monotonic() - asked < 5
+
+
+def test_one_record_does_not_have_a_whole_segment_allocated(start_broker):
+    broker = start_broker()
+    name = create_topic(broker, preallocate="true", segment_bytes=32 * MIB)
+    with broker.connect() as wire:
+        assert produce(wire, name).error == 0
+    assert sum(path.stat().st_blocks for path in partition_directory(broker, name).glob("*.log")) * 512 < MIB

@@ -20,7 +20,7 @@ package struct LogConfiguration: Hashable, Sendable {
     package var flushMessages = Int64.max
     /// `flush.ms`: flushing is due after so long.
     package var flushMilliseconds = Int64.max
-    /// `preallocate`: room for a whole segment is asked for when it begins.
+    /// `preallocate`: room is asked for ahead, as much again as the segment has.
     package var preallocate = false
     /// `message.timestamp.type`.
     package var messageTimestampType = TimestampType.createTime

@@ -104,8 +104,12 @@ extension LogState {
         }
         let file = activeFile
         do {
-            if active.file == nil, configuration.preallocate {
-                try file.reserve(upTo: Int64(configuration.segmentBytes))
+            // Each time that it has doubled: all at once, a few records would fill a disk.
+            if configuration.preallocate,
+                (active.size + records.readableBytes).leadingZeroBitCount < active.size.leadingZeroBitCount
+            {
+                let ahead = 2 * Int64(active.size + records.readableBytes)
+                try file.reserve(upTo: min(ahead, Int64(configuration.segmentBytes)))
             }
             try file.write(records, at: Int64(active.size))
         } catch {

@@ -96,7 +96,7 @@ extension ConfigSchema {
             documentation: "How many replicas must be in sync for a produce with acks=all to be accepted."),
         ConfigDefinition(
             "preallocate", .boolean, "false", synonyms: [ConfigSynonym("log.preallocate")],
-            documentation: "Whether the whole file of a segment is allocated when it is made."),
+            documentation: "Whether room for a segment is allocated ahead, as much again as it has."),
         ConfigDefinition(
             "remote.log.copy.disable", .boolean, "false", hasEffect: false,
             documentation: "Whether nothing more is copied to remote storage, while what is there stays readable."),
