@@ -63,11 +63,15 @@ struct SegmentFiles {
         of segment: Segment, behind earlier: [Segment], configuration: LogConfiguration, snapshots: [Offset]
     ) throws(StorageError) -> Segment {
         let base = segment.baseOffset
-        let producers = try ProducerReplay(files: self, configuration: configuration, now: nil).run(
-            fromSnapshotUpTo: base, snapshots: snapshots, pending: [],
-            segments: earlier.map { ($0, $0.file ?? storage.file(path($0.baseOffset, .log))) }
-        ).producers
         let file = segment.file ?? storage.file(path(base, .log))
+        var producers = ProducerStateTable()
+        // Without a snapshot this reads all earlier segments, and only markers need it.
+        if try mayHaveMarkers(file, size: segment.size) {
+            producers = try ProducerReplay(files: self, configuration: configuration, now: nil).run(
+                fromSnapshotUpTo: base, snapshots: snapshots, pending: [],
+                segments: earlier.map { ($0, $0.file ?? storage.file(path($0.baseOffset, .log))) }
+            ).producers
+        }
         var scan = SegmentScan(
             configuration: configuration, verifiesChecksums: false,
             segment: Segment(baseOffset: base, created: segment.created), producers: producers, producersFrom: base)
@@ -83,6 +87,14 @@ struct SegmentFiles {
         rebuilt.offsetOfLargestTimestamp = scan.segment.offsetOfLargestTimestamp
         rebuilt.indexesAreWritten = false
         return rebuilt
+    }
+
+    private func mayHaveMarkers(_ file: any StorageFile, size: Int) throws(StorageError) -> Bool {
+        var scanner = BatchScanner(file, from: 0, limit: size)
+        while case .batch(let header, _) = try scanner.next() {
+            if header.attributes.contains(.control) { return true }
+        }
+        return scanner.position < size
     }
 
     /// Writes the indexes of a segment that is complete. Without room for them there are none: they are made again when
