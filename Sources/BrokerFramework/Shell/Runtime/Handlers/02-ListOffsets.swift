@@ -16,6 +16,8 @@ struct ListOffsetsHandler: APIHandler {
         request.topics.allSatisfy { $0.partitions.allSatisfy { $0.timestamp == -1 || $0.timestamp == -2 } }
     }
 
+    func isLong(_ request: ListOffsetsRequest) -> Bool { request.topics.reduce(0) { $0 + $1.partitions.count } > 4 }
+
     func handle(_ request: ListOffsetsRequest, _ call: Call<ListOffsetsRequest>) {
         let isolation = Isolation(rawValue: request.isolationLevel) ?? .readUncommitted
         var counts: [TopicPartition: Int] = [:]

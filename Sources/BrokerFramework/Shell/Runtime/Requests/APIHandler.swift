@@ -23,6 +23,9 @@ package protocol APIHandler: Sendable {
     /// No by default: only what clients do all the time is worth an answer.
     func isQuick(_ request: Request) -> Bool
 
+    /// Whether one that is not quick may take seconds, however small it is: such get only some of the threads. No by default.
+    func isLong(_ request: Request) -> Bool
+
     /// Whether it is one that nodes send each other, for which clients' quotas do not hold. No by default.
     func isFromNode(_ request: Request) -> Bool
 
@@ -43,6 +46,8 @@ extension APIHandler {
     package func isFromNode(_ request: Request) -> Bool { false }
 
     package func isQuick(_ request: Request) -> Bool { false }
+
+    package func isLong(_ request: Request) -> Bool { false }
 
     package static var quickByteCount: Int { 16 << 10 }
 

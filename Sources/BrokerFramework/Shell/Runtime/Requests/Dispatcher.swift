@@ -154,7 +154,8 @@ package final class Dispatcher: FrameHandler {
         } else {
             // It holds up nobody but its own connection, which sees its effect with the next request.
             arrival.reply.holdNext()
-            threads.run { [self] in carryOut(request, handler, arrival, metrics) }
+            let work: @Sendable () -> Void = { [self] in carryOut(request, handler, arrival, metrics) }
+            if handler.isLong(request) { threads.runLong(work) } else { threads.run(work) }
         }
     }
 
