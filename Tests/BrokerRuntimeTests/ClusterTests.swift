@@ -92,16 +92,18 @@ struct ClusterTests {
     @Test func `nobody becomes a voter who cannot be reached`() async throws {
         let brokers = try await TestCluster().start()
         let active = try #require(brokers.first { $0.controller.standing == .active })
-        func refusal(port: Int) async -> ErrorCode? {
+        func refusal(of node: NodeID = 4, port: Int) async -> ErrorCode? {
             let newcomer = AddRaftVoterRequest(
-                voterID: 4, voterDirectoryID: KafkaUUID(high: 4, low: 4),
+                voterID: node, voterDirectoryID: .zero,
                 listeners: [.init(name: "CONTROLLER", host: "127.0.0.1", port: UInt16(port))])
             do { _ = try await active.controller.submit(newcomer) } catch { return error.code }
             return nil
         }
         #expect(await refusal(port: FreePort.next()) == .requestTimedOut)
+        let port = active.controllerListener?.port ?? 0
+        #expect(await refusal(port: port) == .requestTimedOut, "another node answers there")
         // Then it is judged: this quorum's voters are those of the configuration.
-        #expect(await refusal(port: active.controllerListener?.port ?? 0) == .inconsistentClusterId)
+        #expect(await refusal(of: active.nodeID, port: port) == .inconsistentClusterId)
         for broker in brokers { await broker.stop() }
     }
 

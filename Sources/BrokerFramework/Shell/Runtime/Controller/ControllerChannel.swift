@@ -47,10 +47,21 @@ package final class ControllerChannel: Sendable {
         }
     }
 
-    /// Calls `then` on any thread with whether a controller answers at an address, and not a node's listener for clients.
-    func find(_ host: String, _ port: Int, then: @escaping @Sendable (Bool) -> Void) {
+    /// Calls `then` on any thread with whether the controller that a pre-vote is meant for answers at an address: not
+    /// another one, nor a listener for clients.
+    func find(
+        _ host: String, _ port: Int, asking vote: BrokerWire.VoteRequest, then: @escaping @Sendable (Bool) -> Void
+    ) {
         OutboundConnection.open(host: host, port: port, configuration: configuration) { result in
-            then((try? result.get().version(of: VoteRequest.self)) != nil)
+            guard let connection = try? result.get(),
+                let version = try? connection.version(of: BrokerWire.VoteRequest.self)
+            else { return then(false) }
+            // Earlier versions have only votes that count.
+            guard version >= 2 else { return then(true) }
+            connection.submit(vote, version: version) { answer in
+                guard let partition = (try? answer.get())?.topics.first?.partitions.first else { return then(false) }
+                then(partition.errorCode != .invalidVoterKey)
+            }
         }
     }
 

@@ -271,14 +271,14 @@ final class QuorumController {
         if let voter = command as? AddRaftVoterRequest, !context.isVoterThere, context.rights.allows(.cluster(.alter)),
             let channel, let listener = voter.listeners.first
         {
-            return find(listener, channel) { controller, isThere in
+            return find(voter, at: listener, channel) { controller, isThere in
                 guard isThere else {
                     return then(
                         .failure(
                             KafkaError(
                                 .requestTimedOut,
-                                "Nobody answers at \(listener.host):\(listener.port), where node \(voter.voterID) is to be "
-                                    + "found; it has not become a voter.")))
+                                "The controller of node \(voter.voterID) with directory \(voter.voterDirectoryID) does not "
+                                    + "answer at \(listener.host):\(listener.port); it has not become a voter.")))
                 }
                 var context = context
                 context.isVoterThere = true
@@ -330,11 +330,16 @@ final class QuorumController {
 
     /// A voter that cannot be reached would count, and never vote (KIP-853).
     private func find(
-        _ listener: AddRaftVoterRequest.Listener, _ channel: ControllerChannel,
+        _ voter: AddRaftVoterRequest, at listener: AddRaftVoterRequest.Listener, _ channel: ControllerChannel,
         then: @escaping @Sendable (QuorumController, Bool) -> Void
     ) {
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
-        channel.find(listener.host, Int(listener.port)) { isThere in
+        let vote = BrokerConsensus.VoteRequest(
+            clusterID: settings.clusterID, voterID: voter.voterID, voterDirectoryID: voter.voterDirectoryID,
+            candidate: ReplicaKey(id: settings.config.nodeID, directoryID: .zero),
+            epoch: quorum.status.description.leader.epoch,
+            logEnd: OffsetAndEpoch(offset: 0, epoch: 0), isPreVote: true)
+        channel.find(listener.host, Int(listener.port), asking: BrokerWire.VoteRequest(vote)) { isThere in
             bound.eventLoop.execute { then(bound.value, isThere) }
         }
     }
