@@ -6,6 +6,7 @@ from broker import until
 from bystander import MIB
 from clients import Confluent, Message
 from conftest import create_topic
+from messages import INCREMENTAL_ALTER_CONFIGS
 from records import Record, batch
 from talk import end_offset, fetch, produce, values
 from test_retention import SOON
@@ -55,9 +56,11 @@ def test_a_compacted_topic_keeps_the_last_value_of_each_key(start_broker):
 
 
 def test_a_value_that_was_replaced_goes_in_time_though_its_segment_is_young(start_broker):
-    broker = start_broker({"log.cleaner.backoff.ms": "200"})
+    broker = start_broker({"log.cleaner.backoff.ms": "3600000"})
     name = create_topic(broker, cleanup_policy="compact", max_compaction_lag_ms=1000)
     with broker.connect() as wire:
+        sooner = {"type": 4, "name": "", "configs": [{"name": "log.cleaner.backoff.ms", "operation": 0, "value": "200"}]}
+        assert wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=[sooner]).responses[0].error == 0
         sent = []
 
         def replaced():

@@ -8,6 +8,7 @@ import Synchronization
 /// What a broker does from time to time, on the workers: flushes that are due, checkpoints, retention, removals.
 final class PeriodicTasks: Sendable {
     private let config: BrokerConfig
+    private let live: LiveBrokerConfig
     private let partitions: ReplicaManager
     private let storages: LogManager
     private let inSync: InSyncReplicas
@@ -17,12 +18,14 @@ final class PeriodicTasks: Sendable {
     private let world: World
     private let logger: Logger
     private let tasks = Mutex<[Timers.Timer]>([])
+    private let cleaning = Mutex<(milliseconds: Int64, timer: Timers.Timer)?>(nil)
     private let isStopped = Atomic(false)
     /// One round at a time of each kind, however long it takes.
     private let running = Mutex<Set<String>>([])
 
     init(_ basis: BrokerBasis, _ data: BrokerData, _ inSync: InSyncReplicas) {
         (config, threads, world, logger) = (basis.config, basis.threads, basis.world, basis.logger)
+        live = data.config
         partitions = data.partitions
         storages = data.storages
         self.inSync = inSync
@@ -41,9 +44,7 @@ final class PeriodicTasks: Sendable {
             tasks.cleanAside(in: logs, looksAtRecords: false)
         }
         if config.flag("log.cleaner.enable") {
-            every(config.long("log.cleaner.backoff.ms"), "cleaning") { tasks, logs in
-                tasks.cleanAside(in: logs, looksAtRecords: true)
-            }
+            live.onChange { [weak self] config in self?.scheduleCleaning(every: config.long("log.cleaner.backoff.ms")) }
         }
         every(1000, "replicas") { tasks in
             for partition in tasks.partitions.all {
@@ -66,6 +67,19 @@ final class PeriodicTasks: Sendable {
         }
     }
 
+    private func scheduleCleaning(every milliseconds: Int64) {
+        cleaning.withLock { cleaning in
+            guard cleaning?.milliseconds != milliseconds, !isStopped.load(ordering: .relaxed) else { return }
+            cleaning?.timer.cancel()
+            let timer = threads.timers.every(milliseconds: milliseconds) { [weak self] in self?.beginCleaning() }
+            cleaning = (milliseconds, timer)
+        }
+    }
+
+    private func beginCleaning() {
+        for logs in storages.open { begin("cleaning", in: logs) { $0.cleanAside(in: logs, looksAtRecords: true) } }
+    }
+
     private func keepReserve() {
         if storages.choice.isPersistent { storages.main.directory.keepReserve() }
     }
@@ -78,6 +92,7 @@ final class PeriodicTasks: Sendable {
             return tasks
         }
         for task in tasks { task.cancel() }
+        cleaning.withLock { $0?.timer }?.cancel()
     }
 
     /// Does `work` from time to time.

@@ -198,9 +198,13 @@ public enum PartitionerMode: String, Sendable, CaseIterable {
 }
 
 extension ConfigSchemas {
-    /// The message for a broker's key that does not exist.
+    /// The message for a broker's key that does not exist, or only in its file.
     package func unknownOfBroker(_ name: String) -> String {
         guard let all = ListenerKey(name), broker[all.name] != nil else { return broker.unknown(name) }
+        if all.canBeSet {
+            return "Config '\(name)' cannot be changed while the broker runs; set it in server.properties."
+                + (all.name.hasPrefix("ssl.") ? " New keys in the same files are read without that." : "")
+        }
         return "'\(name)' is for one listener alone, which '\(all.name)' cannot be set for; it is for all of them."
     }
 

@@ -26,8 +26,8 @@ extension BrokerKeys {
             .range(-1...Int64(Int32.max))),
         inert(
             "group.coordinator.cached.buffer.max.bytes", .int, "1048588",
-            "How large a buffer for records of groups may be to be kept for the next ones.", .range(524_288...Int64.max)
-        ),
+            "How large a buffer for records of groups may be to be kept for the next ones.",
+            .range(524_288...Int64.max), changes: .clusterWide),
         key(
             "offset.metadata.max.bytes", .int, "4096", "The longest text that may be committed with an offset.",
             .notNegative),
@@ -121,7 +121,7 @@ extension BrokerKeys {
             .positive),
         inert(
             "group.streams.assignment.interval.ms", .int, "1000",
-            "How long lies at least between two assignments of a streams group.", .notNegative),
+            "How long lies at least between two assignments of a streams group.", .notNegative, changes: .clusterWide),
         inert(
             "group.streams.min.assignment.interval.ms", .int, "0", "The shortest such time a group may set.",
             .notNegative),

@@ -67,6 +67,7 @@ extension BrokerKeys {
             "log.cleaner.io.max.bytes.per.second", .double, "1.7976931348623157E308",
             "How many bytes a second the cleaner may read and write.", .positive, changes: .clusterWide),
         key(
-            "log.cleaner.backoff.ms", .long, "15000", "How long the cleaner rests between two rounds.", .notNegative),
+            "log.cleaner.backoff.ms", .long, "15000", "How long the cleaner rests between two rounds.", .notNegative,
+            changes: .clusterWide),
     ]
 }

@@ -19,26 +19,33 @@ extension BrokerKeys {
         inert("sasl.login.retry.backoff.max.ms", .long, "10000", "The longest such rest."),
         inert(
             "sasl.login.refresh.window.factor", .double, "0.8",
-            "After which part of its lifetime a login is renewed.", .fraction(0.5...1)),
+            "After which part of its lifetime a login is renewed.", .fraction(0.5...1), changes: .perBroker),
         inert(
-            "sasl.login.refresh.window.jitter", .double, "0.05", "How much that varies by chance.", .fraction(0...0.25)),
+            "sasl.login.refresh.window.jitter", .double, "0.05", "How much that varies by chance.", .fraction(0...0.25),
+            changes: .perBroker),
         inert(
             "sasl.login.refresh.min.period.seconds", .short, "60", "The least time between two renewals.",
-            .range(0...900)),
+            .range(0...900), changes: .perBroker),
         inert(
             "sasl.login.refresh.buffer.seconds", .short, "300",
             "How long before its end a login is renewed at the latest.",
-            .range(0...3600)),
-        inert("sasl.kerberos.service.name", .string, nil, "The name of the service in Kerberos."),
-        inert("sasl.kerberos.kinit.cmd", .string, "/usr/bin/kinit", "The command that renews a Kerberos ticket."),
+            .range(0...3600), changes: .perBroker),
+        inert("sasl.kerberos.service.name", .string, nil, "The name of the service in Kerberos.", changes: .perBroker),
+        inert(
+            "sasl.kerberos.kinit.cmd", .string, "/usr/bin/kinit", "The command that renews a Kerberos ticket.",
+            changes: .perBroker),
         inert(
             "sasl.kerberos.ticket.renew.window.factor", .double, "0.8",
-            "After which part of its lifetime a ticket is renewed."),
-        inert("sasl.kerberos.ticket.renew.jitter", .double, "0.05", "How much that varies by chance."),
-        inert("sasl.kerberos.min.time.before.relogin", .long, "60000", "The least time between two logins."),
+            "After which part of its lifetime a ticket is renewed.", changes: .perBroker),
+        inert(
+            "sasl.kerberos.ticket.renew.jitter", .double, "0.05", "How much that varies by chance.", changes: .perBroker
+        ),
+        inert(
+            "sasl.kerberos.min.time.before.relogin", .long, "60000", "The least time between two logins.",
+            changes: .perBroker),
         inert(
             "sasl.kerberos.principal.to.local.rules", .list, "DEFAULT",
-            "How a user's name is made of a Kerberos principal."),
+            "How a user's name is made of a Kerberos principal.", changes: .perBroker),
     ]
 
     /// Authentication by OAuth bearer tokens (KIP-768, KIP-1139, KIP-1258).

@@ -18,7 +18,7 @@ extension BrokerKeys {
             "group.share.max.heartbeat.interval.ms", .int, "15000", "The longest such time a group may set.", .positive),
         inert(
             "group.share.assignment.interval.ms", .int, "1000",
-            "How long lies at least between two assignments of a share group.", .notNegative),
+            "How long lies at least between two assignments of a share group.", .notNegative, changes: .clusterWide),
         inert(
             "group.share.min.assignment.interval.ms", .int, "0", "The shortest such time a group may set.", .notNegative
         ),
@@ -71,7 +71,7 @@ extension BrokerKeys {
         inert(
             "share.coordinator.cached.buffer.max.bytes", .int, "1048588",
             "How large a buffer for records of share groups may be to be kept for the next ones.",
-            .range(524_288...Int64.max)),
+            .range(524_288...Int64.max), changes: .clusterWide),
         inert(
             "share.coordinator.load.buffer.size", .int, "5242880",
             "How many bytes are read at once when the state of share groups is loaded.", .positive),
