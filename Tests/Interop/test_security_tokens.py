@@ -4,6 +4,7 @@ import http.server
 import json
 import pathlib
 import shutil
+import ssl
 import subprocess
 import tempfile
 import threading
@@ -15,7 +16,7 @@ from confluent_kafka.admin import AdminClient
 from kafka.net.sasl.oauth import AbstractTokenProvider
 
 from broker import until
-from certificates import Issuer, encode, openssl
+from certificates import Authority, Issuer, encode, openssl
 from clients import LIBRARIES, Message
 from conftest import create_topic
 from test_security import Door
@@ -34,8 +35,11 @@ def issuer():
             pass
 
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Quiet)
+    found.authority, tls = Authority(directory), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(found.authority.issue("provider", "/CN=localhost"))
+    server.socket = tls.wrap_socket(server.socket, server_side=True)
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    found.url = f"http://127.0.0.1:{server.server_port}/keys.json"
+    found.url = f"https://127.0.0.1:{server.server_port}/keys.json"
     yield found
     server.shutdown()
     shutil.rmtree(directory)
@@ -46,6 +50,7 @@ def secure(start_module_broker, issuer):
     return start_module_broker({
         "listeners": "PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0", "inter.broker.listener.name": "PLAINTEXT",
         "sasl.enabled.mechanisms": "OAUTHBEARER", "sasl.oauthbearer.jwks.endpoint.url": issuer.url,
+        "sasl.oauthbearer.jwks.endpoint.ca.location": str(issuer.authority.certificate),
         "sasl.oauthbearer.expected.issuer": issuer.name, "sasl.oauthbearer.expected.audience": "broker,other",
         "authorizer": "acl", "super.users": "User:ANONYMOUS;User:alice"})
 

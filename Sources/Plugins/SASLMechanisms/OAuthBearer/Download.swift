@@ -28,8 +28,10 @@ final class Download: ChannelInboundHandler {
         self.answer = answer
     }
 
+    /// Trusts the authorities in a PEM file, or the system's if the path is empty.
+    ///
     /// - Throws: why there is no document.
-    static func document(at url: URL) async throws -> ByteBuffer {
+    static func document(at url: URL, trusting authoritiesPath: String) async throws -> ByteBuffer {
         guard let host = url.host, let scheme = url.scheme, ["http", "https"].contains(scheme) else {
             throw PluginError.reject("\(url) is no address of the form https://host/path")
         }
@@ -40,9 +42,11 @@ final class Download: ChannelInboundHandler {
         let head = HTTPRequestHead(
             version: .http1_1, method: .GET, uri: url.query.map { "\(path)?\($0)" } ?? path,
             headers: ["host": host, "accept": "application/json", "connection": "close"])
+        var configuration = TLSConfiguration.makeClientConfiguration()
+        if !authoritiesPath.isEmpty { configuration.trustRoots = .file(authoritiesPath) }
+        let tls = scheme == "https" ? try NIOSSLContext(configuration: configuration) : nil
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let answer = loop.makePromise(of: ByteBuffer.self)
-        let tls = scheme == "https" ? try NIOSSLContext(configuration: .makeClientConfiguration()) : nil
         let bootstrap = ClientBootstrap(group: loop).connectTimeout(timeout).channelInitializer { channel in
             channel.eventLoop.makeCompletedFuture {
                 let pipeline = channel.pipeline.syncOperations

@@ -11,6 +11,7 @@ public final class OAuthBearer: SASLMechanism, ContextualPlugin, BackgroundPlugi
 
     public struct Configuration: PluginConfiguration {
         var keysURL = ""
+        var authoritiesPath = ""
         var refreshMilliseconds = 3_600_000
         var issuer = ""
         var audiences: [String] = []
@@ -21,6 +22,7 @@ public final class OAuthBearer: SASLMechanism, ContextualPlugin, BackgroundPlugi
 
         public static let schema = PluginSchema<Self> {
             ConfigKey(shared: "sasl.oauthbearer.jwks.endpoint.url", \.keysURL)
+            ConfigKey(shared: "sasl.oauthbearer.jwks.endpoint.ca.location", \.authoritiesPath)
             ConfigKey(shared: "sasl.oauthbearer.jwks.endpoint.refresh.ms", \.refreshMilliseconds)
             ConfigKey(shared: "sasl.oauthbearer.expected.issuer", \.issuer)
             ConfigKey(shared: "sasl.oauthbearer.expected.audience", \.audiences)
@@ -35,7 +37,7 @@ public final class OAuthBearer: SASLMechanism, ContextualPlugin, BackgroundPlugi
 
     public init(_ configuration: Configuration, in context: PluginContext) {
         self.configuration = configuration
-        keys = ProviderKeys(url: configuration.keysURL)
+        keys = ProviderKeys(url: configuration.keysURL, authoritiesPath: configuration.authoritiesPath)
         logger = context.logger
     }
 

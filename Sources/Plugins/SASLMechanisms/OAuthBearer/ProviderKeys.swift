@@ -12,6 +12,7 @@ import NIOCore
 /// The keys that an identity provider signs tokens with (RFC 7517).
 actor ProviderKeys {
     private let url: String
+    private let authoritiesPath: String
     private var keys: [JWK]?
     /// Whoever waits for the answer that another has asked for; `nil` while nobody asks.
     private var waiting: [CheckedContinuation<Void, Never>]?
@@ -19,8 +20,11 @@ actor ProviderKeys {
     /// Strangers must not make the broker ask all the time.
     private static let millisecondsBetweenSearches: Int64 = 10_000
 
-    /// - Parameter url: `https://…`, `http://…` or `file:///…`.
-    init(url: String) { self.url = url }
+    /// `url` is `https://…`, `http://…` or `file:///…`.
+    init(url: String, authoritiesPath: String) {
+        self.url = url
+        self.authoritiesPath = authoritiesPath
+    }
 
     private struct KeySet: Decodable {
         /// Providers also have keys for other things, in forms that nobody here knows.
@@ -70,7 +74,9 @@ actor ProviderKeys {
     func read() async throws {
         guard let url = URL(string: url) else { throw PluginError.reject("it is no address") }
         let text =
-            url.isFileURL ? try Data(contentsOf: url) : Data(try await Download.document(at: url).readableBytesView)
+            url.isFileURL
+            ? try Data(contentsOf: url)
+            : Data(try await Download.document(at: url, trusting: authoritiesPath).readableBytesView)
         let found = try JSONDecoder().decode(KeySet.self, from: text)
         keys = found.keys.compactMap(\.known)
     }

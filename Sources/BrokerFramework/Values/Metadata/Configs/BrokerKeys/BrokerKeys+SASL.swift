@@ -53,6 +53,9 @@ extension BrokerKeys {
         inert("sasl.oauthbearer.token.endpoint.url", .string, nil, "Where tokens are got."),
         key(
             "sasl.oauthbearer.jwks.endpoint.url", .string, nil, "Where the keys that tokens are signed with are got."),
+        key(
+            "sasl.oauthbearer.jwks.endpoint.ca.location", .string, nil,
+            "A PEM file with the authorities that vouch for that address; the system's if not set."),
         key("sasl.oauthbearer.jwks.endpoint.refresh.ms", .long, "3600000", "How often those keys are got anew."),
         inert(
             "sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", .long, "100", "The rest before they are asked for again."
