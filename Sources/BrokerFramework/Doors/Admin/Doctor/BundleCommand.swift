@@ -57,12 +57,14 @@ struct BundleCommand: AsyncParsableCommand {
         }
     }
 
-    /// Without logins in URLs, and without what is no config: that may be a line of a key.
+    /// Without logins and queries in URLs, and without what is no config: that may be a line of a key.
     private static func redacted(_ line: String) -> String {
         guard line.contains("://") || line.contains("Unknown config") || line.contains("Invalid value") else {
             return line
         }
-        return line.replacing(/:\/\/[^\/\s]*@/, with: "://…@").replacing(
+        let plain = line.replacing(/:\/\/[^\/\s]*@/, with: "://…@")
+        let short = plain.replacing(/(:\/\/[^?\s]*)\?\S+/) { "\($0.1)?…" }
+        return short.replacing(
             /(Unknown config|Invalid value) '[^']*'/
         ) { "\($0.1) '…'" }
     }
