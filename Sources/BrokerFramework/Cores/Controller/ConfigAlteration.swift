@@ -8,7 +8,6 @@ package import BrokerWire
 package protocol ConfigAlteration: ControllerRequest {
     /// Whether a resource's configs go back to their defaults where the request does not name them.
     static var replacesAll: Bool { get }
-    var validateOnly: Bool { get }
     /// What is wanted, in the request's order.
     var alterations: [ResourceAlteration] { get }
     /// The answer: an error for each of `alterations`, nil for one that was done.

@@ -33,6 +33,9 @@ package protocol ControllerRequest: ControllerCommand {
     /// For how long the client wants it tried, in milliseconds; 0 where it does not say.
     var timeoutMs: Int32 { get }
 
+    /// Whether it is only tried.
+    var validateOnly: Bool { get }
+
     /// Everything it wants to do; whether it may is in the rights that it is decided with.
     func actions(in image: MetadataImage) -> [AuthorizableAction]
 
@@ -47,6 +50,8 @@ extension ControllerRequest {
     package var excess: KafkaError? { nil }
 
     package var timeoutMs: Int32 { 0 }
+
+    package var validateOnly: Bool { false }
 
     package func subjects(in image: MetadataImage) -> [String] {
         actions(in: image).map { "\($0.resource) \($0.name.excerpt)" }

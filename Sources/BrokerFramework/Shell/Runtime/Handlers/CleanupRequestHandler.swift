@@ -41,11 +41,12 @@ struct CleanupRequestHandler<Request: CleanupRequest>: APIHandler {
 
     private func serve(_ request: Request, _ partition: Partition, _ call: Call<Request>) {
         let answer = answer(request, partition)
+        let changed: [String] = Request.apiKey == RunCleanupRequest.apiKey ? ["partition \(partition.topic)"] : []
         guard partition.log.mustBeCleaned else {
             desk.isTaken.store(false, ordering: .releasing)
-            return call.respond(answer)
+            return call.respond(answer) { changed }
         }
-        call.respond(answer)
+        call.respond(answer) { changed }
         // Whoever was held up does not come again soon.
         _ = try? cleaner.clean(partition)
         desk.isTaken.store(false, ordering: .releasing)

@@ -34,7 +34,7 @@ struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
             switch result {
             case .success(let response):
                 call.respond(response, throttleMilliseconds: quota?.throttleMilliseconds ?? 0) {
-                    request.subjects(in: image)
+                    request.validateOnly ? [] : request.subjects(in: image)
                 }
             case .failure(let error): call.respond(request.response(to: error, version: call.version))
             }

@@ -129,6 +129,7 @@ package final class Call<Request: WireRequest>: Sender {
     /// Closes the connection after the answers before this one, because of `error`, which no answer tells.
     package func close(_ error: ErrorCode) {
         metrics.failed([error])
+        dispatcher.audit?.answered(Request.apiKey, [error], context)
         close()
     }
 

@@ -31,7 +31,7 @@ struct AuditLog: Sendable {
             .notice, "denied", Self.metadata(api, client()).merging(["error": "\(error)"]) { $1 }, to: logger)
     }
 
-    /// Notes a change, or the trial of one, that was decided: with `errors`, all or some of it has failed.
+    /// Notes a change that was decided: with `errors`, all or some of it has failed.
     func changed(_ api: APIKey, _ subjects: [String], errors: [ErrorCode], _ client: RequestContext) {
         var metadata = Self.metadata(api, client)
         if !errors.isEmpty { metadata["errors"] = "\(Set(errors.map(\.description)).sorted().joined(separator: ", "))" }
