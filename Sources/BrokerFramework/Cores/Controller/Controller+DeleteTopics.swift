@@ -27,8 +27,8 @@ extension Controller {
             result.name = name
             result.topicID = id
             do throws(KafkaError) {
-                // Who may not delete a name must not learn from the answer whether there is such a topic.
-                if let name, !rights(name).mayDelete {
+                // Who may neither delete nor see a name must not learn from the answer whether there is such a topic.
+                if let name, !rights(name).mayDelete, !rights(name).mayDescribe {
                     throw KafkaError(.topicAuthorizationFailed, "Not authorized.")
                 }
                 let topic = try find(name: name, id: id)

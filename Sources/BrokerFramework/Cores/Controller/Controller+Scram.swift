@@ -33,6 +33,9 @@ extension Controller {
         _ user: String, _ deletions: [AlterUserScramCredentialsRequest.ScramCredentialDeletion],
         _ upsertions: [AlterUserScramCredentialsRequest.ScramCredentialUpsertion]
     ) throws(KafkaError) -> [MetadataRecord] {
+        guard image.features["metadata.version"] ?? Self.latestMetadataVersion >= 11 else {
+            throw KafkaError(.unsupportedVersion, "SCRAM needs metadata.version 3.5-IV2 or later.")
+        }
         guard !user.isEmpty else { throw KafkaError(.unacceptableCredential, "Username must not be empty.") }
         guard Set(deletions.map(\.mechanism) + upsertions.map(\.mechanism)).count == deletions.count + upsertions.count
         else {
