@@ -38,9 +38,11 @@ extension ClusterLife {
     }
 
     static var plugins: PluginSet {
-        PluginSet {
-            DefaultPlugins()
-            Use(Compaction.self)
+        get throws {
+            try PluginSet {
+                DefaultPlugins()
+                Use(Compaction.self)
+            }
         }
     }
 

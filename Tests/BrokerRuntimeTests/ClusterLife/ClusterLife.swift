@@ -433,7 +433,7 @@ final class ClusterLife {
         node.starting = Task(executorPreference: executor) { [hooks, world] in
             do {
                 let broker = try await Broker.start(
-                    config: try BrokerConfig(layers: [settings], plugins: Self.plugins),
+                    config: try BrokerConfig(layers: [settings], plugins: ClusterLife.plugins),
                     plugins: BrokerPlugins(
                         codecs: BuiltInCodecs.all, authorizer: AllowAll(),
                         storage: { _ throws(StorageError) in storage }, ephemeralStorage: { storage }),
