@@ -147,15 +147,21 @@ def test_what_a_leader_in_between_wrote_alone_does_not_replace_what_was_committe
     assert end(cluster, topic, {1, 2, 3}) == 2
 
 
-def test_a_compacted_replica_that_is_moved_off_a_stopped_broker_and_back_is_copied_anew(cluster):
+def test_a_compacted_replica_that_is_moved_off_a_stopped_broker_and_back_is_copied_anew_when_its_leader_answers(cluster):
     topic = create(cluster, [1, 2], {"cleanup.policy": "compact", "min.insync.replicas": 1})
     put(cluster[1], topic, b"value", b"key")
     cluster[2].stop()
     lead(cluster, topic, [1])
+    put(cluster[1], topic, None, b"key")
     lead(cluster, topic, [1, 2])
+    cluster[1].kill()
+    segment = cluster[2].data / f"{topic}-0" / f"{0:020}.log"
+    segment.write_bytes(stale := batch([Record(b"stale", b"key")]))
     cluster[2].start()
-    assert end(cluster, topic, {1, 2}) == 1
-    assert list(cluster[2].data.glob(f"{topic}-0.*-delete"))
+    assert segment.read_bytes() == stale, "it may be the last copy"
+    cluster[1].start()
+    assert end(cluster, topic, {1, 2}) == 2
+    assert b"stale" not in segment.read_bytes()
 
 
 def test_an_emptied_log_copies_what_an_uncleanly_elected_leader_has_written_below_its_start(cluster):

@@ -45,6 +45,11 @@ package final class PartitionLog: Sendable {
         return offset == -1 ? nil : offset
     }
 
+    /// None of its records is to be relied on while another replica has them.
+    package func openGapAtStart() {
+        if logStartOffset < logEndOffset { openGap.store(logStartOffset, ordering: .relaxed) }
+    }
+
     /// The log was cut at its gap, to be copied from another replica; or with nobody else what there is counts.
     package func settleGap() { openGap.store(-1, ordering: .relaxed) }
 

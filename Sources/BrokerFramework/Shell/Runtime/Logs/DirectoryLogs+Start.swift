@@ -49,19 +49,16 @@ extension DirectoryLogs {
         if !strays.isEmpty { try? directory.storage.synchronizeDirectory("") }
     }
 
-    /// Lets go of the compacted logs that are being moved here, where another replica has everything. They may be left from before a move
-    /// away, and nobody kept tombstones and markers for them since. May block.
-    func deleteReturning(_ image: MetadataImage, to broker: NodeID, isCompacted: (TopicImage) -> Bool) {
-        for topic in image.topics.all {
-            let returning = topic.partitions.indices.filter { number in
-                let partition = topic.partitions[number]
-                guard partition.addingReplicas.contains(broker) else { return false }
-                // An election may go by the end that it has told since it was added.
-                if partition.fallenReplicas.contains(where: { $0.id == broker }) { return false }
-                let countedOn = partition.isr + partition.eligibleLeaderReplicas
-                return !countedOn.isEmpty && !countedOn.contains(broker)
+    /// Has the compacted logs that are being moved here copied anew, once a leader answers. They may be left from before a move away,
+    /// and nobody kept tombstones and markers for them since.
+    func distrustReturning(_ image: MetadataImage, to broker: NodeID, isCompacted: (TopicImage) -> Bool) {
+        for (name, entry) in state.withLock({ $0.entries }) {
+            guard let log = entry.log, let topic = image.topics[entry.topicID] else { continue }
+            let partition = topic.partitions[Int(name.partition)]
+            let countedOn = partition.isr + partition.eligibleLeaderReplicas
+            if partition.addingReplicas.contains(broker), !countedOn.contains(broker), isCompacted(topic) {
+                log.openGapAtStart()
             }
-            if !returning.isEmpty, isCompacted(topic) { delete(topic, only: returning.map { PartitionIndex($0) }) }
         }
     }
 

@@ -201,7 +201,6 @@ package final class LogManager: Sendable {
         configuration: @escaping @Sendable (TopicImage) -> LogConfiguration
     ) async -> [RecoveredLog] {
         main.sweep(image) { self.chosen(by: $0) == nil && self.isReplica($1) }
-        main.deleteReturning(image, to: owner.nodeID, isCompacted: isCompacted)
         let known = image.brokers[owner.nodeID]
         let isCurrent =
             known?.epoch == main.opened.vouchedEpoch
@@ -209,15 +208,16 @@ package final class LogManager: Sendable {
         var lost = await main.recover(
             image, of: owner.nodeID, isCurrent: isCurrent, threads: workers, progress: progress,
             configuration: configuration)
+        main.distrustReturning(image, to: owner.nodeID, isCompacted: isCompacted)
         let topics = Dictionary(grouping: image.topics.all) { chosen(by: $0) }
         for (name, topics) in topics {
             guard let name, let logs = try? logs(in: name) else { continue }
             let isPersistent = choice.providers.isPersistent(name) != false
             if isPersistent {
-                logs.deleteReturning(image, to: owner.nodeID, isCompacted: isCompacted)
                 lost += await logs.recover(
                     image, of: owner.nodeID, isCurrent: isCurrent, threads: logs.threads ?? workers, progress: progress,
                     configuration: configuration)
+                logs.distrustReturning(image, to: owner.nodeID, isCompacted: isCompacted)
             }
             if isPersistent, logs.opened.wasClean { continue }
             // What was not told above is empty, whatever it held before. Of the broker's own directory the controller knows that.
