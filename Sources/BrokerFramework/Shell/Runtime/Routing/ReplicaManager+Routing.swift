@@ -108,8 +108,8 @@ extension ReplicaManager {
             then: then)
     }
 
-    /// For so many milliseconds other replicas may take to copy what was brought here, before it is brought again: whoever asks other
-    /// things over the same connection waits, too.
+    /// For so many milliseconds other replicas may take to copy what was brought here, before it is brought again: a request that waits
+    /// takes one of the few connections between two brokers.
     private static let copyingTime: Int64 = 1000
 
     /// Whether nothing that was sent to the topic is still on its way. May block.
