@@ -2,6 +2,7 @@ import BrokerNetwork
 import BrokerPluginAPI
 import BrokerTestKit
 import Foundation
+import BrokerWire
 import NIOCore
 import Synchronization
 import Testing
@@ -85,7 +86,10 @@ struct LimitTests {
             reply.send(
                 OutboundFrame(
                     ByteBuffer(integer: Int32(2 * count)),
-                    [.region(region), .bytes(ByteBuffer(bytes: content[..<count]))]))
+                    splices: [
+                        .init(offset: 4, payload: .deferred(byteCount: count)),
+                        .init(offset: 4, payload: .bytes(ByteBuffer(bytes: content[..<count]))),
+                    ], regions: [region]))
         }
         try await withServer(handler, .test(maximumUnanswered: 1000, sendBuffer: 32 << 10)) { _, port in
             let connection = try await RawConnection.open(port: port)
@@ -105,7 +109,8 @@ struct LimitTests {
         defer { fclose(file) }
         let region = StorageRegion(descriptor: StorageDescriptor(number: fileno(file)) { _ in }, offset: 0, count: 10)
         let handler = TestHandler { _, _, reply in
-            reply.send(OutboundFrame(ByteBuffer(integer: Int32(10)), [.region(region)]))
+            let splice = EncodedBytes.Splice(offset: 4, payload: .deferred(byteCount: 10))
+            reply.send(OutboundFrame(ByteBuffer(integer: Int32(10)), splices: [splice], regions: [region]))
         }
         try await withServer(handler) { _, port in
             let connection = try await RawConnection.open(port: port)

@@ -31,7 +31,7 @@ extension ConnectionHandler {
         guard let login else { return false }
         guard belongsToLogin(frame) else {
             if peer == nil {
-                self.login?.greet(Peer(id: id, principal: PrincipalName.anonymous, session.facts))
+                login.greet(Peer(id: id, principal: PrincipalName.anonymous, session.facts))
                 return false
             }
             guard isLoginOver else { return false }

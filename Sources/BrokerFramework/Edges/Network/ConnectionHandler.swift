@@ -18,7 +18,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     private let handshake: HandshakeTurn?
     let turnedAway: (String, AuthenticationContext) -> Void
     /// There on a listener whose clients log in.
-    var login: ConnectionLogin?
+    let login: ConnectionLogin?
     /// Whether the client was refused, and nothing it has sent counts any more.
     var isTurnedAway = false
     var arrivalCheck: Timers.Timer?
@@ -237,7 +237,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     private static let turn: Int64 = 2_000_000
 
     private func handleFrames() {
-        guard !isHandlingFrames, let context, let bound, peer != nil || login != nil else { return }
+        guard !isHandlingFrames, let bound, peer != nil || login != nil else { return }
         var (handled, begun) = (0, Int64(0))
         isHandlingFrames = true
         defer {
@@ -250,16 +250,17 @@ final class ConnectionHandler: ChannelInboundHandler {
                 return
             case .badLength:
                 isClosing = true
-                context.close(promise: nil)
+                context?.close(promise: nil)
                 return
             case .frame(let frame):
                 halfRead.completed()
-                if login != nil, takeLogin(frame, context, bound) { continue }
+                if login != nil, let context, takeLogin(frame, context, bound) { continue }
                 budget.take(frame.readableBytes)
                 let number = replies.open(byteCount: frame.readableBytes)
                 guard let peer = peer ?? login?.guest else { return }
                 handler.received(
                     frame, from: peer, reply: Reply(connection: bound, number: number, receivedAt: lastRead))
+                guard accumulator.heldByteCount > 0 else { return }
                 handled += 1
                 // The clock is asked only where requests come in numbers.
                 guard handled % 4 == 0 else { continue }
@@ -348,6 +349,13 @@ final class ConnectionHandler: ChannelInboundHandler {
     }
 
     // MARK: Answers
+
+    /// Answers whether the bytes were taken, which they are if they are few and their turn has come.
+    func completed(_ number: UInt64, with bytes: UnsafeRawBufferPointer, pausing milliseconds: Int64) -> Bool {
+        guard !isClosing, replies.isNext(number), writer.gather(bytes) else { return false }
+        completed(number, with: .nothing, pausing: milliseconds)
+        return true
+    }
 
     func completed(_ number: UInt64, with outcome: ReplyOutcome, pausing milliseconds: Int64) {
         if number == heldFor {

@@ -1,7 +1,7 @@
 import NIOCore
 
-/// What a connection knows of its client's login: which frames belong to it, and how far it is. A value.
-struct ConnectionLogin {
+/// What a connection knows of its client's login: which frames belong to it, and how far it is.
+final class ConnectionLogin {
     let handler: any LoginHandler
     var progress = LoginProgress()
     /// The client until it has logged in.
@@ -24,7 +24,7 @@ struct ConnectionLogin {
     }
 
     /// The client asks which versions there are, and is served that.
-    mutating func greet(_ guest: Peer) {
+    func greet(_ guest: Peer) {
         self.guest = guest
         greetingCount += 1
     }

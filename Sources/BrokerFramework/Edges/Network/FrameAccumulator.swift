@@ -71,9 +71,8 @@ package struct FrameAccumulator {
         guard isAllowed(length) else { return .badLength(length) }
         guard unread.readableBytes >= Self.lengthByteCount + Int(length) else { return setAside() }
         unread.moveReaderIndex(forwardBy: Self.lengthByteCount)
-        guard let frame = unread.readSlice(length: Int(length)) else { return .needsMore }
-        if unread.readableBytes == 0 { unread = ByteBuffer() }
-        return .frame(frame)
+        if unread.readableBytes == length { return .frame(exchange(&unread, with: ByteBuffer())) }
+        return unread.readSlice(length: Int(length)).map { .frame($0) } ?? .needsMore
     }
 
     /// Completes the frame that was begun.

@@ -1,4 +1,5 @@
-import BrokerPluginAPI
+package import BrokerPluginAPI
+package import BrokerWire
 package import NIOCore
 package import Synchronization
 
@@ -75,6 +76,16 @@ package struct Reply: Sendable {
     /// - Parameter pause: for how many milliseconds the connection takes no more requests, from now (KIP-219).
     package func send(_ frame: OutboundFrame, pausing pause: Int64 = 0) { complete(.send(frame), pause) }
 
+    /// The same for a frame that has just been written: if its turn has come, a short one needs no buffer of its own.
+    package func send(_ frame: borrowing WireWriter, regions: [StorageRegion], pausing pause: Int64) {
+        if frame.splices.isEmpty, connection.eventLoop.inEventLoop,
+            connection.value.completed(number, with: frame.written, pausing: pause)
+        {
+            return
+        }
+        send(OutboundFrame(frame.copy(), splices: frame.splices, regions: regions), pausing: pause)
+    }
+
     /// The request wants no answer. `pause` is as in `send`.
     package func sendNothing(pausing pause: Int64 = 0) { complete(.nothing, pause) }
 
@@ -110,11 +121,5 @@ enum ReplyOutcome: Sendable {
     case nothing
     case close
 
-    /// What the answer takes of memory; ranges of files take none.
-    var memoryByteCount: Int {
-        guard case .send(let frame) = self else { return 0 }
-        return frame.rest.reduce(frame.head.readableBytes) {
-            if case .bytes(let bytes) = $1 { $0 + bytes.readableBytes } else { $0 }
-        }
-    }
+    var memoryByteCount: Int { if case .send(let frame) = self { frame.memoryByteCount } else { 0 } }
 }

@@ -1,4 +1,4 @@
-import NIOCore
+import DequeModule
 
 /// Puts the answers of a connection into the order of its requests.
 ///
@@ -12,7 +12,7 @@ struct ReplyQueue<Outcome> {
         var heldByteCount = 0
     }
 
-    private var entries = CircularBuffer<Entry>()
+    private var entries = Deque<Entry>()
     /// The number of the oldest request whose answer was not given out.
     private var headNumber: UInt64 = 0
 
@@ -28,12 +28,14 @@ struct ReplyQueue<Outcome> {
         return headNumber + UInt64(entries.count) - 1
     }
 
+    /// Whether a request is the oldest.
+    func isNext(_ number: UInt64) -> Bool { number == headNumber && !entries.isEmpty }
+
     /// Ends the oldest request, if it is this one, and answers how many bytes it had: its answer can be given out at once.
     mutating func endNext(_ number: UInt64) -> Int? {
-        guard number == headNumber, let head = entries.first, head.outcome == nil else { return nil }
+        guard isNext(number) else { return nil }
         headNumber += 1
-        entries.removeFirst()
-        return head.byteCount
+        return entries.popFirst()?.byteCount
     }
 
     /// Notes the answer to a request that is not the oldest, and answers how many bytes that had; nil if it was answered before.
@@ -41,7 +43,7 @@ struct ReplyQueue<Outcome> {
     /// - Parameter size: how much memory the answer takes.
     mutating func complete(_ number: UInt64, with outcome: Outcome, size: Int) -> Int? {
         guard number >= headNumber, number - headNumber < UInt64(count) else { return nil }
-        let index = entries.index(entries.startIndex, offsetBy: Int(number - headNumber))
+        let index = Int(number - headNumber)
         guard entries[index].outcome == nil else { return nil }
         heldByteCount += size
         return exchange(&entries[index], with: Entry(byteCount: 0, outcome: outcome, heldByteCount: size)).byteCount
@@ -55,7 +57,7 @@ struct ReplyQueue<Outcome> {
     /// Counts a request's bytes no more, though no answer is given out, and answers how many it had.
     mutating func discard(_ number: UInt64) -> Int {
         guard number >= headNumber, number - headNumber < UInt64(count) else { return 0 }
-        let index = entries.index(entries.startIndex, offsetBy: Int(number - headNumber))
+        let index = Int(number - headNumber)
         defer { entries[index].byteCount = 0 }
         return entries[index].byteCount
     }

@@ -1,4 +1,5 @@
 import BrokerPluginAPI
+import BrokerWire
 import BrokerWorld
 import NIOCore
 
@@ -17,6 +18,8 @@ final class ReplyWriter {
     /// Short answers that go out together: as one write, and one record of TLS.
     private var gathered: ByteBuffer?
     private static let gatheredByteCount = 16 << 10
+    /// A buffer of up to so many bytes stays for the next answers.
+    private static let keptByteCount = 1 << 10
     private var untaken: UntakenAnswers
 
     /// - Parameter socket: nil where something stands between the handler and the socket.
@@ -26,19 +29,26 @@ final class ReplyWriter {
         untaken = UntakenAnswers(budget: untakenBudget)
     }
 
+    /// Takes an answer, if it is short enough to go out with others.
+    func gather(_ bytes: UnsafeRawBufferPointer) -> Bool {
+        guard bytes.count + (gathered?.readableBytes ?? 0) <= Self.gatheredByteCount else { return false }
+        if gathered?.writeBytes(bytes) == nil { gathered = ByteBuffer(bytes: bytes) }
+        return true
+    }
+
     func write(_ frame: OutboundFrame) {
-        if frame.rest.isEmpty, frame.head.readableBytes + (gathered?.readableBytes ?? 0) <= Self.gatheredByteCount {
-            if gathered?.writeImmutableBuffer(frame.head) == nil { gathered = frame.head }
-            return
-        }
+        if frame.splices.isEmpty, frame.bytes.withUnsafeReadableBytes(gather) { return }
         writeGathered()
-        write(frame.head, isLast: frame.rest.isEmpty)
-        for (index, piece) in frame.rest.enumerated() {
-            switch piece {
-            case .bytes(let bytes): write(bytes, isLast: index == frame.rest.count - 1)
-            case .region(let region): write(region)
+        var (rest, regions) = (frame.bytes, frame.regions.makeIterator())
+        for (index, splice) in frame.splices.enumerated() {
+            let count = frame.bytes.readerIndex + splice.offset - rest.readerIndex
+            if count > 0, let before = rest.readSlice(length: count) { write(before, isLast: false) }
+            switch splice.payload {
+            case .bytes(let bytes): write(bytes, isLast: index == frame.splices.count - 1 && rest.readableBytes == 0)
+            case .deferred: if let region = regions.next() { write(region) }
             }
         }
+        if rest.readableBytes > 0 { write(rest, isLast: true) }
     }
 
     func flush() {
@@ -57,7 +67,11 @@ final class ReplyWriter {
     private func close() { context?.close(promise: nil) }
 
     private func writeGathered() {
-        if let bytes = gathered.take() { write(bytes, isLast: true) }
+        guard gathered?.readableBytes ?? 0 > 0, var bytes = gathered.take() else { return }
+        write(bytes, isLast: true)
+        guard bytes.capacity <= Self.keptByteCount, gathered?.readableBytes == nil else { return }
+        bytes.clear()
+        gathered = bytes
     }
 
     private func write(_ bytes: ByteBuffer, isLast: Bool) {

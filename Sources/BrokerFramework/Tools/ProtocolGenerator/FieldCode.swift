@@ -120,18 +120,13 @@ struct FieldCode {
 
     private static func capitalized(_ text: String) -> String { text.prefix(1).uppercased() + text.dropFirst() }
 
-    /// Statements that read the field.
-    func read(_ flexible: String, to code: inout CodeWriter) {
-        let target = "self.\(property)"
-        let plain = "\(target) = try reader.\(method)(\(arguments(flexible)))"
-        guard let nullable = field.nullable else { return code.line(plain) }
-        let nullableRead = "\(target) = try reader.\(nullableMethod)(\(arguments(flexible)))"
-        guard let condition = condition(nullable, inside: field.versions) else { return code.line(nullableRead) }
-        code.choice("if \(condition)") {
-            $0.line(nullableRead)
-        } otherwise: {
-            $0.line(plain)
-        }
+    /// An expression that reads the field.
+    func read(_ flexible: String) -> String {
+        let plain = "reader.\(method)(\(arguments(flexible)))"
+        guard let nullable = field.nullable else { return plain }
+        let nullableRead = "reader.\(nullableMethod)(\(arguments(flexible)))"
+        return condition(nullable, inside: field.versions).map { "(\($0) ? \(nullableRead) : .some(\(plain)))" }
+            ?? nullableRead
     }
 
     /// Statements that write the field.

@@ -167,7 +167,6 @@ struct MessageCode {
         let signature = isMessage ? "version: Int16" : "version: Int16, flexible: Bool"
         if !isMessage { code.line("@inline(never)") }
         code.block("\(access) init(from reader: inout WireReader, \(signature)) throws(WireError)") { code in
-            code.line("self.init()")
             if isMessage { flexibility(structure, to: &code) }
             reading(structure, to: &code)
         }
@@ -191,13 +190,15 @@ struct MessageCode {
 
     private func reading(_ structure: Structure, to code: inout CodeWriter) {
         let fields = codes(structure)
-        for field in fields where field.field.tag == nil {
-            if let presence = field.presence {
-                code.block("if \(presence)") { field.read(flexible, to: &$0) }
-            } else {
-                field.read(flexible, to: &code)
+        for field in fields {
+            var value = field.defaultValue
+            if field.field.tag == nil {
+                let read = field.read(flexible)
+                value = "try " + (field.presence.map { "\($0) ? \(read) : \(value)" } ?? read)
             }
+            code.line("self.\(field.property) = \(value)")
         }
+        if keepsUnknownTags { code.line("self.unknownTaggedFields = []") }
         let tagged = fields.filter { $0.field.tag != nil }
         whenFlexible(&code) { code in
             guard !tagged.isEmpty else {
@@ -211,7 +212,7 @@ struct MessageCode {
                 for field in tagged {
                     let guardClause = field.presence.map { " where \($0)" } ?? ""
                     code.line("case \(field.field.tag ?? 0)\(guardClause):")
-                    code.indented { field.read("true", to: &$0) }
+                    code.indented { $0.line("self.\(field.property) = try \(field.read("true"))") }
                 }
                 code.line("default:")
                 code.indented {

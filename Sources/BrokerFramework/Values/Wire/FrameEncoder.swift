@@ -4,12 +4,22 @@ public enum FrameEncoder {
     public static let defaultSpliceThreshold = 16_384
 
     /// A response as a frame.
-    @inlinable
     public static func response<Body: WireResponse>(
         _ body: Body, version: Int16, correlationID: Int32, spliceThreshold: Int = FrameEncoder.defaultSpliceThreshold
     ) throws(WireError) -> EncodedBytes {
+        try response(body, version: version, correlationID: correlationID, spliceThreshold: spliceThreshold) {
+            $0.encoded
+        }
+    }
+
+    /// Shows `use` the frame of a response where it was written.
+    @inlinable
+    package static func response<Body: WireResponse, Result>(
+        _ body: Body, version: Int16, correlationID: Int32, spliceThreshold: Int = FrameEncoder.defaultSpliceThreshold,
+        _ use: (borrowing WireWriter) -> Result
+    ) throws(WireError) -> Result {
         let header = ResponseHeader(correlationID: correlationID)
-        return try frame(header, Body.apiKey.responseHeaderVersion(version), body, version, spliceThreshold)
+        return try frame(header, Body.apiKey.responseHeaderVersion(version), body, version, spliceThreshold, use)
     }
 
     /// A request as a frame.
@@ -20,13 +30,14 @@ public enum FrameEncoder {
         let key = Body.apiKey
         let header = RequestHeader(
             requestApiKey: key.rawValue, requestApiVersion: version, correlationID: correlationID, clientID: clientID)
-        return try frame(header, key.requestHeaderVersion(version), body, version, spliceThreshold)
+        return try frame(header, key.requestHeaderVersion(version), body, version, spliceThreshold) { $0.encoded }
     }
 
     @inlinable
-    static func frame<Header: WireMessage, Body: WireMessage>(
-        _ header: Header, _ headerVersion: Int16, _ body: Body, _ version: Int16, _ spliceThreshold: Int
-    ) throws(WireError) -> EncodedBytes {
+    static func frame<Header: WireMessage, Body: WireMessage, Result>(
+        _ header: Header, _ headerVersion: Int16, _ body: Body, _ version: Int16, _ spliceThreshold: Int,
+        _ use: (borrowing WireWriter) -> Result
+    ) throws(WireError) -> Result {
         // Most frames fit on the stack.
         try withUnsafeTemporaryAllocation(byteCount: 512, alignment: 16) { scratch throws(WireError) in
             var writer = WireWriter(splicing: .from(byteCount: spliceThreshold), within: scratch)
@@ -36,7 +47,7 @@ public enum FrameEncoder {
             do throws(WireError) { try writer.endFrame() } catch {
                 throw error.inMessage(Body.messageName, version: version)
             }
-            return EncodedBytes(bytes: writer.copy(), splices: writer.splices, errorCodes: writer.errorCodes)
+            return use(writer)
         }
     }
 }

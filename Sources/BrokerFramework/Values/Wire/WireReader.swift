@@ -121,13 +121,16 @@ public struct WireReader: ~Copyable {
     // MARK: Lengths
 
     /// Seven bits to a byte, low ones first, at most 32 bits in all.
-    @inline(never)
+    @inline(__always)
     package mutating func unsignedVarint(_ field: StaticString) throws(WireError) -> UInt32 {
         // Most fit into one byte.
-        if position < end, case let byte = bytes[position], byte < 0x80 {
-            position &+= 1
-            return UInt32(byte)
-        }
+        guard position < end, case let byte = bytes[position], byte < 0x80 else { return try longVarint(field) }
+        position &+= 1
+        return UInt32(byte)
+    }
+
+    @inline(never)
+    private mutating func longVarint(_ field: StaticString) throws(WireError) -> UInt32 {
         var value: UInt32 = 0
         var shift: UInt32 = 0
         while true {
@@ -143,13 +146,13 @@ public struct WireReader: ~Copyable {
     @inline(__always)
     private mutating func length(_ field: StaticString, flexible: Bool, short: Bool) throws(WireError) -> Int {
         if flexible { return Int(try unsignedVarint(field)) &- 1 }
-        let length = short ? Int(try int16(field)) : Int(try int32(field))
+        let length = short ? Int(try load(field) as Int16) : Int(try load(field) as Int32)
         if length < -1 { throw failure(.negativeLength(length), field) }
         return length
     }
 
     /// Reads a length and makes sure that as many bytes are there; nil is null.
-    @inline(never)
+    @inline(__always)
     private mutating func extent(_ field: StaticString, flexible: Bool, short: Bool = false) throws(WireError) -> Int? {
         let length = try length(field, flexible: flexible, short: short)
         if length < 0 { return nil }
@@ -170,43 +173,43 @@ public struct WireReader: ~Copyable {
         guard let length = try extent(field, flexible: flexible, short: true) else { return nil }
         // A compact length could say more, but no string may be longer, or it could not be written in other versions.
         guard length <= Int(Int16.max) else { throw failure(.tooLong(length), field) }
-        overlongName = length > 255 && ["Name", "Topic", "TopicName"].contains(field.description) ? length : 0
+        overlongName = length > 255 && Self.namesTopic(field) ? length : 0
         if length == 0 { return "" }
         let range = UnsafeRawBufferPointer(rebasing: bytes[position..<position &+ length])
-        guard let string = string(of: range) else { throw failure(.invalidUTF8, field) }
-        position &+= length
-        return string
+        defer { position &+= length }
+        // Names are ASCII as a rule, which is a tenth of the work to validate.
+        guard Self.isASCII(range) else { return try text(of: range, field) }
+        return String(unsafeUninitializedCapacity: length) { memory in
+            UnsafeMutableRawBufferPointer(memory).copyMemory(from: range)
+            return length
+        }
     }
 
-    /// Names are ASCII as a rule, which is a tenth of the work to validate.
-    private func string(of bytes: UnsafeRawBufferPointer) -> String? {
-        guard Self.isASCII(bytes) else {
-            guard let text = String(validating: bytes, as: UTF8.self) else { return nil }
-            return !isUntrusted || text.isStreamSafe ? text : nil
+    @inline(never)
+    private static func namesTopic(_ field: StaticString) -> Bool {
+        ["Name", "Topic", "TopicName"].contains(field.description)
+    }
+
+    @inline(never)
+    private func text(of bytes: UnsafeRawBufferPointer, _ field: StaticString) throws(WireError) -> String {
+        guard let text = String(validating: bytes, as: UTF8.self), !isUntrusted || text.isStreamSafe else {
+            throw failure(.invalidUTF8, field)
         }
-        return String(unsafeUninitializedCapacity: bytes.count) { memory in
-            UnsafeMutableRawBufferPointer(memory).copyMemory(from: bytes)
-            return bytes.count
-        }
+        return text
     }
 
     private static func isASCII(_ bytes: UnsafeRawBufferPointer) -> Bool {
-        var position = 0
+        var (position, bits) = (0, UInt64(0))
         while position &+ 8 <= bytes.count {
-            if bytes.loadUnaligned(fromByteOffset: position, as: UInt64.self) & 0x8080_8080_8080_8080 != 0 {
-                return false
-            }
+            bits |= bytes.loadUnaligned(fromByteOffset: position, as: UInt64.self)
             position &+= 8
         }
-        while position < bytes.count {
-            if bytes[position] >= 0x80 { return false }
-            position &+= 1
-        }
-        return true
+        while position < bytes.count, bytes[position] < 0x80 { position &+= 1 }
+        return position == bytes.count && bits & 0x8080_8080_8080_8080 == 0
     }
 
     /// The next `length` bytes, which must be there, as a slice of the buffer.
-    @inline(never)
+    @inline(__always)
     mutating func slice(_ length: Int, _ field: StaticString) throws(WireError) -> ByteBuffer {
         guard let slice = buffer.getSlice(at: buffer.readerIndex &+ position, length: length) else {
             throw truncated(field, needed: length)

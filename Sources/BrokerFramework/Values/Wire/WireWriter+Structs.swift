@@ -32,14 +32,11 @@ extension WireWriter {
         _ value: [Element], _ field: StaticString, version: Int16, flexible: Bool
     ) throws(WireError) {
         try length(value.count, field, flexible: flexible, short: false)
-        // Through the memory: elements of an array would be copied, with all that they refer to.
-        try value.withUnsafeBufferPointer { elements throws(WireError) in
-            for index in elements.indices {
-                do throws(WireError) {
-                    try elements[index].encode(to: &self, version: version, flexible: flexible)
-                } catch {
-                    throw error.within(field, index: index)
-                }
+        for index in value.indices {
+            do throws(WireError) {
+                try value[index].encode(to: &self, version: version, flexible: flexible)
+            } catch {
+                throw error.within(field, index: index)
             }
         }
     }

@@ -41,8 +41,13 @@ extension WireWriter {
     }
 
     @inline(never)
-    package mutating func endTags(_ tags: inout Tags, _ fields: [UnknownTaggedField] = []) throws(WireError) {
+    package mutating func endTags(_ tags: inout Tags, _ fields: [UnknownTaggedField]) throws(WireError) {
         while tags.unknownCount < fields.count { try unknownTag(fields[tags.unknownCount], &tags) }
+        try endTags(&tags)
+    }
+
+    @inline(__always)
+    package mutating func endTags(_ tags: inout Tags) throws(WireError) {
         if tags.count > 0 { insertVarint(tags.count, at: tags.start) }
     }
 

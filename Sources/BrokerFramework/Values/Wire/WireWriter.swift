@@ -1,5 +1,5 @@
-public import BrokerPrimitives
-public import NIOCore
+package import BrokerPrimitives
+package import NIOCore
 
 /// Writes the primitive values of the Kafka protocol into memory that grows.
 public struct WireWriter: ~Copyable {
@@ -18,11 +18,11 @@ public struct WireWriter: ~Copyable {
     private var ownsMemory: Bool
     /// How many bytes have been written, without spliced payloads.
     package internal(set) var count = 0
-    @usableFromInline package private(set) var splices: [EncodedBytes.Splice] = []
+    package private(set) var splices: [EncodedBytes.Splice] = []
     /// The size of all payloads left out so far.
     package private(set) var splicedByteCount = 0
     /// The error codes written, without those that say there is none: what an answer tells of failures.
-    @usableFromInline package private(set) var errorCodes: [ErrorCode] = []
+    package private(set) var errorCodes: [ErrorCode] = []
     private let splicing: Splicing
     /// The most that one frame may take, without records on disk. Every answer is within it, whatever its handler has put
     /// together; librdkafka takes no more.
@@ -50,13 +50,17 @@ public struct WireWriter: ~Copyable {
 
     deinit { if ownsMemory { memory.deallocate() } }
 
+    /// The written bytes, until more are written.
+    package var written: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: memory, count: count) }
+
     /// The written bytes in a buffer of their own.
-    @usableFromInline
     package func copy() -> ByteBuffer {
         var buffer = ByteBufferAllocator().buffer(capacity: count)
-        buffer.writeBytes(UnsafeRawBufferPointer(start: memory, count: count))
+        buffer.writeBytes(written)
         return buffer
     }
+
+    package var encoded: EncodedBytes { EncodedBytes(bytes: copy(), splices: splices, errorCodes: errorCodes) }
 
     /// Writes a whole message, and names it in errors.
     @inlinable
@@ -205,7 +209,7 @@ public struct WireWriter: ~Copyable {
         let limit = short ? Int(Int16.max) : Int(Int32.max)
         guard length <= limit else { throw Self.tooLong(length, field) }
         if flexible {
-            unsignedVarint(UInt32(length &+ 1))
+            if length < 0x7F { store(UInt8(length &+ 1)) } else { unsignedVarint(UInt32(length &+ 1)) }
         } else if short {
             store(Int16(length))
         } else {
@@ -217,11 +221,9 @@ public struct WireWriter: ~Copyable {
 
     @inline(never)
     package mutating func string(_ value: String, _ field: StaticString, flexible: Bool) throws(WireError) {
-        let utf8 = value.utf8
-        try length(utf8.count, field, flexible: flexible, short: true)
-        if utf8.withContiguousStorageIfAvailable({ raw(UnsafeRawBufferPointer($0)) }) == nil {
-            Array(utf8).withUnsafeBytes { raw($0) }
-        }
+        var value = value
+        try length(value.utf8.count, field, flexible: flexible, short: true)
+        value.withUTF8 { raw(UnsafeRawBufferPointer($0)) }
     }
 
     @inline(never)

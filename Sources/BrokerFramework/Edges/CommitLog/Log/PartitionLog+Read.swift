@@ -19,10 +19,33 @@ private struct ReadPlan {
     var end: Int?
     /// Otherwise a position at or before that.
     var endHint = 0
-    var damage: [DamagedRange]
+    var damage: [DamagedRange] = []
     var lease: SegmentLease?
     var generation: UInt64
     var needsIndexes = false
+}
+
+extension Segment {
+    /// - Parameter recent: of the active segment: about a read among its last batches everything is known.
+    fileprivate mutating func plan(
+        _ offset: Offset, _ bound: Offset, recent: RecentBatches?, generation: UInt64
+    ) throws(LogError) -> ReadPlan {
+        if lease == nil { lease = SegmentLease() }
+        var plan = ReadPlan(
+            segment: baseOffset, nextSegment: nextOffset, file: file, size: size, first: recent?.locate(offset),
+            end: bound < nextOffset ? recent?.locate(bound)?.position : size, lease: lease, generation: generation)
+        if plan.first != nil, plan.end != nil { return plan }
+        if let damage = damage(holding: offset) { throw .corrupt(offset: offset, reason: damage.reason) }
+        plan.damage = damage
+        guard let offsetIndex else {
+            plan.needsIndexes = true
+            return plan
+        }
+        plan.startHint = offsetIndex.position(for: relative(offset))
+        plan.guess = offsetIndex.likelyPosition(for: relative(offset), beyond: 8192)
+        if plan.end == nil { plan.endHint = offsetIndex.position(for: relative(bound)) }
+        return plan
+    }
 }
 
 extension PartitionLog {
@@ -69,54 +92,15 @@ extension PartitionLog {
             }
             let bound = min(upperBound, end)
             guard offset < bound else { return nil }
-            if let plan = Self.planAtTail(offset, bound, in: &state) { return plan }
             let index = state.segmentIndex(for: offset)
-            if index < state.sealed.count, state.sealed[index].file == nil {
+            guard index < state.sealed.count else {
+                return try state.active.plan(offset, bound, recent: state.recent, generation: state.generation)
+            }
+            if state.sealed[index].file == nil {
                 state.sealed[index].file = state.storage.file(state.path(state.sealed[index].baseOffset, .log))
             }
-            if index < state.sealed.count {
-                if state.sealed[index].lease == nil { state.sealed[index].lease = SegmentLease() }
-            } else if state.active.lease == nil {
-                state.active.lease = SegmentLease()
-            }
-            let segment = state.segment(at: index)
-            if let damage = segment.damage(holding: offset) {
-                throw .corrupt(offset: offset, reason: damage.reason)
-            }
-            var plan = ReadPlan(
-                segment: segment.baseOffset, nextSegment: segment.nextOffset, file: segment.file, size: segment.size,
-                damage: segment.damage, lease: segment.lease, generation: state.generation)
-            if index == state.sealed.count {
-                plan.first = state.recent.locate(offset)
-                if bound < segment.nextOffset { plan.end = state.recent.locate(bound)?.position }
-            }
-            if bound >= segment.nextOffset { plan.end = segment.size }
-            if plan.first == nil || plan.end == nil {
-                guard let offsets = segment.offsetIndex else {
-                    plan.needsIndexes = true
-                    return plan
-                }
-                plan.startHint = offsets.position(for: segment.relative(offset))
-                plan.guess = offsets.likelyPosition(for: segment.relative(offset), beyond: 8192)
-                if plan.end == nil { plan.endHint = offsets.position(for: segment.relative(bound)) }
-            }
-            return plan
+            return try state.sealed[index].plan(offset, bound, recent: nil, generation: state.generation)
         }
-    }
-
-    /// The plan for a read among the last batches; everything about it is known.
-    private static func planAtTail(_ offset: Offset, _ bound: Offset, in state: inout LogState) -> ReadPlan? {
-        guard let first = state.recent.locate(offset) else { return nil }
-        let size = state.active.size
-        var end = size
-        if bound < state.active.nextOffset {
-            guard let place = state.recent.locate(bound) else { return nil }
-            end = place.position
-        }
-        if state.active.lease == nil { state.active.lease = SegmentLease() }
-        return ReadPlan(
-            segment: state.active.baseOffset, nextSegment: state.active.nextOffset, file: state.active.file, size: size,
-            first: first, end: end, damage: [], lease: state.active.lease, generation: state.generation)
     }
 
     /// Nil if the segment has nothing at or beyond the offset.

@@ -13,9 +13,14 @@ import Synchronization
 /// until there is enough or the time is up.
 final class FetchOperation: Sendable {
     private let handler: FetchHandler
-    private let request: FetchRequest
     private let call: Call<FetchRequest>
     private let plan: FetchSessions.Plan
+    private let requests: [FetchSession.Request]
+    /// The follower that asks; negative for a consumer.
+    private let replica: (id: NodeID, brokerEpoch: Int64)
+    private let rack: String
+    private let isolation: Isolation
+    private let minBytes: Int
     private let maxBytes: Int
     private let deadline: Int64
     private let isHurried = Atomic(false)
@@ -30,26 +35,22 @@ final class FetchOperation: Sendable {
 
     /// - Parameter byteLimit: the most bytes of records the client may get; nil for any number.
     init(
-        handler: FetchHandler, request: FetchRequest, call: Call<FetchRequest>, plan: FetchSessions.Plan,
+        handler: FetchHandler, request: borrowing FetchRequest, call: Call<FetchRequest>, plan: FetchSessions.Plan,
         byteLimit: Int?
     ) {
         maxBytes = min(max(0, Int(request.maxBytes)), handler.maxResponseByteCount, byteLimit ?? .max)
+        minBytes = min(Int(request.minBytes), maxBytes)
+        replica = (request.follower, request.replicaState.replicaEpoch)
+        rack = request.rackID
+        isolation = Isolation(rawValue: request.isolationLevel) ?? .readUncommitted
+        switch plan {
+        case .full(_, _, let all), .incremental(_, _, let all): requests = all
+        }
         self.handler = handler
-        self.request = request
         self.call = call
         self.plan = plan
         deadline = call.receivedAt + Int64(max(0, request.maxWaitMs)) * 1_000_000
     }
-
-    func start() { attempt() }
-
-    private var requests: [FetchSession.Request] {
-        switch plan {
-        case .full(_, _, let requests), .incremental(_, _, let requests): requests
-        }
-    }
-
-    private var minBytes: Int { min(Int(request.minBytes), maxBytes) }
 
     /// More partitions are not read on an event loop: that would take longer than a few milliseconds.
     private static let quickPartitionCount = 1_000
@@ -61,7 +62,7 @@ final class FetchOperation: Sendable {
     private static let maximumWaitingCount = 4
 
     /// On the event loop, but for many partitions.
-    private func attempt() {
+    func attempt() {
         if requests.count > Self.quickPartitionCount { return handler.threads.run { self.read() } }
         guard call.eventLoop.inEventLoop else { return call.eventLoop.execute { self.attempt() } }
         inTurn { self.call.isWanted ? self.read() : self.judge(Results()) }
@@ -110,14 +111,13 @@ final class FetchOperation: Sendable {
         /// Who is in sync with partitions by now.
         var caughtUp: [(partition: Partition, effects: [PartitionReplica.Effect])] = []
 
-        mutating func note(_ result: Result<FetchedPartition, PartitionError>, at index: Int) {
-            switch result {
+        mutating func note(_ result: consuming Result<FetchedPartition, PartitionError>, at index: Int) {
+            switch consume result {
             case .success(var fetched):
                 // Partitions that are read at the same time do not know of each other.
                 if byteCount > 0, fetched.records.byteCount > maxBytes - byteCount { fetched.records = .none }
                 byteCount += fetched.records.byteCount
                 if fetched.diverging != nil || fetched.preferredReplica != nil { mustAnswer = true }
-
                 if !fetched.effects.isEmpty { caughtUp.append((fetched.partition, fetched.effects)) }
                 answers[index].partition = fetched
             case .failure(let error):
@@ -129,8 +129,6 @@ final class FetchOperation: Sendable {
     }
 
     private func read() {
-        let requests = requests
-        let isolation = Isolation(rawValue: request.isolationLevel) ?? .readUncommitted
         let follower = follower
         let nearest = nearest
         var round = PartitionRound(Results(answers: requests.map { Answer(key: $0.key) }, maxBytes: maxBytes))
@@ -177,11 +175,11 @@ final class FetchOperation: Sendable {
     }
 
     private func action(on topic: String) -> AuthorizableAction {
-        request.follower < 0 ? .topic(.read, topic) : .cluster(.clusterAction)
+        replica.id < 0 ? .topic(.read, topic) : .cluster(.clusterAction)
     }
 
     /// Since KIP-392 consumers know that they may read from any replica.
-    private var mayReadCopies: Bool { request.follower < 0 && call.version >= 11 }
+    private var mayReadCopies: Bool { replica.id < 0 && call.version >= 11 }
 
     private func copy(of key: FetchSession.Key) -> PartitionPlace? {
         let id = call.version >= 13 ? key.topicID : handler.metadata.image.topics[key.topic]?.id
@@ -190,19 +188,19 @@ final class FetchOperation: Sendable {
 
     /// What finds a replica near the consumer, if it says where it is.
     private var nearest: NearestReplica? {
-        guard !request.rackID.isEmpty, mayReadCopies, let selector = handler.selector else { return nil }
+        guard !rack.isEmpty, mayReadCopies, let selector = handler.selector else { return nil }
         return NearestReplica(
-            selector: selector, rack: request.rackID, client: call.context, peer: call.peer,
+            selector: selector, rack: rack, client: call.context, peer: call.peer,
             image: handler.metadata.image, endpoints: handler.endpoints)
     }
 
     /// Who asks, if that is another broker.
     private var follower: FetchRead.Follower? {
-        guard request.follower >= 0 else { return nil }
-        let broker = handler.metadata.image.brokers[request.follower]
-        let epoch = request.replicaState.replicaEpoch
+        guard replica.id >= 0 else { return nil }
+        let broker = handler.metadata.image.brokers[replica.id]
+        let epoch = replica.brokerEpoch
         return FetchRead.Follower(
-            id: request.follower,
+            id: replica.id,
             isEligible: broker.map {
                 !$0.isFenced && !$0.isInControlledShutdown && (epoch == -1 || epoch == $0.epoch)
             } ?? false)
@@ -220,7 +218,7 @@ final class FetchOperation: Sendable {
         }
         // Each of them looks at all of its partitions when one gets a record.
         if handler.parked.add(waiter, of: call.peer) > Self.maximumWaitingCount { call.holdNext() }
-        let isFollower = request.follower >= 0
+        let isFollower = replica.id >= 0
         for (partition, end) in partitions { partition.add(waiter, thatSaw: end, isFollower: isFollower) }
     }
 
@@ -265,14 +263,12 @@ final class FetchOperation: Sendable {
 
     private func append(_ answer: Answer, to response: inout FetchResponse, regions: inout [StorageRegion]) {
         let (topicID, topic) = (answer.key.topicID, answer.key.topic)
-        if response.responses.last.map({ $0.topicID != topicID || $0.topic != topic }) ?? true {
-            response.responses.append(.init(topic: topic, topicID: topicID))
+        let data = answer.partition?.send(as: answer.key.partition, regions: &regions) ?? answer.refusal(call.version)
+        if response.responses.last.map({ $0.topicID == topicID && $0.topic == topic }) == true {
+            response.responses[response.responses.count - 1].partitions.append(data)
+        } else {
+            response.responses.append(.init(topic: topic, topicID: topicID, partitions: [data]))
         }
-        let data = answer.data(version: call.version, regions: &regions)
-        if let fetched = answer.partition, fetched.records.byteCount > 0 {
-            fetched.partition.sent(fetched.records.byteCount)
-        }
-        response.responses[response.responses.count - 1].partitions.append(data)
         if call.version >= 16, let leader = answer.error?.leader,
             !response.nodeEndpoints.contains(where: { $0.nodeID == leader.id }),
             let broker = handler.metadata.image.brokers[leader.id],
@@ -293,36 +289,36 @@ extension FetchOperation.Answer {
             mustTell: error != nil || partition?.diverging != nil || partition?.preferredReplica != nil)
     }
 
-    fileprivate func data(version: Int16, regions: inout [StorageRegion]) -> FetchResponse.PartitionData {
-        var data = FetchResponse.PartitionData(partitionIndex: key.partition)
-        data.records = .bytes(ByteBuffer())
-        guard let partition else {
-            data.errorCode = error?.code ?? .unknownServerError
-            data.highWatermark = -1
-            if data.errorCode != .unknownTopicOrPartition, data.errorCode != .unknownTopicId {
-                data.abortedTransactions = nil
-            }
-            if version >= 16, let leader = error?.leader {
-                data.currentLeader = .init(leaderID: leader.id, leaderEpoch: leader.epoch)
-            }
-            return data
+    fileprivate func refusal(_ version: Int16) -> FetchResponse.PartitionData {
+        var data = FetchResponse.PartitionData(
+            partitionIndex: key.partition, errorCode: error?.code ?? .unknownServerError, highWatermark: -1,
+            records: .bytes(ByteBuffer()))
+        if data.errorCode != .unknownTopicOrPartition, data.errorCode != .unknownTopicId {
+            data.abortedTransactions = nil
         }
-        data.highWatermark = partition.highWatermark
-        data.lastStableOffset = partition.lastStableOffset
-        data.logStartOffset = partition.logStartOffset
-        data.preferredReadReplica = partition.preferredReplica ?? -1
-        if let diverging = partition.diverging {
-            data.divergingEpoch = .init(epoch: diverging.epoch, endOffset: diverging.endOffset)
-        }
-        data.abortedTransactions = partition.aborted?.map {
-            .init(producerID: $0.producerID, firstOffset: $0.firstOffset)
-        }
-        switch partition.records {
-        case .bytes(let bytes): data.records = .bytes(bytes)
-        case .region(let region):
-            data.records = .deferred(byteCount: region.count)
-            regions.append(region)
+        if version >= 16, let leader = error?.leader {
+            data.currentLeader = .init(leaderID: leader.id, leaderEpoch: leader.epoch)
         }
         return data
+    }
+}
+
+extension FetchedPartition {
+    /// What it is in an answer; its records count as sent.
+    fileprivate func send(as index: PartitionIndex, regions: inout [StorageRegion]) -> FetchResponse.PartitionData {
+        let payload: RecordsPayload
+        switch records {
+        case .bytes(let bytes): payload = .bytes(bytes)
+        case .region(let region):
+            payload = .deferred(byteCount: region.count)
+            regions.append(region)
+        }
+        if payload.byteCount > 0 { partition.sent(payload.byteCount) }
+        return FetchResponse.PartitionData(
+            partitionIndex: index, highWatermark: highWatermark, lastStableOffset: lastStableOffset,
+            logStartOffset: logStartOffset,
+            divergingEpoch: diverging.map { .init(epoch: $0.epoch, endOffset: $0.endOffset) } ?? .init(),
+            abortedTransactions: aborted?.map { .init(producerID: $0.producerID, firstOffset: $0.firstOffset) },
+            preferredReadReplica: preferredReplica ?? -1, records: payload)
     }
 }

@@ -71,7 +71,7 @@ final class FetchHandler: APIHandler {
             return call.respond(FetchResponse(errorCode: error.code))
         }
         if byteLimit == 0 { return call.respond(FetchResponse(sessionID: plan.sessionID)) }
-        FetchOperation(handler: self, request: request, call: call, plan: plan, byteLimit: byteLimit).start()
+        FetchOperation(handler: self, request: request, call: call, plan: plan, byteLimit: byteLimit).attempt()
     }
 }
 

@@ -62,7 +62,7 @@ package protocol PartitionAnswers: Sendable {
     /// Where in the request a partition is named.
     associatedtype Position: Sendable = RequestPosition
 
-    mutating func note(_ result: Result<Work.Answer, PartitionError>, at position: Position)
+    mutating func note(_ result: consuming Result<Work.Answer, PartitionError>, at position: Position)
 }
 
 /// The answer of a round that asks one partition.

@@ -5,7 +5,9 @@ import NIOCore
 
 /// A request whose header is read. Without its body: what is read together with that would stay as long as the request.
 struct Arrival: Sendable {
-    let header: RequestHeader
+    let version: Int16
+    let correlationID: Int32
+    let clientID: String?
     let byteCount: Int
     let peer: Peer
     let reply: Reply
@@ -13,10 +15,10 @@ struct Arrival: Sendable {
     /// Bytes behind the request are left alone, as Kafka does: librdkafka sends some after Metadata.
     func decode<Request: WireRequest>(_ body: ByteBuffer) throws(WireError) -> Request {
         var body = body
-        return try Request.decode(consuming: &body, version: header.requestApiVersion, isUntrusted: true)
+        return try Request.decode(consuming: &body, version: version, isUntrusted: true)
     }
 
     var context: RequestContext {
-        RequestContext(principal: peer.principal, host: peer.host, listener: peer.listener, clientID: header.clientID)
+        RequestContext(principal: peer.principal, host: peer.host, listener: peer.listener, clientID: clientID)
     }
 }

@@ -30,7 +30,7 @@ package final class Call<Request: WireRequest>: Sender {
         self.diversion = diversion
     }
 
-    package var version: Int16 { arrival.header.requestApiVersion }
+    package var version: Int16 { arrival.version }
     package var peer: Peer { arrival.peer }
     /// Who asks, for plug-ins.
     package var context: RequestContext { arrival.context }
@@ -77,24 +77,22 @@ package final class Call<Request: WireRequest>: Sender {
         if let diversion {
             return diversion(.answer(response, regions: regions, throttleMilliseconds: throttleMilliseconds))
         }
-        guard let frame = encode(response, regions, isCounted: true, subjects) else { return }
-        metrics.answered(since: reply.receivedAt, to: peer)
-        var wait = throttleMilliseconds
-        if isCharged { wait = max(wait, charge(frame.byteCount)) }
-        guard wait > 0, let told = encode(response.telling(wait), regions, isCounted: false) else {
-            return reply.send(frame)
+        let wait = encode(response) { frame in
+            note(frame.errorCodes, subjects)
+            metrics.answered(since: arrival.reply.receivedAt, to: arrival.peer)
+            let wait = max(throttleMilliseconds, isCharged ? charge(frame.count + frame.splicedByteCount) : 0)
+            if wait == 0 { arrival.reply.send(frame, regions: regions, pausing: 0) }
+            return wait
         }
-        reply.send(told, pausing: wait)
+        guard let wait, wait > 0 else { return }
+        encode(response.telling(wait)) { reply.send($0, regions: regions, pausing: wait) }
     }
 
-    /// - Parameter isCounted: whether the errors in the response are counted.
-    private func encode(
-        _ response: Request.Response, _ regions: [StorageRegion], isCounted: Bool, _ subjects: (() -> [String])? = nil
-    ) -> OutboundFrame? {
-        let encoded: EncodedBytes
+    /// Nil if it cannot be encoded; the connection is closed then.
+    @discardableResult
+    private func encode<Result>(_ response: Request.Response, _ use: (borrowing WireWriter) -> Result) -> Result? {
         do {
-            encoded = try FrameEncoder.response(
-                response, version: version, correlationID: arrival.header.correlationID)
+            return try FrameEncoder.response(response, version: version, correlationID: arrival.correlationID, use)
         } catch {
             dispatcher.complaints.log(
                 .error, "an answer could not be encoded; the connection is closed",
@@ -102,15 +100,16 @@ package final class Call<Request: WireRequest>: Sender {
             reply.close()
             return nil
         }
-        if isCounted, !encoded.errorCodes.isEmpty {
-            metrics.failed(encoded.errorCodes)
-            dispatcher.answered(Request.apiKey, with: encoded.errorCodes, peer)
-            dispatcher.audit?.answered(Request.apiKey, encoded.errorCodes, context)
+    }
+
+    /// Tells those who count and audit what an answer says.
+    private func note(_ errors: [ErrorCode], _ subjects: (() -> [String])?) {
+        if !errors.isEmpty {
+            metrics.failed(errors)
+            dispatcher.answered(Request.apiKey, with: errors, peer)
+            dispatcher.audit?.answered(Request.apiKey, errors, context)
         }
-        if let subjects {
-            dispatcher.audit?.changed(Request.apiKey, subjects(), errors: encoded.errorCodes, context)
-        }
-        return OutboundFrame(encoded, regions: regions)
+        if let subjects { dispatcher.audit?.changed(Request.apiKey, subjects(), errors: errors, context) }
     }
 
     /// The request wants no answer.

@@ -52,14 +52,14 @@ package final class Dispatcher: FrameHandler {
         var body = frame
         do throws(WireError) {
             switch try RequestPreamble.decode(consuming: &body) {
-            case .supported(let key, var header):
-                // They would keep the whole frame until it is answered.
-                if !header.unknownTaggedFields.isEmpty { header.unknownTaggedFields = [] }
-                guard let route = handlers[key], route.versions.contains(header.requestApiVersion) else {
-                    return refuse(key, header.requestApiVersion, header.correlationID, peer, reply)
+            case .supported(let key, let header):
+                guard let route = handlers[key], route.versions.contains(header.version) else {
+                    return refuse(key, header.version, header.correlationID, peer, reply)
                 }
-                try route.take(
-                    self, Arrival(header: header, byteCount: body.readableBytes, peer: peer, reply: reply), body)
+                let arrival = Arrival(
+                    version: header.version, correlationID: header.correlationID, clientID: header.clientID,
+                    byteCount: body.readableBytes, peer: peer, reply: reply)
+                try route.take(self, arrival, body)
             case .unsupportedVersion(let key, let version, let correlationID):
                 refuse(key, version, correlationID, peer, reply)
             case .unknownKey(let key, let version, _):
@@ -130,37 +130,39 @@ package final class Dispatcher: FrameHandler {
     }
 
     func take<Handler: APIHandler>(
-        _ arrival: Arrival, _ body: ByteBuffer, to handler: Handler, _ metrics: RequestMetrics
+        _ arrival: consuming Arrival, _ body: ByteBuffer, to handler: Handler, _ metrics: RequestMetrics
     ) throws(WireError) {
-        metrics.received(version: arrival.header.requestApiVersion, from: arrival.peer)
-        guard arrival.byteCount <= Handler.quickByteCount else {
-            guard arrival.byteCount <= Handler.largestByteCount else {
-                complain(
-                    "a \(Handler.Request.apiKey.name) request of \(arrival.byteCount) bytes; it can have "
-                        + "\(Handler.largestByteCount): ask for less at a time", arrival.peer)
-                return arrival.reply.close()
-            }
-            // Much is asked for, as a rule.
-            arrival.reply.holdNext()
-            return threads.runLong { [self] in
-                do throws(WireError) {
-                    carryOut(try arrival.decode(body), handler, arrival, metrics)
-                } catch { refuse(error, arrival.peer, arrival.reply) }
-            }
-        }
+        metrics.received(version: arrival.version, from: arrival.peer)
+        guard arrival.byteCount <= Handler.quickByteCount else { return takeLarge(arrival, body, to: handler, metrics) }
         let request: Handler.Request = try arrival.decode(body)
-        if handler.isQuick(request) {
-            carryOut(request, handler, arrival, metrics)
-        } else {
-            // It holds up nobody but its own connection, which sees its effect with the next request.
-            arrival.reply.holdNext()
-            let work: @Sendable () -> Void = { [self] in carryOut(request, handler, arrival, metrics) }
-            if handler.isLong(request) { threads.runLong(work) } else { threads.run(work) }
+        if handler.isQuick(request) { return carryOut(request, handler, arrival, metrics) }
+        // It holds up nobody but its own connection, which sees its effect with the next request.
+        arrival.reply.holdNext()
+        let waiting = consume arrival
+        let work: @Sendable () -> Void = { [self] in carryOut(request, handler, waiting, metrics) }
+        if handler.isLong(request) { threads.runLong(work) } else { threads.run(work) }
+    }
+
+    private func takeLarge<Handler: APIHandler>(
+        _ arrival: Arrival, _ body: ByteBuffer, to handler: Handler, _ metrics: RequestMetrics
+    ) {
+        guard arrival.byteCount <= Handler.largestByteCount else {
+            complain(
+                "a \(Handler.Request.apiKey.name) request of \(arrival.byteCount) bytes; it can have "
+                    + "\(Handler.largestByteCount): ask for less at a time", arrival.peer)
+            return arrival.reply.close()
+        }
+        // Much is asked for, as a rule.
+        arrival.reply.holdNext()
+        threads.runLong { [self] in
+            do throws(WireError) {
+                carryOut(try arrival.decode(body), handler, arrival, metrics)
+            } catch { refuse(error, arrival.peer, arrival.reply) }
         }
     }
 
     private func carryOut<Handler: APIHandler>(
-        _ request: Handler.Request, _ handler: Handler, _ arrival: Arrival, _ metrics: RequestMetrics
+        _ request: Handler.Request, _ handler: Handler, _ arrival: consuming Arrival, _ metrics: RequestMetrics
     ) {
         let begun = quotas.isActive(.requestPercentage) ? world.monotonicNanoseconds() : nil
         let rights = rights(of: arrival) { handler.actions(for: request) }

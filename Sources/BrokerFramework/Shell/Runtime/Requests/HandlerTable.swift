@@ -7,7 +7,7 @@ package struct HandlerTable: Sendable {
         /// What ApiVersions tells.
         let versions: ClosedRange<Int16>
         let metrics: RequestMetrics
-        let take: @Sendable (Dispatcher, Arrival, ByteBuffer) throws(WireError) -> Void
+        let take: @Sendable (Dispatcher, consuming Arrival, ByteBuffer) throws(WireError) -> Void
     }
 
     /// Indexed by the APIs' numbers.

@@ -32,7 +32,6 @@ public struct ConsumerGroupCurrentMemberAssignmentKey: WireCoordinatorKey, Equat
 
 extension ConsumerGroupCurrentMemberAssignmentKey {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.groupID = try reader.string("GroupId", flexible: false)
         self.memberID = try reader.string("MemberId", flexible: false)
     }
@@ -111,12 +110,12 @@ public struct ConsumerGroupCurrentMemberAssignmentValue: WireMessage, Equatable 
 
 extension ConsumerGroupCurrentMemberAssignmentValue {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.memberEpoch = try reader.int32("MemberEpoch")
         self.previousMemberEpoch = try reader.int32("PreviousMemberEpoch")
         self.state = try reader.int8("State")
         self.assignedPartitions = try reader.array("AssignedPartitions", version: version, flexible: true)
         self.partitionsPendingRevocation = try reader.array("PartitionsPendingRevocation", version: version, flexible: true)
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 
@@ -135,9 +134,9 @@ extension ConsumerGroupCurrentMemberAssignmentValue.TopicPartitions: WireElement
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicID = try reader.uuid("TopicId")
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -32,7 +32,6 @@ public struct ConsumerGroupMemberMetadataKey: WireCoordinatorKey, Equatable {
 
 extension ConsumerGroupMemberMetadataKey {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.groupID = try reader.string("GroupId", flexible: false)
         self.memberID = try reader.string("MemberId", flexible: false)
     }
@@ -153,7 +152,6 @@ public struct ConsumerGroupMemberMetadataValue: WireMessage, Equatable {
 
 extension ConsumerGroupMemberMetadataValue {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.instanceID = try reader.nullableString("InstanceId", flexible: true)
         self.rackID = try reader.nullableString("RackId", flexible: true)
         self.clientID = try reader.string("ClientId", flexible: true)
@@ -162,6 +160,8 @@ extension ConsumerGroupMemberMetadataValue {
         self.subscribedTopicRegex = try reader.nullableString("SubscribedTopicRegex", flexible: true)
         self.rebalanceTimeoutMs = try reader.int32("RebalanceTimeoutMs")
         self.serverAssignor = try reader.nullableString("ServerAssignor", flexible: true)
+        self.classicMemberMetadata = nil
+        self.unknownTaggedFields = []
         var tags = try reader.beginTags()
         while let tag = try reader.nextTag(&tags) {
             switch tag {
@@ -199,9 +199,9 @@ extension ConsumerGroupMemberMetadataValue.ClassicMemberMetadata: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.sessionTimeoutMs = try reader.int32("SessionTimeoutMs")
         self.supportedProtocols = try reader.array("SupportedProtocols", version: version, flexible: true)
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 
@@ -218,9 +218,9 @@ extension ConsumerGroupMemberMetadataValue.ClassicProtocol: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.metadata = try reader.bytes("Metadata", flexible: true)
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -26,7 +26,6 @@ public struct ConsumerGroupMetadataKey: WireCoordinatorKey, Equatable {
 
 extension ConsumerGroupMetadataKey {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.groupID = try reader.string("GroupId", flexible: false)
     }
 
@@ -67,8 +66,9 @@ public struct ConsumerGroupMetadataValue: WireMessage, Equatable {
 
 extension ConsumerGroupMetadataValue {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.epoch = try reader.int32("Epoch")
+        self.metadataHash = 0
+        self.unknownTaggedFields = []
         var tags = try reader.beginTags()
         while let tag = try reader.nextTag(&tags) {
             switch tag {

@@ -30,7 +30,6 @@ public struct ConsumerGroupRegularExpressionKey: WireCoordinatorKey, Equatable {
 
 extension ConsumerGroupRegularExpressionKey {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.groupID = try reader.string("GroupId", flexible: false)
         self.regularExpression = try reader.string("RegularExpression", flexible: false)
     }
@@ -76,10 +75,10 @@ public struct ConsumerGroupRegularExpressionValue: WireMessage, Equatable {
 
 extension ConsumerGroupRegularExpressionValue {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.topics = try reader.array("Topics", version: version, flexible: true)
         self.version = try reader.int64("Version")
         self.timestamp = try reader.int64("Timestamp")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

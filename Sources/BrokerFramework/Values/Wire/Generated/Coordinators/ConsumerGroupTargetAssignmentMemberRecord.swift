@@ -32,7 +32,6 @@ public struct ConsumerGroupTargetAssignmentMemberKey: WireCoordinatorKey, Equata
 
 extension ConsumerGroupTargetAssignmentMemberKey {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.groupID = try reader.string("GroupId", flexible: false)
         self.memberID = try reader.string("MemberId", flexible: false)
     }
@@ -95,8 +94,8 @@ public struct ConsumerGroupTargetAssignmentMemberValue: WireMessage, Equatable {
 
 extension ConsumerGroupTargetAssignmentMemberValue {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.topicPartitions = try reader.array("TopicPartitions", version: version, flexible: true)
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 
@@ -111,9 +110,9 @@ extension ConsumerGroupTargetAssignmentMemberValue.TopicPartition: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicID = try reader.uuid("TopicId")
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

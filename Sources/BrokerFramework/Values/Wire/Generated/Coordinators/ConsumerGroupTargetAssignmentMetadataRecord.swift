@@ -26,7 +26,6 @@ public struct ConsumerGroupTargetAssignmentMetadataKey: WireCoordinatorKey, Equa
 
 extension ConsumerGroupTargetAssignmentMetadataKey {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.groupID = try reader.string("GroupId", flexible: false)
     }
 
@@ -62,8 +61,8 @@ public struct ConsumerGroupTargetAssignmentMetadataValue: WireMessage, Equatable
 
 extension ConsumerGroupTargetAssignmentMetadataValue {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.assignmentEpoch = try reader.int32("AssignmentEpoch")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

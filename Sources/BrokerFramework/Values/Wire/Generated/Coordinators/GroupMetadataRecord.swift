@@ -28,7 +28,6 @@ public struct GroupMetadataKey: WireCoordinatorKey, Equatable {
 
 extension GroupMetadataKey {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.group = try reader.string("group", flexible: false)
     }
 
@@ -136,16 +135,14 @@ public struct GroupMetadataValue: WireMessage, Equatable {
 
 extension GroupMetadataValue {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 4
         self.protocolType = try reader.string("protocolType", flexible: flexible)
         self.generation = try reader.int32("generation")
         self.protocol = try reader.nullableString("protocol", flexible: flexible)
         self.leader = try reader.nullableString("leader", flexible: flexible)
-        if version >= 2 {
-            self.currentStateTimestamp = try reader.int64("currentStateTimestamp")
-        }
+        self.currentStateTimestamp = try version >= 2 ? reader.int64("currentStateTimestamp") : -1
         self.members = try reader.array("members", version: version, flexible: flexible)
+        self.unknownTaggedFields = []
         if flexible {
             try reader.unknownTags(into: &self.unknownTaggedFields)
         }
@@ -174,19 +171,15 @@ extension GroupMetadataValue.MemberMetadata: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.memberID = try reader.string("memberId", flexible: flexible)
-        if version >= 3 {
-            self.groupInstanceID = try reader.nullableString("groupInstanceId", flexible: flexible)
-        }
+        self.groupInstanceID = try version >= 3 ? reader.nullableString("groupInstanceId", flexible: flexible) : nil
         self.clientID = try reader.string("clientId", flexible: flexible)
         self.clientHost = try reader.string("clientHost", flexible: flexible)
-        if version >= 1 {
-            self.rebalanceTimeout = try reader.int32("rebalanceTimeout")
-        }
+        self.rebalanceTimeout = try version >= 1 ? reader.int32("rebalanceTimeout") : -1
         self.sessionTimeout = try reader.int32("sessionTimeout")
         self.subscription = try reader.bytes("subscription", flexible: flexible)
         self.assignment = try reader.bytes("assignment", flexible: flexible)
+        self.unknownTaggedFields = []
         if flexible {
             try reader.unknownTags(into: &self.unknownTaggedFields)
         }

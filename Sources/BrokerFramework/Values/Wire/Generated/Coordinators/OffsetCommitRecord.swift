@@ -36,7 +36,6 @@ public struct OffsetCommitKey: WireCoordinatorKey, Equatable {
 
 extension OffsetCommitKey {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.group = try reader.string("group", flexible: false)
         self.topic = try reader.string("topic", flexible: false)
         self.partition = try reader.int32("partition")
@@ -99,17 +98,14 @@ public struct OffsetCommitValue: WireMessage, Equatable {
 
 extension OffsetCommitValue {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 4
         self.offset = try reader.int64("offset")
-        if version >= 3 {
-            self.leaderEpoch = try reader.int32("leaderEpoch")
-        }
+        self.leaderEpoch = try version >= 3 ? reader.int32("leaderEpoch") : -1
         self.metadata = try reader.string("metadata", flexible: flexible)
         self.commitTimestamp = try reader.int64("commitTimestamp")
-        if version == 1 {
-            self.expireTimestamp = try reader.int64("expireTimestamp")
-        }
+        self.expireTimestamp = try version == 1 ? reader.int64("expireTimestamp") : -1
+        self.topicID = .zero
+        self.unknownTaggedFields = []
         if flexible {
             var tags = try reader.beginTags()
             while let tag = try reader.nextTag(&tags) {

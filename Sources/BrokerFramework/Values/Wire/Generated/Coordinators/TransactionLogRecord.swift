@@ -26,7 +26,6 @@ public struct TransactionLogKey: WireCoordinatorKey, Equatable {
 
 extension TransactionLogKey {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.transactionalID = try reader.string("TransactionalId", flexible: false)
     }
 
@@ -126,15 +125,18 @@ public struct TransactionLogValue: WireMessage, Equatable {
 
 extension TransactionLogValue {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 1
         self.producerID = try reader.int64("ProducerId")
+        self.previousProducerID = -1
+        self.nextProducerID = -1
         self.producerEpoch = try reader.int16("ProducerEpoch")
         self.transactionTimeoutMs = try reader.int32("TransactionTimeoutMs")
         self.transactionStatus = try reader.int8("TransactionStatus")
         self.transactionPartitions = try reader.nullableArray("TransactionPartitions", version: version, flexible: flexible)
         self.transactionLastUpdateTimestampMs = try reader.int64("TransactionLastUpdateTimestampMs")
         self.transactionStartTimestampMs = try reader.int64("TransactionStartTimestampMs")
+        self.clientTransactionVersion = 0
+        self.unknownTaggedFields = []
         if flexible {
             var tags = try reader.beginTags()
             while let tag = try reader.nextTag(&tags) {
@@ -203,9 +205,9 @@ extension TransactionLogValue.PartitionsSchema: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topic = try reader.string("Topic", flexible: flexible)
         self.partitionIDs = try reader.array("PartitionIds", version: version, flexible: flexible)
+        self.unknownTaggedFields = []
         if flexible {
             try reader.unknownTags(into: &self.unknownTaggedFields)
         }

@@ -51,7 +51,6 @@ public struct ConsumerProtocolAssignment: WireMessage, Equatable {
 
 extension ConsumerProtocolAssignment {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.assignedPartitions = try reader.array("AssignedPartitions", version: version, flexible: false)
         self.userData = try reader.nullableBytes("UserData", flexible: false)
     }
@@ -67,7 +66,6 @@ extension ConsumerProtocolAssignment.TopicPartition: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topic = try reader.string("Topic", flexible: false)
         self.partitions = try reader.array("Partitions", version: version, flexible: false)
     }

@@ -66,18 +66,11 @@ public struct ConsumerProtocolSubscription: WireMessage, Equatable {
 
 extension ConsumerProtocolSubscription {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.topics = try reader.array("Topics", version: version, flexible: false)
         self.userData = try reader.nullableBytes("UserData", flexible: false)
-        if version >= 1 {
-            self.ownedPartitions = try reader.array("OwnedPartitions", version: version, flexible: false)
-        }
-        if version >= 2 {
-            self.generationID = try reader.int32("GenerationId")
-        }
-        if version >= 3 {
-            self.rackID = try reader.nullableString("RackId", flexible: false)
-        }
+        self.ownedPartitions = try version >= 1 ? reader.array("OwnedPartitions", version: version, flexible: false) : []
+        self.generationID = try version >= 2 ? reader.int32("GenerationId") : -1
+        self.rackID = try version >= 3 ? reader.nullableString("RackId", flexible: false) : nil
     }
 
     public func encode(to writer: inout WireWriter, version: Int16) throws(WireError) {
@@ -100,7 +93,6 @@ extension ConsumerProtocolSubscription.TopicPartition: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topic = try reader.string("Topic", flexible: false)
         self.partitions = try reader.array("Partitions", version: version, flexible: false)
     }

@@ -24,7 +24,6 @@ public struct ControlRecordKey: WireMessage, Equatable {
 
 extension ControlRecordKey {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.type = try reader.int16("Type")
     }
 

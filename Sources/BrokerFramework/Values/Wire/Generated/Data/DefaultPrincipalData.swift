@@ -36,10 +36,10 @@ public struct DefaultPrincipalData: WireMessage, Equatable {
 
 extension DefaultPrincipalData {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.type = try reader.string("Type", flexible: true)
         self.name = try reader.string("Name", flexible: true)
         self.tokenAuthenticated = try reader.bool("TokenAuthenticated")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -24,7 +24,6 @@ public struct EndTxnMarker: WireMessage, Equatable {
 
 extension EndTxnMarker {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.coordinatorEpoch = try reader.int32("CoordinatorEpoch")
     }
 

@@ -32,9 +32,9 @@ public struct KRaftVersionRecord: WireMessage, Equatable {
 
 extension KRaftVersionRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.version = try reader.int16("Version")
         self.kraftVersion = try reader.int16("KRaftVersion")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

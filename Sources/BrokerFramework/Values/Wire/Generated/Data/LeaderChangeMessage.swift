@@ -68,11 +68,11 @@ public struct LeaderChangeMessage: WireMessage, Equatable {
 
 extension LeaderChangeMessage {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.version = try reader.int16("Version")
         self.leaderID = try reader.int32("LeaderId")
         self.voters = try reader.array("Voters", version: version, flexible: true)
         self.grantingVoters = try reader.array("GrantingVoters", version: version, flexible: true)
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 
@@ -90,11 +90,9 @@ extension LeaderChangeMessage.Voter: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.voterID = try reader.int32("VoterId")
-        if version >= 1 {
-            self.voterDirectoryID = try reader.uuid("VoterDirectoryId")
-        }
+        self.voterDirectoryID = try version >= 1 ? reader.uuid("VoterDirectoryId") : .zero
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -40,12 +40,12 @@ public struct RequestHeader: WireMessage, Equatable {
 
 extension RequestHeader {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.requestApiKey = try reader.int16("RequestApiKey")
         self.requestApiVersion = try reader.int16("RequestApiVersion")
         self.correlationID = try reader.int32("CorrelationId")
         self.clientID = try reader.nullableString("ClientId", flexible: false)
+        self.unknownTaggedFields = []
         if flexible {
             try reader.unknownTags(into: &self.unknownTaggedFields)
         }

@@ -28,9 +28,9 @@ public struct ResponseHeader: WireMessage, Equatable {
 
 extension ResponseHeader {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 1
         self.correlationID = try reader.int32("CorrelationId")
+        self.unknownTaggedFields = []
         if flexible {
             try reader.unknownTags(into: &self.unknownTaggedFields)
         }

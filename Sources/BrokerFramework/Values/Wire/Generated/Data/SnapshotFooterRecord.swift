@@ -28,8 +28,8 @@ public struct SnapshotFooterRecord: WireMessage, Equatable {
 
 extension SnapshotFooterRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.version = try reader.int16("Version")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

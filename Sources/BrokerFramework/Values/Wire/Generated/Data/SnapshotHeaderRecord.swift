@@ -32,9 +32,9 @@ public struct SnapshotHeaderRecord: WireMessage, Equatable {
 
 extension SnapshotHeaderRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.version = try reader.int16("Version")
         self.lastContainedLogTimestamp = try reader.int64("LastContainedLogTimestamp")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

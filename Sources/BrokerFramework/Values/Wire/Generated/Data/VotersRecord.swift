@@ -121,9 +121,9 @@ public struct VotersRecord: WireMessage, Equatable {
 
 extension VotersRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.version = try reader.int16("Version")
         self.voters = try reader.array("Voters", version: version, flexible: true)
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 
@@ -139,11 +139,11 @@ extension VotersRecord.Voter: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.voterID = try reader.int32("VoterId")
         self.voterDirectoryID = try reader.uuid("VoterDirectoryId")
         self.endpoints = try reader.array("Endpoints", version: version, flexible: true)
         self.kraftVersionFeature = try reader.structure("KRaftVersionFeature", version: version, flexible: true)
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 
@@ -162,10 +162,10 @@ extension VotersRecord.Endpoint: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.host = try reader.string("Host", flexible: true)
         self.port = try reader.uint16("Port")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 
@@ -183,9 +183,9 @@ extension VotersRecord.KRaftVersionFeature: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.minSupportedVersion = try reader.int16("MinSupportedVersion")
         self.maxSupportedVersion = try reader.int16("MaxSupportedVersion")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -30,7 +30,8 @@ public struct AbortTransactionRecord: WireMetadataRecord, Equatable {
 
 extension AbortTransactionRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
+        self.reason = nil
+        self.unknownTaggedFields = []
         var tags = try reader.beginTags()
         while let tag = try reader.nextTag(&tags) {
             switch tag {

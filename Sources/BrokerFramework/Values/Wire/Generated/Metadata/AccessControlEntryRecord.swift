@@ -59,7 +59,6 @@ public struct AccessControlEntryRecord: WireMetadataRecord, Equatable {
 
 extension AccessControlEntryRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.id = try reader.uuid("Id")
         self.resourceType = try reader.int8("ResourceType")
         self.resourceName = try reader.string("ResourceName", flexible: true)
@@ -68,6 +67,7 @@ extension AccessControlEntryRecord {
         self.host = try reader.string("Host", flexible: true)
         self.operation = try reader.int8("Operation")
         self.permissionType = try reader.int8("PermissionType")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -30,7 +30,8 @@ public struct BeginTransactionRecord: WireMetadataRecord, Equatable {
 
 extension BeginTransactionRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
+        self.name = nil
+        self.unknownTaggedFields = []
         var tags = try reader.beginTags()
         while let tag = try reader.nextTag(&tags) {
             switch tag {

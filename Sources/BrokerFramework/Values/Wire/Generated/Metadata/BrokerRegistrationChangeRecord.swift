@@ -55,9 +55,13 @@ public struct BrokerRegistrationChangeRecord: WireMetadataRecord, Equatable {
 
 extension BrokerRegistrationChangeRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.brokerID = try reader.int32("BrokerId")
         self.brokerEpoch = try reader.int64("BrokerEpoch")
+        self.fenced = 0
+        self.inControlledShutdown = 0
+        self.logDirs = []
+        self.cordonedLogDirs = nil
+        self.unknownTaggedFields = []
         var tags = try reader.beginTags()
         while let tag = try reader.nextTag(&tags) {
             switch tag {

@@ -29,8 +29,8 @@ public struct ClearElrRecord: WireMetadataRecord, Equatable {
 
 extension ClearElrRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: true)
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -66,11 +66,11 @@ public struct ClientQuotaRecord: WireMetadataRecord, Equatable {
 
 extension ClientQuotaRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.entity = try reader.array("Entity", version: version, flexible: true)
         self.key = try reader.string("Key", flexible: true)
         self.value = try reader.float64("Value")
         self.remove = try reader.bool("Remove")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 
@@ -88,9 +88,9 @@ extension ClientQuotaRecord.EntityData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.entityType = try reader.string("EntityType", flexible: true)
         self.entityName = try reader.nullableString("EntityName", flexible: true)
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

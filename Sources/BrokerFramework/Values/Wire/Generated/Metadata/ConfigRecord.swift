@@ -41,11 +41,11 @@ public struct ConfigRecord: WireMetadataRecord, Equatable {
 
 extension ConfigRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.resourceType = try reader.int8("ResourceType")
         self.resourceName = try reader.string("ResourceName", flexible: true)
         self.name = try reader.string("Name", flexible: true)
         self.value = try reader.nullableString("Value", flexible: true)
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -53,7 +53,6 @@ public struct DelegationTokenRecord: WireMetadataRecord, Equatable {
 
 extension DelegationTokenRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.owner = try reader.string("Owner", flexible: true)
         self.requester = try reader.string("Requester", flexible: true)
         self.renewers = try reader.array("Renewers", version: version, flexible: true)
@@ -61,6 +60,7 @@ extension DelegationTokenRecord {
         self.maxTimestamp = try reader.int64("MaxTimestamp")
         self.expirationTimestamp = try reader.int64("ExpirationTimestamp")
         self.tokenID = try reader.string("TokenId", flexible: true)
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -25,7 +25,7 @@ public struct EndTransactionRecord: WireMetadataRecord, Equatable {
 
 extension EndTransactionRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

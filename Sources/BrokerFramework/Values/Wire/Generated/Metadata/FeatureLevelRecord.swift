@@ -33,9 +33,9 @@ public struct FeatureLevelRecord: WireMetadataRecord, Equatable {
 
 extension FeatureLevelRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.featureLevel = try reader.int16("FeatureLevel")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

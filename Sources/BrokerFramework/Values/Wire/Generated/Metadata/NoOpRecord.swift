@@ -25,7 +25,7 @@ public struct NoOpRecord: WireMetadataRecord, Equatable {
 
 extension NoOpRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -114,9 +114,19 @@ public struct PartitionChangeRecord: WireMetadataRecord, Equatable {
 
 extension PartitionChangeRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.partitionID = try reader.int32("PartitionId")
         self.topicID = try reader.uuid("TopicId")
+        self.isr = nil
+        self.leader = -2
+        self.replicas = nil
+        self.removingReplicas = nil
+        self.addingReplicas = nil
+        self.leaderRecoveryState = -1
+        self.directories = nil
+        self.eligibleLeaderReplicas = nil
+        self.lastKnownElr = nil
+        self.fallen = nil
+        self.unknownTaggedFields = []
         var tags = try reader.beginTags()
         while let tag = try reader.nextTag(&tags) {
             switch tag {
@@ -229,10 +239,10 @@ extension PartitionChangeRecord.Fallen: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.brokerID = try reader.int32("BrokerId")
         self.leaderEpoch = try reader.int32("LeaderEpoch")
         self.endOffset = try reader.int64("EndOffset")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -117,7 +117,6 @@ public struct PartitionRecord: WireMetadataRecord, Equatable {
 
 extension PartitionRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.partitionID = try reader.int32("PartitionId")
         self.topicID = try reader.uuid("TopicId")
         self.replicas = try reader.array("Replicas", version: version, flexible: true)
@@ -125,11 +124,14 @@ extension PartitionRecord {
         self.removingReplicas = try reader.array("RemovingReplicas", version: version, flexible: true)
         self.addingReplicas = try reader.array("AddingReplicas", version: version, flexible: true)
         self.leader = try reader.int32("Leader")
+        self.leaderRecoveryState = 0
         self.leaderEpoch = try reader.int32("LeaderEpoch")
         self.partitionEpoch = try reader.int32("PartitionEpoch")
-        if version >= 1 {
-            self.directories = try reader.array("Directories", version: version, flexible: true)
-        }
+        self.directories = try version >= 1 ? reader.array("Directories", version: version, flexible: true) : []
+        self.eligibleLeaderReplicas = nil
+        self.lastKnownElr = nil
+        self.fallen = nil
+        self.unknownTaggedFields = []
         var tags = try reader.beginTags()
         while let tag = try reader.nextTag(&tags) {
             switch tag {
@@ -203,10 +205,10 @@ extension PartitionRecord.Fallen: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.brokerID = try reader.int32("BrokerId")
         self.leaderEpoch = try reader.int32("LeaderEpoch")
         self.endOffset = try reader.int64("EndOffset")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -37,10 +37,10 @@ public struct ProducerIdsRecord: WireMetadataRecord, Equatable {
 
 extension ProducerIdsRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.brokerID = try reader.int32("BrokerId")
         self.brokerEpoch = try reader.int64("BrokerEpoch")
         self.nextProducerID = try reader.int64("NextProducerId")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

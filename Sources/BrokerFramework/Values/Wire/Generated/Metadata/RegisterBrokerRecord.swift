@@ -137,20 +137,18 @@ public struct RegisterBrokerRecord: WireMetadataRecord, Equatable {
 
 extension RegisterBrokerRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.brokerID = try reader.int32("BrokerId")
-        if version >= 2 {
-            self.isMigratingZkBroker = try reader.bool("IsMigratingZkBroker")
-        }
+        self.isMigratingZkBroker = try version >= 2 ? reader.bool("IsMigratingZkBroker") : false
         self.incarnationID = try reader.uuid("IncarnationId")
         self.brokerEpoch = try reader.int64("BrokerEpoch")
         self.endPoints = try reader.array("EndPoints", version: version, flexible: true)
         self.features = try reader.array("Features", version: version, flexible: true)
         self.rack = try reader.nullableString("Rack", flexible: true)
         self.fenced = try reader.bool("Fenced")
-        if version >= 1 {
-            self.inControlledShutdown = try reader.bool("InControlledShutdown")
-        }
+        self.inControlledShutdown = try version >= 1 ? reader.bool("InControlledShutdown") : false
+        self.logDirs = []
+        self.cordonedLogDirs = nil
+        self.unknownTaggedFields = []
         var tags = try reader.beginTags()
         while let tag = try reader.nextTag(&tags) {
             switch tag {
@@ -211,11 +209,11 @@ extension RegisterBrokerRecord.BrokerEndpoint: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.host = try reader.string("Host", flexible: true)
         self.port = try reader.uint16("Port")
         self.securityProtocol = try reader.int16("SecurityProtocol")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 
@@ -234,10 +232,10 @@ extension RegisterBrokerRecord.BrokerFeature: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.minSupportedVersion = try reader.int16("MinSupportedVersion")
         self.maxSupportedVersion = try reader.int16("MaxSupportedVersion")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -109,12 +109,12 @@ public struct RegisterControllerRecord: WireMetadataRecord, Equatable {
 
 extension RegisterControllerRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.controllerID = try reader.int32("ControllerId")
         self.incarnationID = try reader.uuid("IncarnationId")
         self.zkMigrationReady = try reader.bool("ZkMigrationReady")
         self.endPoints = try reader.array("EndPoints", version: version, flexible: true)
         self.features = try reader.array("Features", version: version, flexible: true)
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 
@@ -133,11 +133,11 @@ extension RegisterControllerRecord.ControllerEndpoint: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.host = try reader.string("Host", flexible: true)
         self.port = try reader.uint16("Port")
         self.securityProtocol = try reader.int16("SecurityProtocol")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 
@@ -156,10 +156,10 @@ extension RegisterControllerRecord.ControllerFeature: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.minSupportedVersion = try reader.int16("MinSupportedVersion")
         self.maxSupportedVersion = try reader.int16("MaxSupportedVersion")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

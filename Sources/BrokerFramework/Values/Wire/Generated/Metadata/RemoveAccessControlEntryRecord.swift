@@ -31,8 +31,8 @@ public struct RemoveAccessControlEntryRecord: WireMetadataRecord, Equatable {
 
 extension RemoveAccessControlEntryRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.id = try reader.uuid("Id")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

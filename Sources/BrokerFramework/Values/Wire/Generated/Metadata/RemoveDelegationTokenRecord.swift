@@ -29,8 +29,8 @@ public struct RemoveDelegationTokenRecord: WireMetadataRecord, Equatable {
 
 extension RemoveDelegationTokenRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.tokenID = try reader.string("TokenId", flexible: true)
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

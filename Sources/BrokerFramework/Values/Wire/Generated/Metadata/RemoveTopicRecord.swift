@@ -31,8 +31,8 @@ public struct RemoveTopicRecord: WireMetadataRecord, Equatable {
 
 extension RemoveTopicRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.topicID = try reader.uuid("TopicId")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -33,9 +33,9 @@ public struct RemoveUserScramCredentialRecord: WireMetadataRecord, Equatable {
 
 extension RemoveUserScramCredentialRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.mechanism = try reader.int8("Mechanism")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -35,9 +35,9 @@ public struct TopicRecord: WireMetadataRecord, Equatable {
 
 extension TopicRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.topicID = try reader.uuid("TopicId")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -33,9 +33,9 @@ public struct UnfenceBrokerRecord: WireMetadataRecord, Equatable {
 
 extension UnfenceBrokerRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.id = try reader.int32("Id")
         self.epoch = try reader.int64("Epoch")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

@@ -33,9 +33,9 @@ public struct UnregisterBrokerRecord: WireMetadataRecord, Equatable {
 
 extension UnregisterBrokerRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.brokerID = try reader.int32("BrokerId")
         self.brokerEpoch = try reader.int64("BrokerEpoch")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

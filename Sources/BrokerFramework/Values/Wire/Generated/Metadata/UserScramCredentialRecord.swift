@@ -51,13 +51,13 @@ public struct UserScramCredentialRecord: WireMetadataRecord, Equatable {
 
 extension UserScramCredentialRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.mechanism = try reader.int8("Mechanism")
         self.salt = try reader.bytes("Salt", flexible: true)
         self.storedKey = try reader.bytes("StoredKey", flexible: true)
         self.serverKey = try reader.bytes("ServerKey", flexible: true)
         self.iterations = try reader.int32("Iterations")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

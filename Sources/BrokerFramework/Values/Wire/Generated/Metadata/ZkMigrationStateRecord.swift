@@ -29,8 +29,8 @@ public struct ZkMigrationStateRecord: WireMetadataRecord, Equatable {
 
 extension ZkMigrationStateRecord {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.zkMigrationState = try reader.int8("ZkMigrationState")
+        self.unknownTaggedFields = []
         try reader.unknownTags(into: &self.unknownTaggedFields)
     }
 

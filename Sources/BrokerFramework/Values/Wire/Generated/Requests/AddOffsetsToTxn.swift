@@ -31,7 +31,6 @@ public struct AddOffsetsToTxnRequest: WireRequest {
 
 extension AddOffsetsToTxnRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 3
         self.transactionalID = try reader.string("TransactionalId", flexible: flexible)
         self.producerID = try reader.int64("ProducerId")
@@ -75,7 +74,6 @@ public struct AddOffsetsToTxnResponse: WireResponse {
 
 extension AddOffsetsToTxnResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 3
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")

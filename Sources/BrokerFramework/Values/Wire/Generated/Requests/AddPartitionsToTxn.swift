@@ -76,23 +76,12 @@ public struct AddPartitionsToTxnRequest: WireRequest {
 
 extension AddPartitionsToTxnRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 3
-        if version >= 4 {
-            self.transactions = try reader.array("Transactions", version: version, flexible: flexible)
-        }
-        if version <= 3 {
-            self.v3AndBelowTransactionalID = try reader.string("V3AndBelowTransactionalId", flexible: flexible)
-        }
-        if version <= 3 {
-            self.v3AndBelowProducerID = try reader.int64("V3AndBelowProducerId")
-        }
-        if version <= 3 {
-            self.v3AndBelowProducerEpoch = try reader.int16("V3AndBelowProducerEpoch")
-        }
-        if version <= 3 {
-            self.v3AndBelowTopics = try reader.array("V3AndBelowTopics", version: version, flexible: flexible)
-        }
+        self.transactions = try version >= 4 ? reader.array("Transactions", version: version, flexible: flexible) : []
+        self.v3AndBelowTransactionalID = try version <= 3 ? reader.string("V3AndBelowTransactionalId", flexible: flexible) : ""
+        self.v3AndBelowProducerID = try version <= 3 ? reader.int64("V3AndBelowProducerId") : 0
+        self.v3AndBelowProducerEpoch = try version <= 3 ? reader.int16("V3AndBelowProducerEpoch") : 0
+        self.v3AndBelowTopics = try version <= 3 ? reader.array("V3AndBelowTopics", version: version, flexible: flexible) : []
         if flexible {
             try reader.skipTags()
         }
@@ -136,7 +125,6 @@ extension AddPartitionsToTxnRequest.AddPartitionsToTxnTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -159,7 +147,6 @@ extension AddPartitionsToTxnRequest.AddPartitionsToTxnTransaction: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.transactionalID = try reader.string("TransactionalId", flexible: flexible)
         self.producerID = try reader.int64("ProducerId")
         self.producerEpoch = try reader.int16("ProducerEpoch")
@@ -255,18 +242,11 @@ public struct AddPartitionsToTxnResponse: WireResponse {
 
 extension AddPartitionsToTxnResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 3
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        if version >= 4 {
-            self.errorCode = try reader.errorCode("ErrorCode")
-        }
-        if version >= 4 {
-            self.resultsByTransaction = try reader.array("ResultsByTransaction", version: version, flexible: flexible)
-        }
-        if version <= 3 {
-            self.resultsByTopicV3AndBelow = try reader.array("ResultsByTopicV3AndBelow", version: version, flexible: flexible)
-        }
+        self.errorCode = try version >= 4 ? reader.errorCode("ErrorCode") : .none
+        self.resultsByTransaction = try version >= 4 ? reader.array("ResultsByTransaction", version: version, flexible: flexible) : []
+        self.resultsByTopicV3AndBelow = try version <= 3 ? reader.array("ResultsByTopicV3AndBelow", version: version, flexible: flexible) : []
         if flexible {
             try reader.skipTags()
         }
@@ -299,7 +279,6 @@ extension AddPartitionsToTxnResponse.AddPartitionsToTxnTopicResult: WireElement 
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.resultsByPartition = try reader.array("ResultsByPartition", version: version, flexible: flexible)
         if flexible {
@@ -322,7 +301,6 @@ extension AddPartitionsToTxnResponse.AddPartitionsToTxnPartitionResult: WireElem
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.partitionErrorCode = try reader.errorCode("PartitionErrorCode")
         if flexible {
@@ -345,7 +323,6 @@ extension AddPartitionsToTxnResponse.AddPartitionsToTxnResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.transactionalID = try reader.string("TransactionalId", flexible: flexible)
         self.topicResults = try reader.array("TopicResults", version: version, flexible: flexible)
         if flexible {

@@ -55,15 +55,12 @@ public struct AddRaftVoterRequest: WireRequest {
 
 extension AddRaftVoterRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.clusterID = try reader.nullableString("ClusterId", flexible: true)
         self.timeoutMs = try reader.int32("TimeoutMs")
         self.voterID = try reader.int32("VoterId")
         self.voterDirectoryID = try reader.uuid("VoterDirectoryId")
         self.listeners = try reader.array("Listeners", version: version, flexible: true)
-        if version >= 1 {
-            self.ackWhenCommitted = try reader.bool("AckWhenCommitted")
-        }
+        self.ackWhenCommitted = try version >= 1 ? reader.bool("AckWhenCommitted") : true
         try reader.skipTags()
     }
 
@@ -87,7 +84,6 @@ extension AddRaftVoterRequest.Listener: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.host = try reader.string("Host", flexible: true)
         self.port = try reader.uint16("Port")
@@ -127,7 +123,6 @@ public struct AddRaftVoterResponse: WireResponse {
 
 extension AddRaftVoterResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)

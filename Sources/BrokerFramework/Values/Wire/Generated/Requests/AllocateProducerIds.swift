@@ -25,7 +25,6 @@ public struct AllocateProducerIdsRequest: WireRequest {
 
 extension AllocateProducerIdsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.brokerID = try reader.int32("BrokerId")
         self.brokerEpoch = try reader.int64("BrokerEpoch")
         try reader.skipTags()
@@ -65,7 +64,6 @@ public struct AllocateProducerIdsResponse: WireResponse {
 
 extension AllocateProducerIdsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.producerIDStart = try reader.int64("ProducerIdStart")

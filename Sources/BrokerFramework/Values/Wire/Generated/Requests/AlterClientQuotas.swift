@@ -70,7 +70,6 @@ public struct AlterClientQuotasRequest: WireRequest {
 
 extension AlterClientQuotasRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 1
         self.entries = try reader.array("Entries", version: version, flexible: flexible)
         self.validateOnly = try reader.bool("ValidateOnly")
@@ -94,7 +93,6 @@ extension AlterClientQuotasRequest.EntryData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.entity = try reader.array("Entity", version: version, flexible: flexible)
         self.ops = try reader.array("Ops", version: version, flexible: flexible)
         if flexible {
@@ -117,7 +115,6 @@ extension AlterClientQuotasRequest.EntityData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.entityType = try reader.string("EntityType", flexible: flexible)
         self.entityName = try reader.nullableString("EntityName", flexible: flexible)
         if flexible {
@@ -140,7 +137,6 @@ extension AlterClientQuotasRequest.OpData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.key = try reader.string("Key", flexible: flexible)
         self.value = try reader.float64("Value")
         self.remove = try reader.bool("Remove")
@@ -212,7 +208,6 @@ public struct AlterClientQuotasResponse: WireResponse {
 
 extension AlterClientQuotasResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 1
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.entries = try reader.array("Entries", version: version, flexible: flexible)
@@ -236,7 +231,6 @@ extension AlterClientQuotasResponse.EntryData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: flexible)
         self.entity = try reader.array("Entity", version: version, flexible: flexible)
@@ -261,7 +255,6 @@ extension AlterClientQuotasResponse.EntityData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.entityType = try reader.string("EntityType", flexible: flexible)
         self.entityName = try reader.nullableString("EntityName", flexible: flexible)
         if flexible {

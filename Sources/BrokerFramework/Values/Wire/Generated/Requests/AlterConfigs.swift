@@ -56,7 +56,6 @@ public struct AlterConfigsRequest: WireRequest {
 
 extension AlterConfigsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.resources = try reader.array("Resources", version: version, flexible: flexible)
         self.validateOnly = try reader.bool("ValidateOnly")
@@ -80,7 +79,6 @@ extension AlterConfigsRequest.AlterConfigsResource: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.resourceType = try reader.int8("ResourceType")
         self.resourceName = try reader.string("ResourceName", flexible: flexible)
         self.configs = try reader.array("Configs", version: version, flexible: flexible)
@@ -105,7 +103,6 @@ extension AlterConfigsRequest.AlterableConfig: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.value = try reader.nullableString("Value", flexible: flexible)
         if flexible {
@@ -164,7 +161,6 @@ public struct AlterConfigsResponse: WireResponse {
 
 extension AlterConfigsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.responses = try reader.array("Responses", version: version, flexible: flexible)
@@ -188,7 +184,6 @@ extension AlterConfigsResponse.AlterConfigsResourceResponse: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: flexible)
         self.resourceType = try reader.int8("ResourceType")

@@ -84,7 +84,6 @@ public struct AlterPartitionRequest: WireRequest {
 
 extension AlterPartitionRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.brokerID = try reader.int32("BrokerId")
         self.brokerEpoch = try reader.int64("BrokerEpoch")
         self.topics = try reader.array("Topics", version: version, flexible: true)
@@ -104,7 +103,6 @@ extension AlterPartitionRequest.TopicData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicID = try reader.uuid("TopicId")
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -123,15 +121,10 @@ extension AlterPartitionRequest.PartitionData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.leaderEpoch = try reader.int32("LeaderEpoch")
-        if version <= 2 {
-            self.newIsr = try reader.array("NewIsr", version: version, flexible: true)
-        }
-        if version >= 3 {
-            self.newIsrWithEpochs = try reader.array("NewIsrWithEpochs", version: version, flexible: true)
-        }
+        self.newIsr = try version <= 2 ? reader.array("NewIsr", version: version, flexible: true) : []
+        self.newIsrWithEpochs = try version >= 3 ? reader.array("NewIsrWithEpochs", version: version, flexible: true) : []
         self.leaderRecoveryState = try reader.int8("LeaderRecoveryState")
         self.partitionEpoch = try reader.int32("PartitionEpoch")
         try reader.skipTags()
@@ -162,7 +155,6 @@ extension AlterPartitionRequest.BrokerState: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.brokerID = try reader.int32("BrokerId")
         self.brokerEpoch = try reader.int64("BrokerEpoch")
         try reader.skipTags()
@@ -243,7 +235,6 @@ public struct AlterPartitionResponse: WireResponse {
 
 extension AlterPartitionResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.topics = try reader.array("Topics", version: version, flexible: true)
@@ -263,7 +254,6 @@ extension AlterPartitionResponse.TopicData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicID = try reader.uuid("TopicId")
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -282,7 +272,6 @@ extension AlterPartitionResponse.PartitionData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.leaderID = try reader.int32("LeaderId")

@@ -57,11 +57,8 @@ public struct AlterPartitionReassignmentsRequest: WireRequest {
 
 extension AlterPartitionReassignmentsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.timeoutMs = try reader.int32("TimeoutMs")
-        if version >= 1 {
-            self.allowReplicationFactorChange = try reader.bool("AllowReplicationFactorChange")
-        }
+        self.allowReplicationFactorChange = try version >= 1 ? reader.bool("AllowReplicationFactorChange") : true
         self.topics = try reader.array("Topics", version: version, flexible: true)
         try reader.skipTags()
     }
@@ -83,7 +80,6 @@ extension AlterPartitionReassignmentsRequest.ReassignableTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -102,7 +98,6 @@ extension AlterPartitionReassignmentsRequest.ReassignablePartition: WireElement 
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.replicas = try reader.nullableArray("Replicas", version: version, flexible: true)
         try reader.skipTags()
@@ -178,11 +173,8 @@ public struct AlterPartitionReassignmentsResponse: WireResponse {
 
 extension AlterPartitionReassignmentsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        if version >= 1 {
-            self.allowReplicationFactorChange = try reader.bool("AllowReplicationFactorChange")
-        }
+        self.allowReplicationFactorChange = try version >= 1 ? reader.bool("AllowReplicationFactorChange") : true
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
         self.responses = try reader.array("Responses", version: version, flexible: true)
@@ -206,7 +198,6 @@ extension AlterPartitionReassignmentsResponse.ReassignableTopicResponse: WireEle
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -225,7 +216,6 @@ extension AlterPartitionReassignmentsResponse.ReassignablePartitionResponse: Wir
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)

@@ -50,7 +50,6 @@ public struct AlterReplicaLogDirsRequest: WireRequest {
 
 extension AlterReplicaLogDirsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.dirs = try reader.array("Dirs", version: version, flexible: flexible)
         if flexible {
@@ -72,7 +71,6 @@ extension AlterReplicaLogDirsRequest.AlterReplicaLogDir: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.path = try reader.string("Path", flexible: flexible)
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
         if flexible {
@@ -95,7 +93,6 @@ extension AlterReplicaLogDirsRequest.AlterReplicaLogDirTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -162,7 +159,6 @@ public struct AlterReplicaLogDirsResponse: WireResponse {
 
 extension AlterReplicaLogDirsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.results = try reader.array("Results", version: version, flexible: flexible)
@@ -186,7 +182,6 @@ extension AlterReplicaLogDirsResponse.AlterReplicaLogDirTopicResult: WireElement
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -209,7 +204,6 @@ extension AlterReplicaLogDirsResponse.AlterReplicaLogDirPartitionResult: WireEle
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.errorCode = try reader.errorCode("ErrorCode")
         if flexible {

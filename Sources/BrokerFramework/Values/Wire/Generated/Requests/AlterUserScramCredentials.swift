@@ -63,7 +63,6 @@ public struct AlterUserScramCredentialsRequest: WireRequest {
 
 extension AlterUserScramCredentialsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.deletions = try reader.array("Deletions", version: version, flexible: true)
         self.upsertions = try reader.array("Upsertions", version: version, flexible: true)
         try reader.skipTags()
@@ -81,7 +80,6 @@ extension AlterUserScramCredentialsRequest.ScramCredentialDeletion: WireElement 
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.mechanism = try reader.int8("Mechanism")
         try reader.skipTags()
@@ -100,7 +98,6 @@ extension AlterUserScramCredentialsRequest.ScramCredentialUpsertion: WireElement
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.mechanism = try reader.int8("Mechanism")
         self.iterations = try reader.int32("Iterations")
@@ -158,7 +155,6 @@ public struct AlterUserScramCredentialsResponse: WireResponse {
 
 extension AlterUserScramCredentialsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.results = try reader.array("Results", version: version, flexible: true)
         try reader.skipTags()
@@ -176,7 +172,6 @@ extension AlterUserScramCredentialsResponse.AlterUserScramCredentialsResult: Wir
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.user = try reader.string("User", flexible: true)
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)

@@ -27,14 +27,9 @@ public struct ApiVersionsRequest: WireRequest {
 
 extension ApiVersionsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 3
-        if version >= 3 {
-            self.clientSoftwareName = try reader.string("ClientSoftwareName", flexible: flexible)
-        }
-        if version >= 3 {
-            self.clientSoftwareVersion = try reader.string("ClientSoftwareVersion", flexible: flexible)
-        }
+        self.clientSoftwareName = try version >= 3 ? reader.string("ClientSoftwareName", flexible: flexible) : ""
+        self.clientSoftwareVersion = try version >= 3 ? reader.string("ClientSoftwareVersion", flexible: flexible) : ""
         if flexible {
             try reader.skipTags()
         }
@@ -146,13 +141,14 @@ public struct ApiVersionsResponse: WireResponse {
 
 extension ApiVersionsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 3
         self.errorCode = try reader.errorCode("ErrorCode")
         self.apiKeys = try reader.array("ApiKeys", version: version, flexible: flexible)
-        if version >= 1 {
-            self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        }
+        self.throttleTimeMs = try version >= 1 ? reader.int32("ThrottleTimeMs") : 0
+        self.supportedFeatures = []
+        self.finalizedFeaturesEpoch = -1
+        self.finalizedFeatures = []
+        self.zkMigrationReady = false
         if flexible {
             var tags = try reader.beginTags()
             while let tag = try reader.nextTag(&tags) {
@@ -212,7 +208,6 @@ extension ApiVersionsResponse.ApiVersion: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.apiKey = try reader.int16("ApiKey")
         self.minVersion = try reader.int16("MinVersion")
         self.maxVersion = try reader.int16("MaxVersion")
@@ -237,7 +232,6 @@ extension ApiVersionsResponse.SupportedFeatureKey: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.minVersion = try reader.int16("MinVersion")
         self.maxVersion = try reader.int16("MaxVersion")
@@ -262,7 +256,6 @@ extension ApiVersionsResponse.FinalizedFeatureKey: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.maxVersionLevel = try reader.int16("MaxVersionLevel")
         self.minVersionLevel = try reader.int16("MinVersionLevel")

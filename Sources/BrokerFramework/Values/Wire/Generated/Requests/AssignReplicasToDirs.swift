@@ -67,7 +67,6 @@ public struct AssignReplicasToDirsRequest: WireRequest {
 
 extension AssignReplicasToDirsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.brokerID = try reader.int32("BrokerId")
         self.brokerEpoch = try reader.int64("BrokerEpoch")
         self.directories = try reader.array("Directories", version: version, flexible: true)
@@ -87,7 +86,6 @@ extension AssignReplicasToDirsRequest.DirectoryData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.id = try reader.uuid("Id")
         self.topics = try reader.array("Topics", version: version, flexible: true)
         try reader.skipTags()
@@ -106,7 +104,6 @@ extension AssignReplicasToDirsRequest.TopicData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicID = try reader.uuid("TopicId")
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -125,7 +122,6 @@ extension AssignReplicasToDirsRequest.PartitionData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         try reader.skipTags()
     }
@@ -203,7 +199,6 @@ public struct AssignReplicasToDirsResponse: WireResponse {
 
 extension AssignReplicasToDirsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.directories = try reader.array("Directories", version: version, flexible: true)
@@ -223,7 +218,6 @@ extension AssignReplicasToDirsResponse.DirectoryData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.id = try reader.uuid("Id")
         self.topics = try reader.array("Topics", version: version, flexible: true)
         try reader.skipTags()
@@ -242,7 +236,6 @@ extension AssignReplicasToDirsResponse.TopicData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicID = try reader.uuid("TopicId")
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -261,7 +254,6 @@ extension AssignReplicasToDirsResponse.PartitionData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.errorCode = try reader.errorCode("ErrorCode")
         try reader.skipTags()

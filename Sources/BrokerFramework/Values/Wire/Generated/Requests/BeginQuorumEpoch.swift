@@ -85,16 +85,11 @@ public struct BeginQuorumEpochRequest: WireRequest {
 
 extension BeginQuorumEpochRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 1
         self.clusterID = try reader.nullableString("ClusterId", flexible: flexible)
-        if version >= 1 {
-            self.voterID = try reader.int32("VoterId")
-        }
+        self.voterID = try version >= 1 ? reader.int32("VoterId") : -1
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
-        if version >= 1 {
-            self.leaderEndpoints = try reader.array("LeaderEndpoints", version: version, flexible: flexible)
-        }
+        self.leaderEndpoints = try version >= 1 ? reader.array("LeaderEndpoints", version: version, flexible: flexible) : []
         if flexible {
             try reader.skipTags()
         }
@@ -121,7 +116,6 @@ extension BeginQuorumEpochRequest.TopicData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -144,11 +138,8 @@ extension BeginQuorumEpochRequest.PartitionData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
-        if version >= 1 {
-            self.voterDirectoryID = try reader.uuid("VoterDirectoryId")
-        }
+        self.voterDirectoryID = try version >= 1 ? reader.uuid("VoterDirectoryId") : .zero
         self.leaderID = try reader.int32("LeaderId")
         self.leaderEpoch = try reader.int32("LeaderEpoch")
         if flexible {
@@ -175,7 +166,6 @@ extension BeginQuorumEpochRequest.LeaderEndpoint: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.host = try reader.string("Host", flexible: flexible)
         self.port = try reader.uint16("Port")
@@ -271,10 +261,10 @@ public struct BeginQuorumEpochResponse: WireResponse {
 
 extension BeginQuorumEpochResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 1
         self.errorCode = try reader.errorCode("ErrorCode")
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
+        self.nodeEndpoints = []
         if flexible {
             var tags = try reader.beginTags()
             while let tag = try reader.nextTag(&tags) {
@@ -313,7 +303,6 @@ extension BeginQuorumEpochResponse.TopicData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -336,7 +325,6 @@ extension BeginQuorumEpochResponse.PartitionData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.leaderID = try reader.int32("LeaderId")
@@ -363,7 +351,6 @@ extension BeginQuorumEpochResponse.NodeEndpoint: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.nodeID = try reader.int32("NodeId")
         self.host = try reader.string("Host", flexible: flexible)
         self.port = try reader.uint16("Port")

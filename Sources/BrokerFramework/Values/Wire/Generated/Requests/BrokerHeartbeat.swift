@@ -42,12 +42,13 @@ public struct BrokerHeartbeatRequest: WireRequest {
 
 extension BrokerHeartbeatRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.brokerID = try reader.int32("BrokerId")
         self.brokerEpoch = try reader.int64("BrokerEpoch")
         self.currentMetadataOffset = try reader.int64("CurrentMetadataOffset")
         self.wantFence = try reader.bool("WantFence")
         self.wantShutDown = try reader.bool("WantShutDown")
+        self.offlineLogDirs = []
+        self.cordonedLogDirs = nil
         var tags = try reader.beginTags()
         while let tag = try reader.nextTag(&tags) {
             switch tag {
@@ -119,7 +120,6 @@ public struct BrokerHeartbeatResponse: WireResponse {
 
 extension BrokerHeartbeatResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.isCaughtUp = try reader.bool("IsCaughtUp")

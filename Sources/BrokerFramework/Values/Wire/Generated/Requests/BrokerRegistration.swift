@@ -125,22 +125,16 @@ public struct BrokerRegistrationRequest: WireRequest {
 
 extension BrokerRegistrationRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.brokerID = try reader.int32("BrokerId")
         self.clusterID = try reader.string("ClusterId", flexible: true)
         self.incarnationID = try reader.uuid("IncarnationId")
         self.listeners = try reader.array("Listeners", version: version, flexible: true)
         self.features = try reader.array("Features", version: version, flexible: true)
         self.rack = try reader.nullableString("Rack", flexible: true)
-        if version >= 1 {
-            self.isMigratingZkBroker = try reader.bool("IsMigratingZkBroker")
-        }
-        if version >= 2 {
-            self.logDirs = try reader.array("LogDirs", version: version, flexible: true)
-        }
-        if version >= 3 {
-            self.previousBrokerEpoch = try reader.int64("PreviousBrokerEpoch")
-        }
+        self.isMigratingZkBroker = try version >= 1 ? reader.bool("IsMigratingZkBroker") : false
+        self.logDirs = try version >= 2 ? reader.array("LogDirs", version: version, flexible: true) : []
+        self.previousBrokerEpoch = try version >= 3 ? reader.int64("PreviousBrokerEpoch") : -1
+        self.recovered = nil
         var tags = try reader.beginTags()
         while let tag = try reader.nextTag(&tags) {
             switch tag {
@@ -186,7 +180,6 @@ extension BrokerRegistrationRequest.Listener: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.host = try reader.string("Host", flexible: true)
         self.port = try reader.uint16("Port")
@@ -209,7 +202,6 @@ extension BrokerRegistrationRequest.Feature: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.minSupportedVersion = try reader.int16("MinSupportedVersion")
         self.maxSupportedVersion = try reader.int16("MaxSupportedVersion")
@@ -230,7 +222,6 @@ extension BrokerRegistrationRequest.Recovered: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicID = try reader.uuid("TopicId")
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -249,10 +240,10 @@ extension BrokerRegistrationRequest.Log: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.leaderEpoch = try reader.int32("LeaderEpoch")
         self.endOffset = try reader.int64("EndOffset")
+        self.isDamaged = false
         var tags = try reader.beginTags()
         while let tag = try reader.nextTag(&tags) {
             switch tag {
@@ -304,7 +295,6 @@ public struct BrokerRegistrationResponse: WireResponse {
 
 extension BrokerRegistrationResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.brokerEpoch = try reader.int64("BrokerEpoch")

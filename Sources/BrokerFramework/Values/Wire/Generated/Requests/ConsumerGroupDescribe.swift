@@ -25,7 +25,6 @@ public struct ConsumerGroupDescribeRequest: WireRequest {
 
 extension ConsumerGroupDescribeRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.groupIDs = try reader.array("GroupIds", version: version, flexible: true)
         self.includeAuthorizedOperations = try reader.bool("IncludeAuthorizedOperations")
         try reader.skipTags()
@@ -164,7 +163,6 @@ public struct ConsumerGroupDescribeResponse: WireResponse {
 
 extension ConsumerGroupDescribeResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.groups = try reader.array("Groups", version: version, flexible: true)
         try reader.skipTags()
@@ -182,7 +180,6 @@ extension ConsumerGroupDescribeResponse.TopicPartitions: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicID = try reader.uuid("TopicId")
         self.topicName = try reader.string("TopicName", flexible: true)
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
@@ -203,7 +200,6 @@ extension ConsumerGroupDescribeResponse.Assignment: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicPartitions = try reader.array("TopicPartitions", version: version, flexible: true)
         try reader.skipTags()
     }
@@ -220,7 +216,6 @@ extension ConsumerGroupDescribeResponse.DescribedGroup: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
         self.groupID = try reader.string("GroupId", flexible: true)
@@ -253,7 +248,6 @@ extension ConsumerGroupDescribeResponse.Member: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.memberID = try reader.string("MemberId", flexible: true)
         self.instanceID = try reader.nullableString("InstanceId", flexible: true)
         self.rackID = try reader.nullableString("RackId", flexible: true)
@@ -264,9 +258,7 @@ extension ConsumerGroupDescribeResponse.Member: WireElement {
         self.subscribedTopicRegex = try reader.nullableString("SubscribedTopicRegex", flexible: true)
         self.assignment = try reader.structure("Assignment", version: version, flexible: true)
         self.targetAssignment = try reader.structure("TargetAssignment", version: version, flexible: true)
-        if version >= 1 {
-            self.memberType = try reader.int8("MemberType")
-        }
+        self.memberType = try version >= 1 ? reader.int8("MemberType") : -1
         try reader.skipTags()
     }
 

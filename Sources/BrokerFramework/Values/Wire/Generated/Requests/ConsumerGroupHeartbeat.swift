@@ -64,7 +64,6 @@ public struct ConsumerGroupHeartbeatRequest: WireRequest {
 
 extension ConsumerGroupHeartbeatRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.groupID = try reader.string("GroupId", flexible: true)
         self.memberID = try reader.string("MemberId", flexible: true)
         self.memberEpoch = try reader.int32("MemberEpoch")
@@ -72,9 +71,7 @@ extension ConsumerGroupHeartbeatRequest {
         self.rackID = try reader.nullableString("RackId", flexible: true)
         self.rebalanceTimeoutMs = try reader.int32("RebalanceTimeoutMs")
         self.subscribedTopicNames = try reader.nullableArray("SubscribedTopicNames", version: version, flexible: true)
-        if version >= 1 {
-            self.subscribedTopicRegex = try reader.nullableString("SubscribedTopicRegex", flexible: true)
-        }
+        self.subscribedTopicRegex = try version >= 1 ? reader.nullableString("SubscribedTopicRegex", flexible: true) : nil
         self.serverAssignor = try reader.nullableString("ServerAssignor", flexible: true)
         self.topicPartitions = try reader.nullableArray("TopicPartitions", version: version, flexible: true)
         try reader.skipTags()
@@ -104,7 +101,6 @@ extension ConsumerGroupHeartbeatRequest.TopicPartitions: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicID = try reader.uuid("TopicId")
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -179,7 +175,6 @@ public struct ConsumerGroupHeartbeatResponse: WireResponse {
 
 extension ConsumerGroupHeartbeatResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
@@ -207,7 +202,6 @@ extension ConsumerGroupHeartbeatResponse.TopicPartitions: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicID = try reader.uuid("TopicId")
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -226,7 +220,6 @@ extension ConsumerGroupHeartbeatResponse.Assignment: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicPartitions = try reader.array("TopicPartitions", version: version, flexible: true)
         try reader.skipTags()
     }

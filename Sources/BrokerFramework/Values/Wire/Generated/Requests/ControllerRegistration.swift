@@ -71,7 +71,6 @@ public struct ControllerRegistrationRequest: WireRequest {
 
 extension ControllerRegistrationRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.controllerID = try reader.int32("ControllerId")
         self.incarnationID = try reader.uuid("IncarnationId")
         self.zkMigrationReady = try reader.bool("ZkMigrationReady")
@@ -95,7 +94,6 @@ extension ControllerRegistrationRequest.Listener: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.host = try reader.string("Host", flexible: true)
         self.port = try reader.uint16("Port")
@@ -118,7 +116,6 @@ extension ControllerRegistrationRequest.Feature: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.minSupportedVersion = try reader.int16("MinSupportedVersion")
         self.maxSupportedVersion = try reader.int16("MaxSupportedVersion")
@@ -158,7 +155,6 @@ public struct ControllerRegistrationResponse: WireResponse {
 
 extension ControllerRegistrationResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)

@@ -51,7 +51,6 @@ public struct CreateAclsRequest: WireRequest {
 
 extension CreateAclsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.creations = try reader.array("Creations", version: version, flexible: flexible)
         if flexible {
@@ -73,7 +72,6 @@ extension CreateAclsRequest.AclCreation: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.resourceType = try reader.int8("ResourceType")
         self.resourceName = try reader.string("ResourceName", flexible: flexible)
         self.resourcePatternType = try reader.int8("ResourcePatternType")
@@ -136,7 +134,6 @@ public struct CreateAclsResponse: WireResponse {
 
 extension CreateAclsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.results = try reader.array("Results", version: version, flexible: flexible)
@@ -160,7 +157,6 @@ extension CreateAclsResponse.AclCreationResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: flexible)
         if flexible {

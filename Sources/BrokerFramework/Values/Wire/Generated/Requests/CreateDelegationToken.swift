@@ -48,14 +48,9 @@ public struct CreateDelegationTokenRequest: WireRequest {
 
 extension CreateDelegationTokenRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
-        if version >= 3 {
-            self.ownerPrincipalType = try reader.nullableString("OwnerPrincipalType", flexible: flexible)
-        }
-        if version >= 3 {
-            self.ownerPrincipalName = try reader.nullableString("OwnerPrincipalName", flexible: flexible)
-        }
+        self.ownerPrincipalType = try version >= 3 ? reader.nullableString("OwnerPrincipalType", flexible: flexible) : ""
+        self.ownerPrincipalName = try version >= 3 ? reader.nullableString("OwnerPrincipalName", flexible: flexible) : ""
         self.renewers = try reader.array("Renewers", version: version, flexible: flexible)
         self.maxLifetimeMs = try reader.int64("MaxLifetimeMs")
         if flexible {
@@ -88,7 +83,6 @@ extension CreateDelegationTokenRequest.CreatableRenewers: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.principalType = try reader.string("PrincipalType", flexible: flexible)
         self.principalName = try reader.string("PrincipalName", flexible: flexible)
         if flexible {
@@ -156,17 +150,12 @@ public struct CreateDelegationTokenResponse: WireResponse {
 
 extension CreateDelegationTokenResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.errorCode = try reader.errorCode("ErrorCode")
         self.principalType = try reader.string("PrincipalType", flexible: flexible)
         self.principalName = try reader.string("PrincipalName", flexible: flexible)
-        if version >= 3 {
-            self.tokenRequesterPrincipalType = try reader.string("TokenRequesterPrincipalType", flexible: flexible)
-        }
-        if version >= 3 {
-            self.tokenRequesterPrincipalName = try reader.string("TokenRequesterPrincipalName", flexible: flexible)
-        }
+        self.tokenRequesterPrincipalType = try version >= 3 ? reader.string("TokenRequesterPrincipalType", flexible: flexible) : ""
+        self.tokenRequesterPrincipalName = try version >= 3 ? reader.string("TokenRequesterPrincipalName", flexible: flexible) : ""
         self.issueTimestampMs = try reader.int64("IssueTimestampMs")
         self.expiryTimestampMs = try reader.int64("ExpiryTimestampMs")
         self.maxTimestampMs = try reader.int64("MaxTimestampMs")

@@ -56,7 +56,6 @@ public struct CreatePartitionsRequest: WireRequest {
 
 extension CreatePartitionsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
         self.timeoutMs = try reader.int32("TimeoutMs")
@@ -82,7 +81,6 @@ extension CreatePartitionsRequest.CreatePartitionsTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.count = try reader.int32("Count")
         self.assignments = try reader.nullableArray("Assignments", version: version, flexible: flexible)
@@ -107,7 +105,6 @@ extension CreatePartitionsRequest.CreatePartitionsAssignment: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.brokerIDs = try reader.array("BrokerIds", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -161,7 +158,6 @@ public struct CreatePartitionsResponse: WireResponse {
 
 extension CreatePartitionsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.results = try reader.array("Results", version: version, flexible: flexible)
@@ -185,7 +181,6 @@ extension CreatePartitionsResponse.CreatePartitionsTopicResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: flexible)

@@ -79,7 +79,6 @@ public struct CreateTopicsRequest: WireRequest {
 
 extension CreateTopicsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 5
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
         self.timeoutMs = try reader.int32("timeoutMs")
@@ -105,7 +104,6 @@ extension CreateTopicsRequest.CreatableTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.numPartitions = try reader.int32("NumPartitions")
         self.replicationFactor = try reader.int16("ReplicationFactor")
@@ -134,7 +132,6 @@ extension CreateTopicsRequest.CreatableReplicaAssignment: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.brokerIDs = try reader.array("BrokerIds", version: version, flexible: flexible)
         if flexible {
@@ -157,7 +154,6 @@ extension CreateTopicsRequest.CreatableTopicConfig: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.value = try reader.nullableString("Value", flexible: flexible)
         if flexible {
@@ -256,7 +252,6 @@ public struct CreateTopicsResponse: WireResponse {
 
 extension CreateTopicsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 5
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
@@ -280,22 +275,14 @@ extension CreateTopicsResponse.CreatableTopicResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
-        if version >= 7 {
-            self.topicID = try reader.uuid("TopicId")
-        }
+        self.topicID = try version >= 7 ? reader.uuid("TopicId") : .zero
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: flexible)
-        if version >= 5 {
-            self.numPartitions = try reader.int32("NumPartitions")
-        }
-        if version >= 5 {
-            self.replicationFactor = try reader.int16("ReplicationFactor")
-        }
-        if version >= 5 {
-            self.configs = try reader.nullableArray("Configs", version: version, flexible: flexible)
-        }
+        self.topicConfigErrorCode = .none
+        self.numPartitions = try version >= 5 ? reader.int32("NumPartitions") : -1
+        self.replicationFactor = try version >= 5 ? reader.int16("ReplicationFactor") : -1
+        self.configs = try version >= 5 ? reader.nullableArray("Configs", version: version, flexible: flexible) : []
         if flexible {
             var tags = try reader.beginTags()
             while let tag = try reader.nextTag(&tags) {
@@ -344,7 +331,6 @@ extension CreateTopicsResponse.CreatableTopicConfigs: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.value = try reader.nullableString("Value", flexible: flexible)
         self.readOnly = try reader.bool("ReadOnly")

@@ -51,7 +51,6 @@ public struct DeleteAclsRequest: WireRequest {
 
 extension DeleteAclsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.filters = try reader.array("Filters", version: version, flexible: flexible)
         if flexible {
@@ -73,7 +72,6 @@ extension DeleteAclsRequest.DeleteAclsFilter: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.resourceTypeFilter = try reader.int8("ResourceTypeFilter")
         self.resourceNameFilter = try reader.nullableString("ResourceNameFilter", flexible: flexible)
         self.patternTypeFilter = try reader.int8("PatternTypeFilter")
@@ -174,7 +172,6 @@ public struct DeleteAclsResponse: WireResponse {
 
 extension DeleteAclsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.filterResults = try reader.array("FilterResults", version: version, flexible: flexible)
@@ -198,7 +195,6 @@ extension DeleteAclsResponse.DeleteAclsFilterResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: flexible)
         self.matchingAcls = try reader.array("MatchingAcls", version: version, flexible: flexible)
@@ -223,7 +219,6 @@ extension DeleteAclsResponse.DeleteAclsMatchingAcl: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: flexible)
         self.resourceType = try reader.int8("ResourceType")

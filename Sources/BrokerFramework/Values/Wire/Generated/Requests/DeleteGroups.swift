@@ -22,7 +22,6 @@ public struct DeleteGroupsRequest: WireRequest {
 
 extension DeleteGroupsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.groupsNames = try reader.array("GroupsNames", version: version, flexible: flexible)
         if flexible {
@@ -74,7 +73,6 @@ public struct DeleteGroupsResponse: WireResponse {
 
 extension DeleteGroupsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.results = try reader.array("Results", version: version, flexible: flexible)
@@ -98,7 +96,6 @@ extension DeleteGroupsResponse.DeletableGroupResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.groupID = try reader.string("GroupId", flexible: flexible)
         self.errorCode = try reader.errorCode("ErrorCode")
         if flexible {

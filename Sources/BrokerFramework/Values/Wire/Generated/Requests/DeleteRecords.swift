@@ -53,7 +53,6 @@ public struct DeleteRecordsRequest: WireRequest {
 
 extension DeleteRecordsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
         self.timeoutMs = try reader.int32("TimeoutMs")
@@ -77,7 +76,6 @@ extension DeleteRecordsRequest.DeleteRecordsTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -100,7 +98,6 @@ extension DeleteRecordsRequest.DeleteRecordsPartition: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.offset = try reader.int64("Offset")
         if flexible {
@@ -170,7 +167,6 @@ public struct DeleteRecordsResponse: WireResponse {
 
 extension DeleteRecordsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
@@ -194,7 +190,6 @@ extension DeleteRecordsResponse.DeleteRecordsTopicResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -217,7 +212,6 @@ extension DeleteRecordsResponse.DeleteRecordsPartitionResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.lowWatermark = try reader.int64("LowWatermark")
         self.errorCode = try reader.errorCode("ErrorCode")

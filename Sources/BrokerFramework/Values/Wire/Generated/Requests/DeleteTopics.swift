@@ -44,14 +44,9 @@ public struct DeleteTopicsRequest: WireRequest {
 
 extension DeleteTopicsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 4
-        if version >= 6 {
-            self.topics = try reader.array("Topics", version: version, flexible: flexible)
-        }
-        if version <= 5 {
-            self.topicNames = try reader.array("TopicNames", version: version, flexible: flexible)
-        }
+        self.topics = try version >= 6 ? reader.array("Topics", version: version, flexible: flexible) : []
+        self.topicNames = try version <= 5 ? reader.array("TopicNames", version: version, flexible: flexible) : []
         self.timeoutMs = try reader.int32("TimeoutMs")
         if flexible {
             try reader.skipTags()
@@ -80,7 +75,6 @@ extension DeleteTopicsRequest.DeleteTopicState: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.nullableString("Name", flexible: flexible)
         self.topicID = try reader.uuid("TopicId")
         if flexible {
@@ -142,7 +136,6 @@ public struct DeleteTopicsResponse: WireResponse {
 
 extension DeleteTopicsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 4
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.responses = try reader.array("Responses", version: version, flexible: flexible)
@@ -166,19 +159,10 @@ extension DeleteTopicsResponse.DeletableTopicResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
-        if version >= 6 {
-            self.name = try reader.nullableString("Name", flexible: flexible)
-        } else {
-            self.name = try reader.string("Name", flexible: flexible)
-        }
-        if version >= 6 {
-            self.topicID = try reader.uuid("TopicId")
-        }
+        self.name = try (version >= 6 ? reader.nullableString("Name", flexible: flexible) : .some(reader.string("Name", flexible: flexible)))
+        self.topicID = try version >= 6 ? reader.uuid("TopicId") : .zero
         self.errorCode = try reader.errorCode("ErrorCode")
-        if version >= 5 {
-            self.errorMessage = try reader.nullableString("ErrorMessage", flexible: flexible)
-        }
+        self.errorMessage = try version >= 5 ? reader.nullableString("ErrorMessage", flexible: flexible) : nil
         if flexible {
             try reader.skipTags()
         }

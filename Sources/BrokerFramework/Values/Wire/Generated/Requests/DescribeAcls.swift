@@ -40,7 +40,6 @@ public struct DescribeAclsRequest: WireRequest {
 
 extension DescribeAclsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.resourceTypeFilter = try reader.int8("ResourceTypeFilter")
         self.resourceNameFilter = try reader.nullableString("ResourceNameFilter", flexible: flexible)
@@ -136,7 +135,6 @@ public struct DescribeAclsResponse: WireResponse {
 
 extension DescribeAclsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
@@ -164,7 +162,6 @@ extension DescribeAclsResponse.DescribeAclsResource: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.resourceType = try reader.int8("ResourceType")
         self.resourceName = try reader.string("ResourceName", flexible: flexible)
         self.patternType = try reader.int8("PatternType")
@@ -191,7 +188,6 @@ extension DescribeAclsResponse.AclDescription: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.principal = try reader.string("Principal", flexible: flexible)
         self.host = try reader.string("Host", flexible: flexible)
         self.operation = try reader.int8("Operation")

@@ -42,7 +42,6 @@ public struct DescribeClientQuotasRequest: WireRequest {
 
 extension DescribeClientQuotasRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 1
         self.components = try reader.array("Components", version: version, flexible: flexible)
         self.strict = try reader.bool("Strict")
@@ -66,7 +65,6 @@ extension DescribeClientQuotasRequest.ComponentData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.entityType = try reader.string("EntityType", flexible: flexible)
         self.matchType = try reader.int8("MatchType")
         self.match = try reader.nullableString("Match", flexible: flexible)
@@ -155,7 +153,6 @@ public struct DescribeClientQuotasResponse: WireResponse {
 
 extension DescribeClientQuotasResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 1
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
@@ -183,7 +180,6 @@ extension DescribeClientQuotasResponse.EntryData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.entity = try reader.array("Entity", version: version, flexible: flexible)
         self.values = try reader.array("Values", version: version, flexible: flexible)
         if flexible {
@@ -206,7 +202,6 @@ extension DescribeClientQuotasResponse.EntityData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.entityType = try reader.string("EntityType", flexible: flexible)
         self.entityName = try reader.nullableString("EntityName", flexible: flexible)
         if flexible {
@@ -229,7 +224,6 @@ extension DescribeClientQuotasResponse.ValueData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.key = try reader.string("Key", flexible: flexible)
         self.value = try reader.float64("Value")
         if flexible {

@@ -30,14 +30,9 @@ public struct DescribeClusterRequest: WireRequest {
 
 extension DescribeClusterRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.includeClusterAuthorizedOperations = try reader.bool("IncludeClusterAuthorizedOperations")
-        if version >= 1 {
-            self.endpointType = try reader.int8("EndpointType")
-        }
-        if version >= 2 {
-            self.includeFencedBrokers = try reader.bool("IncludeFencedBrokers")
-        }
+        self.endpointType = try version >= 1 ? reader.int8("EndpointType") : 1
+        self.includeFencedBrokers = try version >= 2 ? reader.bool("IncludeFencedBrokers") : false
         try reader.skipTags()
     }
 
@@ -121,13 +116,10 @@ public struct DescribeClusterResponse: WireResponse {
 
 extension DescribeClusterResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
-        if version >= 1 {
-            self.endpointType = try reader.int8("EndpointType")
-        }
+        self.endpointType = try version >= 1 ? reader.int8("EndpointType") : 1
         self.clusterID = try reader.string("ClusterId", flexible: true)
         self.controllerID = try reader.int32("ControllerId")
         self.brokers = try reader.array("Brokers", version: version, flexible: true)
@@ -157,14 +149,11 @@ extension DescribeClusterResponse.DescribeClusterBroker: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.brokerID = try reader.int32("BrokerId")
         self.host = try reader.string("Host", flexible: true)
         self.port = try reader.int32("Port")
         self.rack = try reader.nullableString("Rack", flexible: true)
-        if version >= 2 {
-            self.isFenced = try reader.bool("IsFenced")
-        }
+        self.isFenced = try version >= 2 ? reader.bool("IsFenced") : false
         try reader.skipTags()
     }
 

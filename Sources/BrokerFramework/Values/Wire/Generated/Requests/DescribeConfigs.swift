@@ -46,13 +46,10 @@ public struct DescribeConfigsRequest: WireRequest {
 
 extension DescribeConfigsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 4
         self.resources = try reader.array("Resources", version: version, flexible: flexible)
         self.includeSynonyms = try reader.bool("IncludeSynonyms")
-        if version >= 3 {
-            self.includeDocumentation = try reader.bool("IncludeDocumentation")
-        }
+        self.includeDocumentation = try version >= 3 ? reader.bool("IncludeDocumentation") : false
         if flexible {
             try reader.skipTags()
         }
@@ -78,7 +75,6 @@ extension DescribeConfigsRequest.DescribeConfigsResource: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.resourceType = try reader.int8("ResourceType")
         self.resourceName = try reader.string("ResourceName", flexible: flexible)
         self.configurationKeys = try reader.nullableArray("ConfigurationKeys", version: version, flexible: flexible)
@@ -193,7 +189,6 @@ public struct DescribeConfigsResponse: WireResponse {
 
 extension DescribeConfigsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 4
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.results = try reader.array("Results", version: version, flexible: flexible)
@@ -217,7 +212,6 @@ extension DescribeConfigsResponse.DescribeConfigsResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: flexible)
         self.resourceType = try reader.int8("ResourceType")
@@ -246,19 +240,14 @@ extension DescribeConfigsResponse.DescribeConfigsResourceResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.value = try reader.nullableString("Value", flexible: flexible)
         self.readOnly = try reader.bool("ReadOnly")
         self.configSource = try reader.int8("ConfigSource")
         self.isSensitive = try reader.bool("IsSensitive")
         self.synonyms = try reader.array("Synonyms", version: version, flexible: flexible)
-        if version >= 3 {
-            self.configType = try reader.int8("ConfigType")
-        }
-        if version >= 3 {
-            self.documentation = try reader.nullableString("Documentation", flexible: flexible)
-        }
+        self.configType = try version >= 3 ? reader.int8("ConfigType") : 0
+        self.documentation = try version >= 3 ? reader.nullableString("Documentation", flexible: flexible) : ""
         if flexible {
             try reader.skipTags()
         }
@@ -289,7 +278,6 @@ extension DescribeConfigsResponse.DescribeConfigsSynonym: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.value = try reader.nullableString("Value", flexible: flexible)
         self.source = try reader.int8("Source")

@@ -37,7 +37,6 @@ public struct DescribeDelegationTokenRequest: WireRequest {
 
 extension DescribeDelegationTokenRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.owners = try reader.nullableArray("Owners", version: version, flexible: flexible)
         if flexible {
@@ -59,7 +58,6 @@ extension DescribeDelegationTokenRequest.DescribeDelegationTokenOwner: WireEleme
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.principalType = try reader.string("PrincipalType", flexible: flexible)
         self.principalName = try reader.string("PrincipalName", flexible: flexible)
         if flexible {
@@ -155,7 +153,6 @@ public struct DescribeDelegationTokenResponse: WireResponse {
 
 extension DescribeDelegationTokenResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.errorCode = try reader.errorCode("ErrorCode")
         self.tokens = try reader.array("Tokens", version: version, flexible: flexible)
@@ -181,15 +178,10 @@ extension DescribeDelegationTokenResponse.DescribedDelegationToken: WireElement 
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.principalType = try reader.string("PrincipalType", flexible: flexible)
         self.principalName = try reader.string("PrincipalName", flexible: flexible)
-        if version >= 3 {
-            self.tokenRequesterPrincipalType = try reader.string("TokenRequesterPrincipalType", flexible: flexible)
-        }
-        if version >= 3 {
-            self.tokenRequesterPrincipalName = try reader.string("TokenRequesterPrincipalName", flexible: flexible)
-        }
+        self.tokenRequesterPrincipalType = try version >= 3 ? reader.string("TokenRequesterPrincipalType", flexible: flexible) : ""
+        self.tokenRequesterPrincipalName = try version >= 3 ? reader.string("TokenRequesterPrincipalName", flexible: flexible) : ""
         self.issueTimestamp = try reader.int64("IssueTimestamp")
         self.expiryTimestamp = try reader.int64("ExpiryTimestamp")
         self.maxTimestamp = try reader.int64("MaxTimestamp")
@@ -232,7 +224,6 @@ extension DescribeDelegationTokenResponse.DescribedDelegationTokenRenewer: WireE
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.principalType = try reader.string("PrincipalType", flexible: flexible)
         self.principalName = try reader.string("PrincipalName", flexible: flexible)
         if flexible {

@@ -27,12 +27,9 @@ public struct DescribeGroupsRequest: WireRequest {
 
 extension DescribeGroupsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 5
         self.groups = try reader.array("Groups", version: version, flexible: flexible)
-        if version >= 3 {
-            self.includeAuthorizedOperations = try reader.bool("IncludeAuthorizedOperations")
-        }
+        self.includeAuthorizedOperations = try version >= 3 ? reader.bool("IncludeAuthorizedOperations") : false
         if flexible {
             try reader.skipTags()
         }
@@ -135,11 +132,8 @@ public struct DescribeGroupsResponse: WireResponse {
 
 extension DescribeGroupsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 5
-        if version >= 1 {
-            self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        }
+        self.throttleTimeMs = try version >= 1 ? reader.int32("ThrottleTimeMs") : 0
         self.groups = try reader.array("Groups", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -163,19 +157,14 @@ extension DescribeGroupsResponse.DescribedGroup: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
-        if version >= 6 {
-            self.errorMessage = try reader.nullableString("ErrorMessage", flexible: flexible)
-        }
+        self.errorMessage = try version >= 6 ? reader.nullableString("ErrorMessage", flexible: flexible) : nil
         self.groupID = try reader.string("GroupId", flexible: flexible)
         self.groupState = try reader.string("GroupState", flexible: flexible)
         self.protocolType = try reader.string("ProtocolType", flexible: flexible)
         self.protocolData = try reader.string("ProtocolData", flexible: flexible)
         self.members = try reader.array("Members", version: version, flexible: flexible)
-        if version >= 3 {
-            self.authorizedOperations = try reader.int32("AuthorizedOperations")
-        }
+        self.authorizedOperations = try version >= 3 ? reader.int32("AuthorizedOperations") : -2147483648
         if flexible {
             try reader.skipTags()
         }
@@ -210,11 +199,8 @@ extension DescribeGroupsResponse.DescribedGroupMember: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.memberID = try reader.string("MemberId", flexible: flexible)
-        if version >= 4 {
-            self.groupInstanceID = try reader.nullableString("GroupInstanceId", flexible: flexible)
-        }
+        self.groupInstanceID = try version >= 4 ? reader.nullableString("GroupInstanceId", flexible: flexible) : nil
         self.clientID = try reader.string("ClientId", flexible: flexible)
         self.clientHost = try reader.string("ClientHost", flexible: flexible)
         self.memberMetadata = try reader.bytes("MemberMetadata", flexible: flexible)

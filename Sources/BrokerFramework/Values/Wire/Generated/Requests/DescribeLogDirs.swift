@@ -36,7 +36,6 @@ public struct DescribeLogDirsRequest: WireRequest {
 
 extension DescribeLogDirsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.topics = try reader.nullableArray("Topics", version: version, flexible: flexible)
         if flexible {
@@ -58,7 +57,6 @@ extension DescribeLogDirsRequest.DescribableLogDirTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topic = try reader.string("Topic", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -164,12 +162,9 @@ public struct DescribeLogDirsResponse: WireResponse {
 
 extension DescribeLogDirsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        if version >= 3 {
-            self.errorCode = try reader.errorCode("ErrorCode")
-        }
+        self.errorCode = try version >= 3 ? reader.errorCode("ErrorCode") : .none
         self.results = try reader.array("Results", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -194,19 +189,12 @@ extension DescribeLogDirsResponse.DescribeLogDirsResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.logDir = try reader.string("LogDir", flexible: flexible)
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
-        if version >= 4 {
-            self.totalBytes = try reader.int64("TotalBytes")
-        }
-        if version >= 4 {
-            self.usableBytes = try reader.int64("UsableBytes")
-        }
-        if version >= 5 {
-            self.isCordoned = try reader.bool("IsCordoned")
-        }
+        self.totalBytes = try version >= 4 ? reader.int64("TotalBytes") : -1
+        self.usableBytes = try version >= 4 ? reader.int64("UsableBytes") : -1
+        self.isCordoned = try version >= 5 ? reader.bool("IsCordoned") : false
         if flexible {
             try reader.skipTags()
         }
@@ -237,7 +225,6 @@ extension DescribeLogDirsResponse.DescribeLogDirsTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -260,7 +247,6 @@ extension DescribeLogDirsResponse.DescribeLogDirsPartition: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.partitionSize = try reader.int64("PartitionSize")
         self.offsetLag = try reader.int64("OffsetLag")

@@ -36,7 +36,6 @@ public struct DescribeProducersRequest: WireRequest {
 
 extension DescribeProducersRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.topics = try reader.array("Topics", version: version, flexible: true)
         try reader.skipTags()
     }
@@ -52,7 +51,6 @@ extension DescribeProducersRequest.TopicRequest: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.partitionIndexes = try reader.array("PartitionIndexes", version: version, flexible: true)
         try reader.skipTags()
@@ -147,7 +145,6 @@ public struct DescribeProducersResponse: WireResponse {
 
 extension DescribeProducersResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.topics = try reader.array("Topics", version: version, flexible: true)
         try reader.skipTags()
@@ -165,7 +162,6 @@ extension DescribeProducersResponse.TopicResponse: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -184,7 +180,6 @@ extension DescribeProducersResponse.PartitionResponse: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
@@ -207,7 +202,6 @@ extension DescribeProducersResponse.ProducerState: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.producerID = try reader.int64("ProducerId")
         self.producerEpoch = try reader.int32("ProducerEpoch")
         self.lastSequence = try reader.int32("LastSequence")

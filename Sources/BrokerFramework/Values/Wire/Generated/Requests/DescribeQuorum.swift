@@ -47,7 +47,6 @@ public struct DescribeQuorumRequest: WireRequest {
 
 extension DescribeQuorumRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.topics = try reader.array("Topics", version: version, flexible: true)
         try reader.skipTags()
     }
@@ -63,7 +62,6 @@ extension DescribeQuorumRequest.TopicData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: true)
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -82,7 +80,6 @@ extension DescribeQuorumRequest.PartitionData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         try reader.skipTags()
     }
@@ -227,15 +224,10 @@ public struct DescribeQuorumResponse: WireResponse {
 
 extension DescribeQuorumResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
-        if version >= 2 {
-            self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
-        }
+        self.errorMessage = try version >= 2 ? reader.nullableString("ErrorMessage", flexible: true) : ""
         self.topics = try reader.array("Topics", version: version, flexible: true)
-        if version >= 2 {
-            self.nodes = try reader.array("Nodes", version: version, flexible: true)
-        }
+        self.nodes = try version >= 2 ? reader.array("Nodes", version: version, flexible: true) : []
         try reader.skipTags()
     }
 
@@ -259,18 +251,11 @@ extension DescribeQuorumResponse.ReplicaState: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.replicaID = try reader.int32("ReplicaId")
-        if version >= 2 {
-            self.replicaDirectoryID = try reader.uuid("ReplicaDirectoryId")
-        }
+        self.replicaDirectoryID = try version >= 2 ? reader.uuid("ReplicaDirectoryId") : .zero
         self.logEndOffset = try reader.int64("LogEndOffset")
-        if version >= 1 {
-            self.lastFetchTimestamp = try reader.int64("LastFetchTimestamp")
-        }
-        if version >= 1 {
-            self.lastCaughtUpTimestamp = try reader.int64("LastCaughtUpTimestamp")
-        }
+        self.lastFetchTimestamp = try version >= 1 ? reader.int64("LastFetchTimestamp") : -1
+        self.lastCaughtUpTimestamp = try version >= 1 ? reader.int64("LastCaughtUpTimestamp") : -1
         try reader.skipTags()
     }
 
@@ -298,7 +283,6 @@ extension DescribeQuorumResponse.TopicData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: true)
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -317,12 +301,9 @@ extension DescribeQuorumResponse.PartitionData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.errorCode = try reader.errorCode("ErrorCode")
-        if version >= 2 {
-            self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
-        }
+        self.errorMessage = try version >= 2 ? reader.nullableString("ErrorMessage", flexible: true) : ""
         self.leaderID = try reader.int32("LeaderId")
         self.leaderEpoch = try reader.int32("LeaderEpoch")
         self.highWatermark = try reader.int64("HighWatermark")
@@ -352,7 +333,6 @@ extension DescribeQuorumResponse.Node: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.nodeID = try reader.int32("NodeId")
         self.listeners = try reader.array("Listeners", version: version, flexible: true)
         try reader.skipTags()
@@ -371,7 +351,6 @@ extension DescribeQuorumResponse.Listener: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.host = try reader.string("Host", flexible: true)
         self.port = try reader.uint16("Port")

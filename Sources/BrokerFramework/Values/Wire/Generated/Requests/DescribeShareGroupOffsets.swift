@@ -50,7 +50,6 @@ public struct DescribeShareGroupOffsetsRequest: WireRequest {
 
 extension DescribeShareGroupOffsetsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.groups = try reader.array("Groups", version: version, flexible: true)
         try reader.skipTags()
     }
@@ -66,7 +65,6 @@ extension DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.groupID = try reader.string("GroupId", flexible: true)
         self.topics = try reader.nullableArray("Topics", version: version, flexible: true)
         try reader.skipTags()
@@ -85,7 +83,6 @@ extension DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestTopic
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: true)
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -184,7 +181,6 @@ public struct DescribeShareGroupOffsetsResponse: WireResponse {
 
 extension DescribeShareGroupOffsetsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.groups = try reader.array("Groups", version: version, flexible: true)
         try reader.skipTags()
@@ -202,7 +198,6 @@ extension DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGro
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.groupID = try reader.string("GroupId", flexible: true)
         self.topics = try reader.array("Topics", version: version, flexible: true)
         self.errorCode = try reader.errorCode("ErrorCode")
@@ -225,7 +220,6 @@ extension DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseTop
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: true)
         self.topicID = try reader.uuid("TopicId")
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
@@ -246,13 +240,10 @@ extension DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePar
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.startOffset = try reader.int64("StartOffset")
         self.leaderEpoch = try reader.int32("LeaderEpoch")
-        if version >= 1 {
-            self.lag = try reader.int64("Lag")
-        }
+        self.lag = try version >= 1 ? reader.int64("Lag") : -1
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
         try reader.skipTags()

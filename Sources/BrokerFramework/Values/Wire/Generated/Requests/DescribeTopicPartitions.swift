@@ -53,7 +53,6 @@ public struct DescribeTopicPartitionsRequest: WireRequest {
 
 extension DescribeTopicPartitionsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.topics = try reader.array("Topics", version: version, flexible: true)
         self.responsePartitionLimit = try reader.int32("ResponsePartitionLimit")
         self.cursor = try reader.nullableStructure("Cursor", version: version, flexible: true)
@@ -73,7 +72,6 @@ extension DescribeTopicPartitionsRequest.TopicRequest: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         try reader.skipTags()
     }
@@ -90,7 +88,6 @@ extension DescribeTopicPartitionsRequest.Cursor: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: true)
         self.partitionIndex = try reader.int32("PartitionIndex")
         try reader.skipTags()
@@ -203,7 +200,6 @@ public struct DescribeTopicPartitionsResponse: WireResponse {
 
 extension DescribeTopicPartitionsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.topics = try reader.array("Topics", version: version, flexible: true)
         self.nextCursor = try reader.nullableStructure("NextCursor", version: version, flexible: true)
@@ -223,7 +219,6 @@ extension DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic: 
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.name = try reader.nullableString("Name", flexible: true)
         self.topicID = try reader.uuid("TopicId")
@@ -250,7 +245,6 @@ extension DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartiti
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.leaderID = try reader.int32("LeaderId")
@@ -283,7 +277,6 @@ extension DescribeTopicPartitionsResponse.Cursor: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: true)
         self.partitionIndex = try reader.int32("PartitionIndex")
         try reader.skipTags()

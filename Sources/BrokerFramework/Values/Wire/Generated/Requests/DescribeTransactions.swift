@@ -22,7 +22,6 @@ public struct DescribeTransactionsRequest: WireRequest {
 
 extension DescribeTransactionsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.transactionalIDs = try reader.array("TransactionalIds", version: version, flexible: true)
         try reader.skipTags()
     }
@@ -100,7 +99,6 @@ public struct DescribeTransactionsResponse: WireResponse {
 
 extension DescribeTransactionsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.transactionStates = try reader.array("TransactionStates", version: version, flexible: true)
         try reader.skipTags()
@@ -118,7 +116,6 @@ extension DescribeTransactionsResponse.TransactionState: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.transactionalID = try reader.string("TransactionalId", flexible: true)
         self.transactionState = try reader.string("TransactionState", flexible: true)
@@ -149,7 +146,6 @@ extension DescribeTransactionsResponse.TopicData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topic = try reader.string("Topic", flexible: true)
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()

@@ -33,7 +33,6 @@ public struct DescribeUserScramCredentialsRequest: WireRequest {
 
 extension DescribeUserScramCredentialsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.users = try reader.nullableArray("Users", version: version, flexible: true)
         try reader.skipTags()
     }
@@ -49,7 +48,6 @@ extension DescribeUserScramCredentialsRequest.UserName: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         try reader.skipTags()
     }
@@ -122,7 +120,6 @@ public struct DescribeUserScramCredentialsResponse: WireResponse {
 
 extension DescribeUserScramCredentialsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
@@ -144,7 +141,6 @@ extension DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResul
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.user = try reader.string("User", flexible: true)
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
@@ -167,7 +163,6 @@ extension DescribeUserScramCredentialsResponse.CredentialInfo: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.mechanism = try reader.int8("Mechanism")
         self.iterations = try reader.int32("Iterations")
         try reader.skipTags()

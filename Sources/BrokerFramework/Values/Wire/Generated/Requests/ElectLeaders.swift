@@ -43,11 +43,8 @@ public struct ElectLeadersRequest: WireRequest {
 
 extension ElectLeadersRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
-        if version >= 1 {
-            self.electionType = try reader.int8("ElectionType")
-        }
+        self.electionType = try version >= 1 ? reader.int8("ElectionType") : 0
         self.topicPartitions = try reader.nullableArray("TopicPartitions", version: version, flexible: flexible)
         self.timeoutMs = try reader.int32("TimeoutMs")
         if flexible {
@@ -75,7 +72,6 @@ extension ElectLeadersRequest.TopicPartitions: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topic = try reader.string("Topic", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -149,12 +145,9 @@ public struct ElectLeadersResponse: WireResponse {
 
 extension ElectLeadersResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        if version >= 1 {
-            self.errorCode = try reader.errorCode("ErrorCode")
-        }
+        self.errorCode = try version >= 1 ? reader.errorCode("ErrorCode") : .none
         self.replicaElectionResults = try reader.array("ReplicaElectionResults", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -181,7 +174,6 @@ extension ElectLeadersResponse.ReplicaElectionResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topic = try reader.string("Topic", flexible: flexible)
         self.partitionResult = try reader.array("PartitionResult", version: version, flexible: flexible)
         if flexible {
@@ -204,7 +196,6 @@ extension ElectLeadersResponse.PartitionResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionID = try reader.int32("PartitionId")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: flexible)

@@ -99,13 +99,10 @@ public struct EndQuorumEpochRequest: WireRequest {
 
 extension EndQuorumEpochRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 1
         self.clusterID = try reader.nullableString("ClusterId", flexible: flexible)
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
-        if version >= 1 {
-            self.leaderEndpoints = try reader.array("LeaderEndpoints", version: version, flexible: flexible)
-        }
+        self.leaderEndpoints = try version >= 1 ? reader.array("LeaderEndpoints", version: version, flexible: flexible) : []
         if flexible {
             try reader.skipTags()
         }
@@ -129,7 +126,6 @@ extension EndQuorumEpochRequest.TopicData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -152,16 +148,11 @@ extension EndQuorumEpochRequest.PartitionData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.leaderID = try reader.int32("LeaderId")
         self.leaderEpoch = try reader.int32("LeaderEpoch")
-        if version <= 0 {
-            self.preferredSuccessors = try reader.array("PreferredSuccessors", version: version, flexible: flexible)
-        }
-        if version >= 1 {
-            self.preferredCandidates = try reader.array("PreferredCandidates", version: version, flexible: flexible)
-        }
+        self.preferredSuccessors = try version <= 0 ? reader.array("PreferredSuccessors", version: version, flexible: flexible) : []
+        self.preferredCandidates = try version >= 1 ? reader.array("PreferredCandidates", version: version, flexible: flexible) : []
         if flexible {
             try reader.skipTags()
         }
@@ -189,7 +180,6 @@ extension EndQuorumEpochRequest.ReplicaInfo: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.candidateID = try reader.int32("CandidateId")
         self.candidateDirectoryID = try reader.uuid("CandidateDirectoryId")
         if flexible {
@@ -212,7 +202,6 @@ extension EndQuorumEpochRequest.LeaderEndpoint: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.host = try reader.string("Host", flexible: flexible)
         self.port = try reader.uint16("Port")
@@ -308,10 +297,10 @@ public struct EndQuorumEpochResponse: WireResponse {
 
 extension EndQuorumEpochResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 1
         self.errorCode = try reader.errorCode("ErrorCode")
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
+        self.nodeEndpoints = []
         if flexible {
             var tags = try reader.beginTags()
             while let tag = try reader.nextTag(&tags) {
@@ -350,7 +339,6 @@ extension EndQuorumEpochResponse.TopicData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -373,7 +361,6 @@ extension EndQuorumEpochResponse.PartitionData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.leaderID = try reader.int32("LeaderId")
@@ -400,7 +387,6 @@ extension EndQuorumEpochResponse.NodeEndpoint: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.nodeID = try reader.int32("NodeId")
         self.host = try reader.string("Host", flexible: flexible)
         self.port = try reader.uint16("Port")

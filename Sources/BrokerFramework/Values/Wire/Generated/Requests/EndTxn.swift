@@ -31,7 +31,6 @@ public struct EndTxnRequest: WireRequest {
 
 extension EndTxnRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 3
         self.transactionalID = try reader.string("TransactionalId", flexible: flexible)
         self.producerID = try reader.int64("ProducerId")
@@ -83,16 +82,11 @@ public struct EndTxnResponse: WireResponse {
 
 extension EndTxnResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 3
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
-        if version >= 5 {
-            self.producerID = try reader.int64("ProducerId")
-        }
-        if version >= 5 {
-            self.producerEpoch = try reader.int16("ProducerEpoch")
-        }
+        self.producerID = try version >= 5 ? reader.int64("ProducerId") : -1
+        self.producerEpoch = try version >= 5 ? reader.int16("ProducerEpoch") : -1
         if flexible {
             try reader.skipTags()
         }

@@ -29,7 +29,6 @@ public struct EnvelopeRequest: WireRequest {
 
 extension EnvelopeRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.requestData = try reader.bytes("RequestData", flexible: true)
         self.requestPrincipal = try reader.nullableBytes("RequestPrincipal", flexible: true)
         self.clientHostAddress = try reader.bytes("ClientHostAddress", flexible: true)
@@ -65,7 +64,6 @@ public struct EnvelopeResponse: WireResponse {
 
 extension EnvelopeResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.responseData = try reader.nullableBytes("ResponseData", flexible: true)
         self.errorCode = try reader.errorCode("ErrorCode")
         try reader.skipTags()

@@ -26,7 +26,6 @@ public struct ExpireDelegationTokenRequest: WireRequest {
 
 extension ExpireDelegationTokenRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.hmac = try reader.bytes("Hmac", flexible: flexible)
         self.expiryTimePeriodMs = try reader.int64("ExpiryTimePeriodMs")
@@ -69,7 +68,6 @@ public struct ExpireDelegationTokenResponse: WireResponse {
 
 extension ExpireDelegationTokenResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.errorCode = try reader.errorCode("ErrorCode")
         self.expiryTimestampMs = try reader.int64("ExpiryTimestampMs")

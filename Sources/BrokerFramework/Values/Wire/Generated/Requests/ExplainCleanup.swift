@@ -45,7 +45,6 @@ public struct ExplainCleanupRequest: WireRequest {
 
 extension ExplainCleanupRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: true)
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.offset = try reader.int64("Offset")
@@ -67,7 +66,6 @@ extension ExplainCleanupRequest.Config: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.value = try reader.string("Value", flexible: true)
         try reader.skipTags()
@@ -137,7 +135,6 @@ public struct ExplainCleanupResponse: WireResponse {
 
 extension ExplainCleanupResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
@@ -163,7 +160,6 @@ extension ExplainCleanupResponse.PolicyVerdict: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.isKnown = try reader.bool("IsKnown")
         self.isRemoved = try reader.bool("IsRemoved")

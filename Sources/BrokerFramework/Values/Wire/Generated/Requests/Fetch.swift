@@ -158,28 +158,19 @@ public struct FetchRequest: WireRequest {
 
 extension FetchRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 12
-        if version <= 14 {
-            self.replicaID = try reader.int32("ReplicaId")
-        }
+        self.clusterID = nil
+        self.replicaID = try version <= 14 ? reader.int32("ReplicaId") : -1
+        self.replicaState = .init()
         self.maxWaitMs = try reader.int32("MaxWaitMs")
         self.minBytes = try reader.int32("MinBytes")
         self.maxBytes = try reader.int32("MaxBytes")
         self.isolationLevel = try reader.int8("IsolationLevel")
-        if version >= 7 {
-            self.sessionID = try reader.int32("SessionId")
-        }
-        if version >= 7 {
-            self.sessionEpoch = try reader.int32("SessionEpoch")
-        }
+        self.sessionID = try version >= 7 ? reader.int32("SessionId") : 0
+        self.sessionEpoch = try version >= 7 ? reader.int32("SessionEpoch") : -1
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
-        if version >= 7 {
-            self.forgottenTopicsData = try reader.array("ForgottenTopicsData", version: version, flexible: flexible)
-        }
-        if version >= 11 {
-            self.rackID = try reader.string("RackId", flexible: flexible)
-        }
+        self.forgottenTopicsData = try version >= 7 ? reader.array("ForgottenTopicsData", version: version, flexible: flexible) : []
+        self.rackID = try version >= 11 ? reader.string("RackId", flexible: flexible) : ""
         if flexible {
             var tags = try reader.beginTags()
             while let tag = try reader.nextTag(&tags) {
@@ -247,7 +238,6 @@ extension FetchRequest.ReplicaState: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.replicaID = try reader.int32("ReplicaId")
         self.replicaEpoch = try reader.int64("ReplicaEpoch")
         if flexible {
@@ -270,13 +260,8 @@ extension FetchRequest.FetchTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
-        if version <= 12 {
-            self.topic = try reader.string("Topic", flexible: flexible)
-        }
-        if version >= 13 {
-            self.topicID = try reader.uuid("TopicId")
-        }
+        self.topic = try version <= 12 ? reader.string("Topic", flexible: flexible) : ""
+        self.topicID = try version >= 13 ? reader.uuid("TopicId") : .zero
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -303,19 +288,14 @@ extension FetchRequest.FetchPartition: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partition = try reader.int32("Partition")
-        if version >= 9 {
-            self.currentLeaderEpoch = try reader.int32("CurrentLeaderEpoch")
-        }
+        self.currentLeaderEpoch = try version >= 9 ? reader.int32("CurrentLeaderEpoch") : -1
         self.fetchOffset = try reader.int64("FetchOffset")
-        if version >= 12 {
-            self.lastFetchedEpoch = try reader.int32("LastFetchedEpoch")
-        }
-        if version >= 5 {
-            self.logStartOffset = try reader.int64("LogStartOffset")
-        }
+        self.lastFetchedEpoch = try version >= 12 ? reader.int32("LastFetchedEpoch") : -1
+        self.logStartOffset = try version >= 5 ? reader.int64("LogStartOffset") : -1
         self.partitionMaxBytes = try reader.int32("PartitionMaxBytes")
+        self.replicaDirectoryID = .zero
+        self.highWatermark = 9223372036854775807
         if flexible {
             var tags = try reader.beginTags()
             while let tag = try reader.nextTag(&tags) {
@@ -370,13 +350,8 @@ extension FetchRequest.ForgottenTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
-        if version <= 12 {
-            self.topic = try reader.string("Topic", flexible: flexible)
-        }
-        if version >= 13 {
-            self.topicID = try reader.uuid("TopicId")
-        }
+        self.topic = try version <= 12 ? reader.string("Topic", flexible: flexible) : ""
+        self.topicID = try version >= 13 ? reader.uuid("TopicId") : .zero
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -593,16 +568,12 @@ public struct FetchResponse: WireResponse {
 
 extension FetchResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 12
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        if version >= 7 {
-            self.errorCode = try reader.errorCode("ErrorCode")
-        }
-        if version >= 7 {
-            self.sessionID = try reader.int32("SessionId")
-        }
+        self.errorCode = try version >= 7 ? reader.errorCode("ErrorCode") : .none
+        self.sessionID = try version >= 7 ? reader.int32("SessionId") : 0
         self.responses = try reader.array("Responses", version: version, flexible: flexible)
+        self.nodeEndpoints = []
         if flexible {
             var tags = try reader.beginTags()
             while let tag = try reader.nextTag(&tags) {
@@ -649,13 +620,8 @@ extension FetchResponse.FetchableTopicResponse: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
-        if version <= 12 {
-            self.topic = try reader.string("Topic", flexible: flexible)
-        }
-        if version >= 13 {
-            self.topicID = try reader.uuid("TopicId")
-        }
+        self.topic = try version <= 12 ? reader.string("Topic", flexible: flexible) : ""
+        self.topicID = try version >= 13 ? reader.uuid("TopicId") : .zero
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -682,18 +648,16 @@ extension FetchResponse.PartitionData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.highWatermark = try reader.int64("HighWatermark")
         self.lastStableOffset = try reader.int64("LastStableOffset")
-        if version >= 5 {
-            self.logStartOffset = try reader.int64("LogStartOffset")
-        }
+        self.logStartOffset = try version >= 5 ? reader.int64("LogStartOffset") : -1
+        self.divergingEpoch = .init()
+        self.currentLeader = .init()
+        self.snapshotID = .init()
         self.abortedTransactions = try reader.nullableArray("AbortedTransactions", version: version, flexible: flexible)
-        if version >= 11 {
-            self.preferredReadReplica = try reader.int32("PreferredReadReplica")
-        }
+        self.preferredReadReplica = try version >= 11 ? reader.int32("PreferredReadReplica") : -1
         self.records = try reader.nullableRecords("Records", flexible: flexible)
         if flexible {
             var tags = try reader.beginTags()
@@ -765,7 +729,6 @@ extension FetchResponse.EpochEndOffset: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.epoch = try reader.int32("Epoch")
         self.endOffset = try reader.int64("EndOffset")
         if flexible {
@@ -788,7 +751,6 @@ extension FetchResponse.LeaderIdAndEpoch: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.leaderID = try reader.int32("LeaderId")
         self.leaderEpoch = try reader.int32("LeaderEpoch")
         if flexible {
@@ -811,7 +773,6 @@ extension FetchResponse.SnapshotId: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.endOffset = try reader.int64("EndOffset")
         self.epoch = try reader.int32("Epoch")
         if flexible {
@@ -834,7 +795,6 @@ extension FetchResponse.AbortedTransaction: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.producerID = try reader.int64("ProducerId")
         self.firstOffset = try reader.int64("FirstOffset")
         if flexible {
@@ -857,7 +817,6 @@ extension FetchResponse.NodeEndpoint: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.nodeID = try reader.int32("NodeId")
         self.host = try reader.string("Host", flexible: flexible)
         self.port = try reader.int32("Port")

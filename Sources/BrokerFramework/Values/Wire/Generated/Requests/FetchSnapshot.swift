@@ -85,7 +85,7 @@ public struct FetchSnapshotRequest: WireRequest {
 
 extension FetchSnapshotRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
+        self.clusterID = nil
         self.replicaID = try reader.int32("ReplicaId")
         self.maxBytes = try reader.int32("MaxBytes")
         self.topics = try reader.array("Topics", version: version, flexible: true)
@@ -120,7 +120,6 @@ extension FetchSnapshotRequest.TopicSnapshot: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -139,11 +138,11 @@ extension FetchSnapshotRequest.PartitionSnapshot: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partition = try reader.int32("Partition")
         self.currentLeaderEpoch = try reader.int32("CurrentLeaderEpoch")
         self.snapshotID = try reader.structure("SnapshotId", version: version, flexible: true)
         self.position = try reader.int64("Position")
+        self.replicaDirectoryID = .zero
         var tags = try reader.beginTags()
         while let tag = try reader.nextTag(&tags) {
             switch tag {
@@ -177,7 +176,6 @@ extension FetchSnapshotRequest.SnapshotId: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.endOffset = try reader.int64("EndOffset")
         self.epoch = try reader.int32("Epoch")
         try reader.skipTags()
@@ -315,10 +313,10 @@ public struct FetchSnapshotResponse: WireResponse {
 
 extension FetchSnapshotResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.topics = try reader.array("Topics", version: version, flexible: true)
+        self.nodeEndpoints = []
         var tags = try reader.beginTags()
         while let tag = try reader.nextTag(&tags) {
             switch tag {
@@ -353,7 +351,6 @@ extension FetchSnapshotResponse.TopicSnapshot: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -372,10 +369,10 @@ extension FetchSnapshotResponse.PartitionSnapshot: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.index = try reader.int32("Index")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.snapshotID = try reader.structure("SnapshotId", version: version, flexible: true)
+        self.currentLeader = .init()
         self.size = try reader.int64("Size")
         self.position = try reader.int64("Position")
         self.unalignedRecords = try reader.records("UnalignedRecords", flexible: true)
@@ -414,7 +411,6 @@ extension FetchSnapshotResponse.SnapshotId: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.endOffset = try reader.int64("EndOffset")
         self.epoch = try reader.int32("Epoch")
         try reader.skipTags()
@@ -433,7 +429,6 @@ extension FetchSnapshotResponse.LeaderIdAndEpoch: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.leaderID = try reader.int32("LeaderId")
         self.leaderEpoch = try reader.int32("LeaderEpoch")
         try reader.skipTags()
@@ -452,7 +447,6 @@ extension FetchSnapshotResponse.NodeEndpoint: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.nodeID = try reader.int32("NodeId")
         self.host = try reader.string("Host", flexible: true)
         self.port = try reader.uint16("Port")

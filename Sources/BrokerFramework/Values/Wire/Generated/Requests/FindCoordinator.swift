@@ -31,17 +31,10 @@ public struct FindCoordinatorRequest: WireRequest {
 
 extension FindCoordinatorRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 3
-        if version <= 3 {
-            self.key = try reader.string("Key", flexible: flexible)
-        }
-        if version >= 1 {
-            self.keyType = try reader.int8("KeyType")
-        }
-        if version >= 4 {
-            self.coordinatorKeys = try reader.array("CoordinatorKeys", version: version, flexible: flexible)
-        }
+        self.key = try version <= 3 ? reader.string("Key", flexible: flexible) : ""
+        self.keyType = try version >= 1 ? reader.int8("KeyType") : 0
+        self.coordinatorKeys = try version >= 4 ? reader.array("CoordinatorKeys", version: version, flexible: flexible) : []
         if flexible {
             try reader.skipTags()
         }
@@ -139,29 +132,14 @@ public struct FindCoordinatorResponse: WireResponse {
 
 extension FindCoordinatorResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 3
-        if version >= 1 {
-            self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        }
-        if version <= 3 {
-            self.errorCode = try reader.errorCode("ErrorCode")
-        }
-        if version >= 1 && version <= 3 {
-            self.errorMessage = try reader.nullableString("ErrorMessage", flexible: flexible)
-        }
-        if version <= 3 {
-            self.nodeID = try reader.int32("NodeId")
-        }
-        if version <= 3 {
-            self.host = try reader.string("Host", flexible: flexible)
-        }
-        if version <= 3 {
-            self.port = try reader.int32("Port")
-        }
-        if version >= 4 {
-            self.coordinators = try reader.array("Coordinators", version: version, flexible: flexible)
-        }
+        self.throttleTimeMs = try version >= 1 ? reader.int32("ThrottleTimeMs") : 0
+        self.errorCode = try version <= 3 ? reader.errorCode("ErrorCode") : .none
+        self.errorMessage = try version >= 1 && version <= 3 ? reader.nullableString("ErrorMessage", flexible: flexible) : ""
+        self.nodeID = try version <= 3 ? reader.int32("NodeId") : 0
+        self.host = try version <= 3 ? reader.string("Host", flexible: flexible) : ""
+        self.port = try version <= 3 ? reader.int32("Port") : 0
+        self.coordinators = try version >= 4 ? reader.array("Coordinators", version: version, flexible: flexible) : []
         if flexible {
             try reader.skipTags()
         }
@@ -211,7 +189,6 @@ extension FindCoordinatorResponse.Coordinator: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.key = try reader.string("Key", flexible: flexible)
         self.nodeID = try reader.int32("NodeId")
         self.host = try reader.string("Host", flexible: flexible)

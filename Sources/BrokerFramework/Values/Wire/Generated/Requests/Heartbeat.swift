@@ -32,14 +32,11 @@ public struct HeartbeatRequest: WireRequest {
 
 extension HeartbeatRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 4
         self.groupID = try reader.string("GroupId", flexible: flexible)
         self.generationID = try reader.int32("GenerationId")
         self.memberID = try reader.string("MemberId", flexible: flexible)
-        if version >= 3 {
-            self.groupInstanceID = try reader.nullableString("GroupInstanceId", flexible: flexible)
-        }
+        self.groupInstanceID = try version >= 3 ? reader.nullableString("GroupInstanceId", flexible: flexible) : nil
         if flexible {
             try reader.skipTags()
         }
@@ -83,11 +80,8 @@ public struct HeartbeatResponse: WireResponse {
 
 extension HeartbeatResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 4
-        if version >= 1 {
-            self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        }
+        self.throttleTimeMs = try version >= 1 ? reader.int32("ThrottleTimeMs") : 0
         self.errorCode = try reader.errorCode("ErrorCode")
         if flexible {
             try reader.skipTags()

@@ -59,7 +59,6 @@ public struct IncrementalAlterConfigsRequest: WireRequest {
 
 extension IncrementalAlterConfigsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 1
         self.resources = try reader.array("Resources", version: version, flexible: flexible)
         self.validateOnly = try reader.bool("ValidateOnly")
@@ -83,7 +82,6 @@ extension IncrementalAlterConfigsRequest.AlterConfigsResource: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.resourceType = try reader.int8("ResourceType")
         self.resourceName = try reader.string("ResourceName", flexible: flexible)
         self.configs = try reader.array("Configs", version: version, flexible: flexible)
@@ -108,7 +106,6 @@ extension IncrementalAlterConfigsRequest.AlterableConfig: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.configOperation = try reader.int8("ConfigOperation")
         self.value = try reader.nullableString("Value", flexible: flexible)
@@ -169,7 +166,6 @@ public struct IncrementalAlterConfigsResponse: WireResponse {
 
 extension IncrementalAlterConfigsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 1
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.responses = try reader.array("Responses", version: version, flexible: flexible)
@@ -193,7 +189,6 @@ extension IncrementalAlterConfigsResponse.AlterConfigsResourceResponse: WireElem
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: flexible)
         self.resourceType = try reader.int8("ResourceType")

@@ -41,22 +41,13 @@ public struct InitProducerIdRequest: WireRequest {
 
 extension InitProducerIdRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.transactionalID = try reader.nullableString("TransactionalId", flexible: flexible)
         self.transactionTimeoutMs = try reader.int32("TransactionTimeoutMs")
-        if version >= 3 {
-            self.producerID = try reader.int64("ProducerId")
-        }
-        if version >= 3 {
-            self.producerEpoch = try reader.int16("ProducerEpoch")
-        }
-        if version >= 6 {
-            self.enable2Pc = try reader.bool("Enable2Pc")
-        }
-        if version >= 6 {
-            self.keepPreparedTxn = try reader.bool("KeepPreparedTxn")
-        }
+        self.producerID = try version >= 3 ? reader.int64("ProducerId") : -1
+        self.producerEpoch = try version >= 3 ? reader.int16("ProducerEpoch") : -1
+        self.enable2Pc = try version >= 6 ? reader.bool("Enable2Pc") : false
+        self.keepPreparedTxn = try version >= 6 ? reader.bool("KeepPreparedTxn") : false
         if flexible {
             try reader.skipTags()
         }
@@ -127,18 +118,13 @@ public struct InitProducerIdResponse: WireResponse {
 
 extension InitProducerIdResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.producerID = try reader.int64("ProducerId")
         self.producerEpoch = try reader.int16("ProducerEpoch")
-        if version >= 6 {
-            self.ongoingTxnProducerID = try reader.int64("OngoingTxnProducerId")
-        }
-        if version >= 6 {
-            self.ongoingTxnProducerEpoch = try reader.int16("OngoingTxnProducerEpoch")
-        }
+        self.ongoingTxnProducerID = try version >= 6 ? reader.int64("OngoingTxnProducerId") : -1
+        self.ongoingTxnProducerEpoch = try version >= 6 ? reader.int16("OngoingTxnProducerEpoch") : -1
         if flexible {
             try reader.skipTags()
         }

@@ -61,22 +61,15 @@ public struct JoinGroupRequest: WireRequest {
 
 extension JoinGroupRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 6
         self.groupID = try reader.string("GroupId", flexible: flexible)
         self.sessionTimeoutMs = try reader.int32("SessionTimeoutMs")
-        if version >= 1 {
-            self.rebalanceTimeoutMs = try reader.int32("RebalanceTimeoutMs")
-        }
+        self.rebalanceTimeoutMs = try version >= 1 ? reader.int32("RebalanceTimeoutMs") : -1
         self.memberID = try reader.string("MemberId", flexible: flexible)
-        if version >= 5 {
-            self.groupInstanceID = try reader.nullableString("GroupInstanceId", flexible: flexible)
-        }
+        self.groupInstanceID = try version >= 5 ? reader.nullableString("GroupInstanceId", flexible: flexible) : nil
         self.protocolType = try reader.string("ProtocolType", flexible: flexible)
         self.protocols = try reader.array("Protocols", version: version, flexible: flexible)
-        if version >= 8 {
-            self.reason = try reader.nullableString("Reason", flexible: flexible)
-        }
+        self.reason = try version >= 8 ? reader.nullableString("Reason", flexible: flexible) : nil
         if flexible {
             try reader.skipTags()
         }
@@ -111,7 +104,6 @@ extension JoinGroupRequest.JoinGroupRequestProtocol: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.metadata = try reader.bytes("Metadata", flexible: flexible)
         if flexible {
@@ -193,25 +185,14 @@ public struct JoinGroupResponse: WireResponse {
 
 extension JoinGroupResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 6
-        if version >= 2 {
-            self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        }
+        self.throttleTimeMs = try version >= 2 ? reader.int32("ThrottleTimeMs") : 0
         self.errorCode = try reader.errorCode("ErrorCode")
         self.generationID = try reader.int32("GenerationId")
-        if version >= 7 {
-            self.protocolType = try reader.nullableString("ProtocolType", flexible: flexible)
-        }
-        if version >= 7 {
-            self.protocolName = try reader.nullableString("ProtocolName", flexible: flexible)
-        } else {
-            self.protocolName = try reader.string("ProtocolName", flexible: flexible)
-        }
+        self.protocolType = try version >= 7 ? reader.nullableString("ProtocolType", flexible: flexible) : nil
+        self.protocolName = try (version >= 7 ? reader.nullableString("ProtocolName", flexible: flexible) : .some(reader.string("ProtocolName", flexible: flexible)))
         self.leader = try reader.string("Leader", flexible: flexible)
-        if version >= 9 {
-            self.skipAssignment = try reader.bool("SkipAssignment")
-        }
+        self.skipAssignment = try version >= 9 ? reader.bool("SkipAssignment") : false
         self.memberID = try reader.string("MemberId", flexible: flexible)
         self.members = try reader.array("Members", version: version, flexible: flexible)
         if flexible {
@@ -253,11 +234,8 @@ extension JoinGroupResponse.JoinGroupResponseMember: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.memberID = try reader.string("MemberId", flexible: flexible)
-        if version >= 5 {
-            self.groupInstanceID = try reader.nullableString("GroupInstanceId", flexible: flexible)
-        }
+        self.groupInstanceID = try version >= 5 ? reader.nullableString("GroupInstanceId", flexible: flexible) : nil
         self.metadata = try reader.bytes("Metadata", flexible: flexible)
         if flexible {
             try reader.skipTags()

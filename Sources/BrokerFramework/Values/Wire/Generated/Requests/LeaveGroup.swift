@@ -48,15 +48,10 @@ public struct LeaveGroupRequest: WireRequest {
 
 extension LeaveGroupRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 4
         self.groupID = try reader.string("GroupId", flexible: flexible)
-        if version <= 2 {
-            self.memberID = try reader.string("MemberId", flexible: flexible)
-        }
-        if version >= 3 {
-            self.members = try reader.array("Members", version: version, flexible: flexible)
-        }
+        self.memberID = try version <= 2 ? reader.string("MemberId", flexible: flexible) : ""
+        self.members = try version >= 3 ? reader.array("Members", version: version, flexible: flexible) : []
         if flexible {
             try reader.skipTags()
         }
@@ -86,12 +81,9 @@ extension LeaveGroupRequest.MemberIdentity: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.memberID = try reader.string("MemberId", flexible: flexible)
         self.groupInstanceID = try reader.nullableString("GroupInstanceId", flexible: flexible)
-        if version >= 5 {
-            self.reason = try reader.nullableString("Reason", flexible: flexible)
-        }
+        self.reason = try version >= 5 ? reader.nullableString("Reason", flexible: flexible) : nil
         if flexible {
             try reader.skipTags()
         }
@@ -153,15 +145,10 @@ public struct LeaveGroupResponse: WireResponse {
 
 extension LeaveGroupResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 4
-        if version >= 1 {
-            self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        }
+        self.throttleTimeMs = try version >= 1 ? reader.int32("ThrottleTimeMs") : 0
         self.errorCode = try reader.errorCode("ErrorCode")
-        if version >= 3 {
-            self.members = try reader.array("Members", version: version, flexible: flexible)
-        }
+        self.members = try version >= 3 ? reader.array("Members", version: version, flexible: flexible) : []
         if flexible {
             try reader.skipTags()
         }
@@ -189,7 +176,6 @@ extension LeaveGroupResponse.MemberResponse: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.memberID = try reader.string("MemberId", flexible: flexible)
         self.groupInstanceID = try reader.nullableString("GroupInstanceId", flexible: flexible)
         self.errorCode = try reader.errorCode("ErrorCode")

@@ -23,10 +23,7 @@ public struct ListConfigResourcesRequest: WireRequest {
 
 extension ListConfigResourcesRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
-        if version >= 1 {
-            self.resourceTypes = try reader.array("ResourceTypes", version: version, flexible: true)
-        }
+        self.resourceTypes = try version >= 1 ? reader.array("ResourceTypes", version: version, flexible: true) : []
         try reader.skipTags()
     }
 
@@ -79,7 +76,6 @@ public struct ListConfigResourcesResponse: WireResponse {
 
 extension ListConfigResourcesResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.configResources = try reader.array("ConfigResources", version: version, flexible: true)
@@ -99,11 +95,8 @@ extension ListConfigResourcesResponse.ConfigResource: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.resourceName = try reader.string("ResourceName", flexible: true)
-        if version >= 1 {
-            self.resourceType = try reader.int8("ResourceType")
-        }
+        self.resourceType = try version >= 1 ? reader.int8("ResourceType") : 16
         try reader.skipTags()
     }
 

@@ -27,14 +27,9 @@ public struct ListGroupsRequest: WireRequest {
 
 extension ListGroupsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 3
-        if version >= 4 {
-            self.statesFilter = try reader.array("StatesFilter", version: version, flexible: flexible)
-        }
-        if version >= 5 {
-            self.typesFilter = try reader.array("TypesFilter", version: version, flexible: flexible)
-        }
+        self.statesFilter = try version >= 4 ? reader.array("StatesFilter", version: version, flexible: flexible) : []
+        self.typesFilter = try version >= 5 ? reader.array("TypesFilter", version: version, flexible: flexible) : []
         if flexible {
             try reader.skipTags()
         }
@@ -105,11 +100,8 @@ public struct ListGroupsResponse: WireResponse {
 
 extension ListGroupsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 3
-        if version >= 1 {
-            self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        }
+        self.throttleTimeMs = try version >= 1 ? reader.int32("ThrottleTimeMs") : 0
         self.errorCode = try reader.errorCode("ErrorCode")
         self.groups = try reader.array("Groups", version: version, flexible: flexible)
         if flexible {
@@ -135,15 +127,10 @@ extension ListGroupsResponse.ListedGroup: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.groupID = try reader.string("GroupId", flexible: flexible)
         self.protocolType = try reader.string("ProtocolType", flexible: flexible)
-        if version >= 4 {
-            self.groupState = try reader.string("GroupState", flexible: flexible)
-        }
-        if version >= 5 {
-            self.groupType = try reader.string("GroupType", flexible: flexible)
-        }
+        self.groupState = try version >= 4 ? reader.string("GroupState", flexible: flexible) : ""
+        self.groupType = try version >= 5 ? reader.string("GroupType", flexible: flexible) : ""
         if flexible {
             try reader.skipTags()
         }

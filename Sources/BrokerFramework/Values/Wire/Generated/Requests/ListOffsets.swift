@@ -65,16 +65,11 @@ public struct ListOffsetsRequest: WireRequest {
 
 extension ListOffsetsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 6
         self.replicaID = try reader.int32("ReplicaId")
-        if version >= 2 {
-            self.isolationLevel = try reader.int8("IsolationLevel")
-        }
+        self.isolationLevel = try version >= 2 ? reader.int8("IsolationLevel") : 0
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
-        if version >= 10 {
-            self.timeoutMs = try reader.int32("TimeoutMs")
-        }
+        self.timeoutMs = try version >= 10 ? reader.int32("TimeoutMs") : 0
         if flexible {
             try reader.skipTags()
         }
@@ -103,7 +98,6 @@ extension ListOffsetsRequest.ListOffsetsTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -126,11 +120,8 @@ extension ListOffsetsRequest.ListOffsetsPartition: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
-        if version >= 4 {
-            self.currentLeaderEpoch = try reader.int32("CurrentLeaderEpoch")
-        }
+        self.currentLeaderEpoch = try version >= 4 ? reader.int32("CurrentLeaderEpoch") : -1
         self.timestamp = try reader.int64("Timestamp")
         if flexible {
             try reader.skipTags()
@@ -210,11 +201,8 @@ public struct ListOffsetsResponse: WireResponse {
 
 extension ListOffsetsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 6
-        if version >= 2 {
-            self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        }
+        self.throttleTimeMs = try version >= 2 ? reader.int32("ThrottleTimeMs") : 0
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -238,7 +226,6 @@ extension ListOffsetsResponse.ListOffsetsTopicResponse: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -261,14 +248,11 @@ extension ListOffsetsResponse.ListOffsetsPartitionResponse: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.timestamp = try reader.int64("Timestamp")
         self.offset = try reader.int64("Offset")
-        if version >= 4 {
-            self.leaderEpoch = try reader.int32("LeaderEpoch")
-        }
+        self.leaderEpoch = try version >= 4 ? reader.int32("LeaderEpoch") : -1
         if flexible {
             try reader.skipTags()
         }

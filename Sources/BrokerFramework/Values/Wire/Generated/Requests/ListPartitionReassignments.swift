@@ -39,7 +39,6 @@ public struct ListPartitionReassignmentsRequest: WireRequest {
 
 extension ListPartitionReassignmentsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.timeoutMs = try reader.int32("TimeoutMs")
         self.topics = try reader.nullableArray("Topics", version: version, flexible: true)
         try reader.skipTags()
@@ -57,7 +56,6 @@ extension ListPartitionReassignmentsRequest.ListPartitionReassignmentsTopics: Wi
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.partitionIndexes = try reader.array("PartitionIndexes", version: version, flexible: true)
         try reader.skipTags()
@@ -132,7 +130,6 @@ public struct ListPartitionReassignmentsResponse: WireResponse {
 
 extension ListPartitionReassignmentsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
@@ -154,7 +151,6 @@ extension ListPartitionReassignmentsResponse.OngoingTopicReassignment: WireEleme
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -173,7 +169,6 @@ extension ListPartitionReassignmentsResponse.OngoingPartitionReassignment: WireE
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.replicas = try reader.array("Replicas", version: version, flexible: true)
         self.addingReplicas = try reader.array("AddingReplicas", version: version, flexible: true)

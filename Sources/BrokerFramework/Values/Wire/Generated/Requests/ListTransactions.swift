@@ -33,15 +33,10 @@ public struct ListTransactionsRequest: WireRequest {
 
 extension ListTransactionsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.stateFilters = try reader.array("StateFilters", version: version, flexible: true)
         self.producerIDFilters = try reader.array("ProducerIdFilters", version: version, flexible: true)
-        if version >= 1 {
-            self.durationFilter = try reader.int64("DurationFilter")
-        }
-        if version >= 2 {
-            self.transactionalIDPattern = try reader.nullableString("TransactionalIdPattern", flexible: true)
-        }
+        self.durationFilter = try version >= 1 ? reader.int64("DurationFilter") : -1
+        self.transactionalIDPattern = try version >= 2 ? reader.nullableString("TransactionalIdPattern", flexible: true) : nil
         try reader.skipTags()
     }
 
@@ -106,7 +101,6 @@ public struct ListTransactionsResponse: WireResponse {
 
 extension ListTransactionsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.unknownStateFilters = try reader.array("UnknownStateFilters", version: version, flexible: true)
@@ -128,7 +122,6 @@ extension ListTransactionsResponse.TransactionState: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.transactionalID = try reader.string("TransactionalId", flexible: true)
         self.producerID = try reader.int64("ProducerId")
         self.transactionState = try reader.string("TransactionState", flexible: true)

@@ -51,22 +51,11 @@ public struct MetadataRequest: WireRequest {
 
 extension MetadataRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 9
-        if version >= 1 {
-            self.topics = try reader.nullableArray("Topics", version: version, flexible: flexible)
-        } else {
-            self.topics = try reader.array("Topics", version: version, flexible: flexible)
-        }
-        if version >= 4 {
-            self.allowAutoTopicCreation = try reader.bool("AllowAutoTopicCreation")
-        }
-        if version >= 8 && version <= 10 {
-            self.includeClusterAuthorizedOperations = try reader.bool("IncludeClusterAuthorizedOperations")
-        }
-        if version >= 8 {
-            self.includeTopicAuthorizedOperations = try reader.bool("IncludeTopicAuthorizedOperations")
-        }
+        self.topics = try (version >= 1 ? reader.nullableArray("Topics", version: version, flexible: flexible) : .some(reader.array("Topics", version: version, flexible: flexible)))
+        self.allowAutoTopicCreation = try version >= 4 ? reader.bool("AllowAutoTopicCreation") : true
+        self.includeClusterAuthorizedOperations = try version >= 8 && version <= 10 ? reader.bool("IncludeClusterAuthorizedOperations") : false
+        self.includeTopicAuthorizedOperations = try version >= 8 ? reader.bool("IncludeTopicAuthorizedOperations") : false
         if flexible {
             try reader.skipTags()
         }
@@ -105,15 +94,8 @@ extension MetadataRequest.MetadataRequestTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
-        if version >= 10 {
-            self.topicID = try reader.uuid("TopicId")
-        }
-        if version >= 10 {
-            self.name = try reader.nullableString("Name", flexible: flexible)
-        } else {
-            self.name = try reader.string("Name", flexible: flexible)
-        }
+        self.topicID = try version >= 10 ? reader.uuid("TopicId") : .zero
+        self.name = try (version >= 10 ? reader.nullableString("Name", flexible: flexible) : .some(reader.string("Name", flexible: flexible)))
         if flexible {
             try reader.skipTags()
         }
@@ -258,25 +240,14 @@ public struct MetadataResponse: WireResponse {
 
 extension MetadataResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 9
-        if version >= 3 {
-            self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        }
+        self.throttleTimeMs = try version >= 3 ? reader.int32("ThrottleTimeMs") : 0
         self.brokers = try reader.array("Brokers", version: version, flexible: flexible)
-        if version >= 2 {
-            self.clusterID = try reader.nullableString("ClusterId", flexible: flexible)
-        }
-        if version >= 1 {
-            self.controllerID = try reader.int32("ControllerId")
-        }
+        self.clusterID = try version >= 2 ? reader.nullableString("ClusterId", flexible: flexible) : nil
+        self.controllerID = try version >= 1 ? reader.int32("ControllerId") : -1
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
-        if version >= 8 && version <= 10 {
-            self.clusterAuthorizedOperations = try reader.int32("ClusterAuthorizedOperations")
-        }
-        if version >= 13 {
-            self.errorCode = try reader.errorCode("ErrorCode")
-        }
+        self.clusterAuthorizedOperations = try version >= 8 && version <= 10 ? reader.int32("ClusterAuthorizedOperations") : -2147483648
+        self.errorCode = try version >= 13 ? reader.errorCode("ErrorCode") : .none
         if flexible {
             try reader.skipTags()
         }
@@ -314,13 +285,10 @@ extension MetadataResponse.MetadataResponseBroker: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.nodeID = try reader.int32("NodeId")
         self.host = try reader.string("Host", flexible: flexible)
         self.port = try reader.int32("Port")
-        if version >= 1 {
-            self.rack = try reader.nullableString("Rack", flexible: flexible)
-        }
+        self.rack = try version >= 1 ? reader.nullableString("Rack", flexible: flexible) : nil
         if flexible {
             try reader.skipTags()
         }
@@ -345,23 +313,12 @@ extension MetadataResponse.MetadataResponseTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
-        if version >= 12 {
-            self.name = try reader.nullableString("Name", flexible: flexible)
-        } else {
-            self.name = try reader.string("Name", flexible: flexible)
-        }
-        if version >= 10 {
-            self.topicID = try reader.uuid("TopicId")
-        }
-        if version >= 1 {
-            self.isInternal = try reader.bool("IsInternal")
-        }
+        self.name = try (version >= 12 ? reader.nullableString("Name", flexible: flexible) : .some(reader.string("Name", flexible: flexible)))
+        self.topicID = try version >= 10 ? reader.uuid("TopicId") : .zero
+        self.isInternal = try version >= 1 ? reader.bool("IsInternal") : false
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
-        if version >= 8 {
-            self.topicAuthorizedOperations = try reader.int32("TopicAuthorizedOperations")
-        }
+        self.topicAuthorizedOperations = try version >= 8 ? reader.int32("TopicAuthorizedOperations") : -2147483648
         if flexible {
             try reader.skipTags()
         }
@@ -398,18 +355,13 @@ extension MetadataResponse.MetadataResponsePartition: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.leaderID = try reader.int32("LeaderId")
-        if version >= 7 {
-            self.leaderEpoch = try reader.int32("LeaderEpoch")
-        }
+        self.leaderEpoch = try version >= 7 ? reader.int32("LeaderEpoch") : -1
         self.replicaNodes = try reader.array("ReplicaNodes", version: version, flexible: flexible)
         self.isrNodes = try reader.array("IsrNodes", version: version, flexible: flexible)
-        if version >= 5 {
-            self.offlineReplicas = try reader.array("OfflineReplicas", version: version, flexible: flexible)
-        }
+        self.offlineReplicas = try version >= 5 ? reader.array("OfflineReplicas", version: version, flexible: flexible) : []
         if flexible {
             try reader.skipTags()
         }

@@ -79,17 +79,12 @@ public struct OffsetCommitRequest: WireRequest {
 
 extension OffsetCommitRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 8
         self.groupID = try reader.string("GroupId", flexible: flexible)
         self.generationIDOrMemberEpoch = try reader.int32("GenerationIdOrMemberEpoch")
         self.memberID = try reader.string("MemberId", flexible: flexible)
-        if version >= 7 {
-            self.groupInstanceID = try reader.nullableString("GroupInstanceId", flexible: flexible)
-        }
-        if version <= 4 {
-            self.retentionTimeMs = try reader.int64("RetentionTimeMs")
-        }
+        self.groupInstanceID = try version >= 7 ? reader.nullableString("GroupInstanceId", flexible: flexible) : nil
+        self.retentionTimeMs = try version <= 4 ? reader.int64("RetentionTimeMs") : -1
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -121,13 +116,8 @@ extension OffsetCommitRequest.OffsetCommitRequestTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
-        if version <= 9 {
-            self.name = try reader.string("Name", flexible: flexible)
-        }
-        if version >= 10 {
-            self.topicID = try reader.uuid("TopicId")
-        }
+        self.name = try version <= 9 ? reader.string("Name", flexible: flexible) : ""
+        self.topicID = try version >= 10 ? reader.uuid("TopicId") : .zero
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -154,12 +144,9 @@ extension OffsetCommitRequest.OffsetCommitRequestPartition: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.committedOffset = try reader.int64("CommittedOffset")
-        if version >= 6 {
-            self.committedLeaderEpoch = try reader.int32("CommittedLeaderEpoch")
-        }
+        self.committedLeaderEpoch = try version >= 6 ? reader.int32("CommittedLeaderEpoch") : -1
         self.committedMetadata = try reader.nullableString("CommittedMetadata", flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -235,11 +222,8 @@ public struct OffsetCommitResponse: WireResponse {
 
 extension OffsetCommitResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 8
-        if version >= 3 {
-            self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        }
+        self.throttleTimeMs = try version >= 3 ? reader.int32("ThrottleTimeMs") : 0
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -263,13 +247,8 @@ extension OffsetCommitResponse.OffsetCommitResponseTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
-        if version <= 9 {
-            self.name = try reader.string("Name", flexible: flexible)
-        }
-        if version >= 10 {
-            self.topicID = try reader.uuid("TopicId")
-        }
+        self.name = try version <= 9 ? reader.string("Name", flexible: flexible) : ""
+        self.topicID = try version >= 10 ? reader.uuid("TopicId") : .zero
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -296,7 +275,6 @@ extension OffsetCommitResponse.OffsetCommitResponsePartition: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.errorCode = try reader.errorCode("ErrorCode")
         if flexible {

@@ -50,7 +50,6 @@ public struct OffsetDeleteRequest: WireRequest {
 
 extension OffsetDeleteRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.groupID = try reader.string("GroupId", flexible: false)
         self.topics = try reader.array("Topics", version: version, flexible: false)
     }
@@ -66,7 +65,6 @@ extension OffsetDeleteRequest.OffsetDeleteRequestTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: false)
         self.partitions = try reader.array("Partitions", version: version, flexible: false)
     }
@@ -83,7 +81,6 @@ extension OffsetDeleteRequest.OffsetDeleteRequestPartition: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
     }
 
@@ -145,7 +142,6 @@ public struct OffsetDeleteResponse: WireResponse {
 
 extension OffsetDeleteResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.topics = try reader.array("Topics", version: version, flexible: false)
@@ -163,7 +159,6 @@ extension OffsetDeleteResponse.OffsetDeleteResponseTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: false)
         self.partitions = try reader.array("Partitions", version: version, flexible: false)
     }
@@ -180,7 +175,6 @@ extension OffsetDeleteResponse.OffsetDeleteResponsePartition: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.errorCode = try reader.errorCode("ErrorCode")
     }

@@ -90,24 +90,11 @@ public struct OffsetFetchRequest: WireRequest {
 
 extension OffsetFetchRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 6
-        if version <= 7 {
-            self.groupID = try reader.string("GroupId", flexible: flexible)
-        }
-        if version <= 7 {
-            if version >= 2 {
-                self.topics = try reader.nullableArray("Topics", version: version, flexible: flexible)
-            } else {
-                self.topics = try reader.array("Topics", version: version, flexible: flexible)
-            }
-        }
-        if version >= 8 {
-            self.groups = try reader.array("Groups", version: version, flexible: flexible)
-        }
-        if version >= 7 {
-            self.requireStable = try reader.bool("RequireStable")
-        }
+        self.groupID = try version <= 7 ? reader.string("GroupId", flexible: flexible) : ""
+        self.topics = try version <= 7 ? (version >= 2 ? reader.nullableArray("Topics", version: version, flexible: flexible) : .some(reader.array("Topics", version: version, flexible: flexible))) : []
+        self.groups = try version >= 8 ? reader.array("Groups", version: version, flexible: flexible) : []
+        self.requireStable = try version >= 7 ? reader.bool("RequireStable") : false
         if flexible {
             try reader.skipTags()
         }
@@ -150,7 +137,6 @@ extension OffsetFetchRequest.OffsetFetchRequestTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.partitionIndexes = try reader.array("PartitionIndexes", version: version, flexible: flexible)
         if flexible {
@@ -173,14 +159,9 @@ extension OffsetFetchRequest.OffsetFetchRequestGroup: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.groupID = try reader.string("GroupId", flexible: flexible)
-        if version >= 9 {
-            self.memberID = try reader.nullableString("MemberId", flexible: flexible)
-        }
-        if version >= 9 {
-            self.memberEpoch = try reader.int32("MemberEpoch")
-        }
+        self.memberID = try version >= 9 ? reader.nullableString("MemberId", flexible: flexible) : nil
+        self.memberEpoch = try version >= 9 ? reader.int32("MemberEpoch") : -1
         self.topics = try reader.nullableArray("Topics", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -208,13 +189,8 @@ extension OffsetFetchRequest.OffsetFetchRequestTopics: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
-        if version <= 9 {
-            self.name = try reader.string("Name", flexible: flexible)
-        }
-        if version >= 10 {
-            self.topicID = try reader.uuid("TopicId")
-        }
+        self.name = try version <= 9 ? reader.string("Name", flexible: flexible) : ""
+        self.topicID = try version >= 10 ? reader.uuid("TopicId") : .zero
         self.partitionIndexes = try reader.array("PartitionIndexes", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -364,20 +340,11 @@ public struct OffsetFetchResponse: WireResponse {
 
 extension OffsetFetchResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 6
-        if version >= 3 {
-            self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        }
-        if version <= 7 {
-            self.topics = try reader.array("Topics", version: version, flexible: flexible)
-        }
-        if version >= 2 && version <= 7 {
-            self.errorCode = try reader.errorCode("ErrorCode")
-        }
-        if version >= 8 {
-            self.groups = try reader.array("Groups", version: version, flexible: flexible)
-        }
+        self.throttleTimeMs = try version >= 3 ? reader.int32("ThrottleTimeMs") : 0
+        self.topics = try version <= 7 ? reader.array("Topics", version: version, flexible: flexible) : []
+        self.errorCode = try version >= 2 && version <= 7 ? reader.errorCode("ErrorCode") : .none
+        self.groups = try version >= 8 ? reader.array("Groups", version: version, flexible: flexible) : []
         if flexible {
             try reader.skipTags()
         }
@@ -412,7 +379,6 @@ extension OffsetFetchResponse.OffsetFetchResponseTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -435,12 +401,9 @@ extension OffsetFetchResponse.OffsetFetchResponsePartition: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.committedOffset = try reader.int64("CommittedOffset")
-        if version >= 5 {
-            self.committedLeaderEpoch = try reader.int32("CommittedLeaderEpoch")
-        }
+        self.committedLeaderEpoch = try version >= 5 ? reader.int32("CommittedLeaderEpoch") : -1
         self.metadata = try reader.nullableString("Metadata", flexible: flexible)
         self.errorCode = try reader.errorCode("ErrorCode")
         if flexible {
@@ -468,7 +431,6 @@ extension OffsetFetchResponse.OffsetFetchResponseGroup: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.groupID = try reader.string("GroupId", flexible: flexible)
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
         self.errorCode = try reader.errorCode("ErrorCode")
@@ -493,13 +455,8 @@ extension OffsetFetchResponse.OffsetFetchResponseTopics: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
-        if version <= 9 {
-            self.name = try reader.string("Name", flexible: flexible)
-        }
-        if version >= 10 {
-            self.topicID = try reader.uuid("TopicId")
-        }
+        self.name = try version <= 9 ? reader.string("Name", flexible: flexible) : ""
+        self.topicID = try version >= 10 ? reader.uuid("TopicId") : .zero
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -526,7 +483,6 @@ extension OffsetFetchResponse.OffsetFetchResponsePartitions: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.committedOffset = try reader.int64("CommittedOffset")
         self.committedLeaderEpoch = try reader.int32("CommittedLeaderEpoch")

@@ -57,11 +57,8 @@ public struct OffsetForLeaderEpochRequest: WireRequest {
 
 extension OffsetForLeaderEpochRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 4
-        if version >= 3 {
-            self.replicaID = try reader.int32("ReplicaId")
-        }
+        self.replicaID = try version >= 3 ? reader.int32("ReplicaId") : -2
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -85,7 +82,6 @@ extension OffsetForLeaderEpochRequest.OffsetForLeaderTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topic = try reader.string("Topic", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -108,7 +104,6 @@ extension OffsetForLeaderEpochRequest.OffsetForLeaderPartition: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partition = try reader.int32("Partition")
         self.currentLeaderEpoch = try reader.int32("CurrentLeaderEpoch")
         self.leaderEpoch = try reader.int32("LeaderEpoch")
@@ -183,7 +178,6 @@ public struct OffsetForLeaderEpochResponse: WireResponse {
 
 extension OffsetForLeaderEpochResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 4
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
@@ -207,7 +201,6 @@ extension OffsetForLeaderEpochResponse.OffsetForLeaderTopicResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topic = try reader.string("Topic", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -230,7 +223,6 @@ extension OffsetForLeaderEpochResponse.EpochEndOffset: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.partition = try reader.int32("Partition")
         self.leaderEpoch = try reader.int32("LeaderEpoch")

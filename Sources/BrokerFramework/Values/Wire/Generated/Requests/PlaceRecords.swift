@@ -29,7 +29,6 @@ public struct PlaceRecordsRequest: WireRequest {
 
 extension PlaceRecordsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.topicID = try reader.uuid("TopicID")
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.records = try reader.records("Records", flexible: true)
@@ -65,7 +64,6 @@ public struct PlaceRecordsResponse: WireResponse {
 
 extension PlaceRecordsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
         try reader.skipTags()

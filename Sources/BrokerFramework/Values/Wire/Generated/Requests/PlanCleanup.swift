@@ -42,7 +42,6 @@ public struct PlanCleanupRequest: WireRequest {
 
 extension PlanCleanupRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: true)
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.configs = try reader.array("Configs", version: version, flexible: true)
@@ -62,7 +61,6 @@ extension PlanCleanupRequest.Config: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.value = try reader.string("Value", flexible: true)
         try reader.skipTags()
@@ -149,7 +147,6 @@ public struct PlanCleanupResponse: WireResponse {
 
 extension PlanCleanupResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
@@ -171,7 +168,6 @@ extension PlanCleanupResponse.PolicyPlan: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.segmentCount = try reader.int32("SegmentCount")
         self.recordCount = try reader.int64("RecordCount")
@@ -202,7 +198,6 @@ extension PlanCleanupResponse.RemovedRecord: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.offset = try reader.int64("Offset")
         self.reason = try reader.nullableString("Reason", flexible: true)
         try reader.skipTags()

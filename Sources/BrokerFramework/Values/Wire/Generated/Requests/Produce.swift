@@ -64,7 +64,6 @@ public struct ProduceRequest: WireRequest {
 
 extension ProduceRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 9
         self.transactionalID = try reader.nullableString("TransactionalId", flexible: flexible)
         self.acks = try reader.int16("Acks")
@@ -92,13 +91,8 @@ extension ProduceRequest.TopicProduceData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
-        if version <= 12 {
-            self.name = try reader.string("Name", flexible: flexible)
-        }
-        if version >= 13 {
-            self.topicID = try reader.uuid("TopicId")
-        }
+        self.name = try version <= 12 ? reader.string("Name", flexible: flexible) : ""
+        self.topicID = try version >= 13 ? reader.uuid("TopicId") : .zero
         self.partitionData = try reader.array("PartitionData", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -125,7 +119,6 @@ extension ProduceRequest.PartitionProduceData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.index = try reader.int32("Index")
         self.records = try reader.nullableRecords("Records", flexible: flexible)
         if flexible {
@@ -278,10 +271,10 @@ public struct ProduceResponse: WireResponse {
 
 extension ProduceResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 9
         self.responses = try reader.array("Responses", version: version, flexible: flexible)
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
+        self.nodeEndpoints = []
         if flexible {
             var tags = try reader.beginTags()
             while let tag = try reader.nextTag(&tags) {
@@ -320,13 +313,8 @@ extension ProduceResponse.TopicProduceResponse: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
-        if version <= 12 {
-            self.name = try reader.string("Name", flexible: flexible)
-        }
-        if version >= 13 {
-            self.topicID = try reader.uuid("TopicId")
-        }
+        self.name = try version <= 12 ? reader.string("Name", flexible: flexible) : ""
+        self.topicID = try version >= 13 ? reader.uuid("TopicId") : .zero
         self.partitionResponses = try reader.array("PartitionResponses", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -353,20 +341,14 @@ extension ProduceResponse.PartitionProduceResponse: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.index = try reader.int32("Index")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.baseOffset = try reader.int64("BaseOffset")
         self.logAppendTimeMs = try reader.int64("LogAppendTimeMs")
-        if version >= 5 {
-            self.logStartOffset = try reader.int64("LogStartOffset")
-        }
-        if version >= 8 {
-            self.recordErrors = try reader.array("RecordErrors", version: version, flexible: flexible)
-        }
-        if version >= 8 {
-            self.errorMessage = try reader.nullableString("ErrorMessage", flexible: flexible)
-        }
+        self.logStartOffset = try version >= 5 ? reader.int64("LogStartOffset") : -1
+        self.recordErrors = try version >= 8 ? reader.array("RecordErrors", version: version, flexible: flexible) : []
+        self.errorMessage = try version >= 8 ? reader.nullableString("ErrorMessage", flexible: flexible) : nil
+        self.currentLeader = .init()
         if flexible {
             var tags = try reader.beginTags()
             while let tag = try reader.nextTag(&tags) {
@@ -416,7 +398,6 @@ extension ProduceResponse.BatchIndexAndErrorMessage: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.batchIndex = try reader.int32("BatchIndex")
         self.batchIndexErrorMessage = try reader.nullableString("BatchIndexErrorMessage", flexible: flexible)
         if flexible {
@@ -439,7 +420,6 @@ extension ProduceResponse.LeaderIdAndEpoch: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.leaderID = try reader.int32("LeaderId")
         self.leaderEpoch = try reader.int32("LeaderEpoch")
         if flexible {
@@ -462,7 +442,6 @@ extension ProduceResponse.NodeEndpoint: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.nodeID = try reader.int32("NodeId")
         self.host = try reader.string("Host", flexible: flexible)
         self.port = try reader.int32("Port")

@@ -28,7 +28,6 @@ public struct RemoveRaftVoterRequest: WireRequest {
 
 extension RemoveRaftVoterRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.clusterID = try reader.nullableString("ClusterId", flexible: true)
         self.voterID = try reader.int32("VoterId")
         self.voterDirectoryID = try reader.uuid("VoterDirectoryId")
@@ -67,7 +66,6 @@ public struct RemoveRaftVoterResponse: WireResponse {
 
 extension RemoveRaftVoterResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)

@@ -26,7 +26,6 @@ public struct RenewDelegationTokenRequest: WireRequest {
 
 extension RenewDelegationTokenRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.hmac = try reader.bytes("Hmac", flexible: flexible)
         self.renewPeriodMs = try reader.int64("RenewPeriodMs")
@@ -69,7 +68,6 @@ public struct RenewDelegationTokenResponse: WireResponse {
 
 extension RenewDelegationTokenResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.errorCode = try reader.errorCode("ErrorCode")
         self.expiryTimestampMs = try reader.int64("ExpiryTimestampMs")

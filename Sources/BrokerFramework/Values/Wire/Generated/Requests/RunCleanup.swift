@@ -25,7 +25,6 @@ public struct RunCleanupRequest: WireRequest {
 
 extension RunCleanupRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: true)
         self.partitionIndex = try reader.int32("PartitionIndex")
         try reader.skipTags()
@@ -68,7 +67,6 @@ public struct RunCleanupResponse: WireResponse {
 
 extension RunCleanupResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)

@@ -23,7 +23,6 @@ public struct SaslAuthenticateRequest: WireRequest {
 
 extension SaslAuthenticateRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.authBytes = try reader.bytes("AuthBytes", flexible: flexible)
         if flexible {
@@ -68,14 +67,11 @@ public struct SaslAuthenticateResponse: WireResponse {
 
 extension SaslAuthenticateResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 2
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: flexible)
         self.authBytes = try reader.bytes("AuthBytes", flexible: flexible)
-        if version >= 1 {
-            self.sessionLifetimeMs = try reader.int64("SessionLifetimeMs")
-        }
+        self.sessionLifetimeMs = try version >= 1 ? reader.int64("SessionLifetimeMs") : 0
         if flexible {
             try reader.skipTags()
         }

@@ -22,7 +22,6 @@ public struct SaslHandshakeRequest: WireRequest {
 
 extension SaslHandshakeRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.mechanism = try reader.string("Mechanism", flexible: false)
     }
 
@@ -52,7 +51,6 @@ public struct SaslHandshakeResponse: WireResponse {
 
 extension SaslHandshakeResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.mechanisms = try reader.array("Mechanisms", version: version, flexible: false)
     }

@@ -44,7 +44,6 @@ public struct SearchRecordsRequest: WireRequest {
 
 extension SearchRecordsRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: true)
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.offset = try reader.int64("Offset")
@@ -148,7 +147,6 @@ public struct SearchRecordsResponse: WireResponse {
 
 extension SearchRecordsResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
@@ -178,7 +176,6 @@ extension SearchRecordsResponse.FoundRecord: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.offset = try reader.int64("Offset")
         self.timestamp = try reader.int64("Timestamp")
         self.key = try reader.nullableBytes("Key", flexible: true)
@@ -205,7 +202,6 @@ extension SearchRecordsResponse.FoundHeader: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.value = try reader.nullableBytes("Value", flexible: true)
         try reader.skipTags()

@@ -25,7 +25,6 @@ public struct ShareGroupDescribeRequest: WireRequest {
 
 extension ShareGroupDescribeRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.groupIDs = try reader.array("GroupIds", version: version, flexible: true)
         self.includeAuthorizedOperations = try reader.bool("IncludeAuthorizedOperations")
         try reader.skipTags()
@@ -151,7 +150,6 @@ public struct ShareGroupDescribeResponse: WireResponse {
 
 extension ShareGroupDescribeResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.groups = try reader.array("Groups", version: version, flexible: true)
         try reader.skipTags()
@@ -169,7 +167,6 @@ extension ShareGroupDescribeResponse.TopicPartitions: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicID = try reader.uuid("TopicId")
         self.topicName = try reader.string("TopicName", flexible: true)
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
@@ -190,7 +187,6 @@ extension ShareGroupDescribeResponse.Assignment: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicPartitions = try reader.array("TopicPartitions", version: version, flexible: true)
         try reader.skipTags()
     }
@@ -207,7 +203,6 @@ extension ShareGroupDescribeResponse.DescribedGroup: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
         self.groupID = try reader.string("GroupId", flexible: true)
@@ -240,7 +235,6 @@ extension ShareGroupDescribeResponse.Member: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.memberID = try reader.string("MemberId", flexible: true)
         self.rackID = try reader.nullableString("RackId", flexible: true)
         self.memberEpoch = try reader.int32("MemberEpoch")

@@ -25,7 +25,6 @@ public struct StreamsGroupDescribeRequest: WireRequest {
 
 extension StreamsGroupDescribeRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.groupIDs = try reader.array("GroupIds", version: version, flexible: true)
         self.includeAuthorizedOperations = try reader.bool("IncludeAuthorizedOperations")
         try reader.skipTags()
@@ -280,7 +279,6 @@ public struct StreamsGroupDescribeResponse: WireResponse {
 
 extension StreamsGroupDescribeResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.groups = try reader.array("Groups", version: version, flexible: true)
         try reader.skipTags()
@@ -298,7 +296,6 @@ extension StreamsGroupDescribeResponse.Endpoint: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.host = try reader.string("Host", flexible: true)
         self.port = try reader.uint16("Port")
         try reader.skipTags()
@@ -317,7 +314,6 @@ extension StreamsGroupDescribeResponse.TaskOffset: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.subtopologyID = try reader.string("SubtopologyId", flexible: true)
         self.partition = try reader.int32("Partition")
         self.offset = try reader.int64("Offset")
@@ -338,7 +334,6 @@ extension StreamsGroupDescribeResponse.Assignment: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.activeTasks = try reader.array("ActiveTasks", version: version, flexible: true)
         self.standbyTasks = try reader.array("StandbyTasks", version: version, flexible: true)
         self.warmupTasks = try reader.array("WarmupTasks", version: version, flexible: true)
@@ -359,7 +354,6 @@ extension StreamsGroupDescribeResponse.TaskIds: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.subtopologyID = try reader.string("SubtopologyId", flexible: true)
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -378,7 +372,6 @@ extension StreamsGroupDescribeResponse.KeyValue: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.key = try reader.string("Key", flexible: true)
         self.value = try reader.string("Value", flexible: true)
         try reader.skipTags()
@@ -397,7 +390,6 @@ extension StreamsGroupDescribeResponse.TopicInfo: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.partitions = try reader.int32("Partitions")
         self.replicationFactor = try reader.int16("ReplicationFactor")
@@ -420,7 +412,6 @@ extension StreamsGroupDescribeResponse.DescribedGroup: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
         self.groupID = try reader.string("GroupId", flexible: true)
@@ -453,7 +444,6 @@ extension StreamsGroupDescribeResponse.Topology: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.epoch = try reader.int32("Epoch")
         self.subtopologies = try reader.nullableArray("Subtopologies", version: version, flexible: true)
         try reader.skipTags()
@@ -472,7 +462,6 @@ extension StreamsGroupDescribeResponse.Subtopology: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.subtopologyID = try reader.string("SubtopologyId", flexible: true)
         self.sourceTopics = try reader.array("SourceTopics", version: version, flexible: true)
         self.repartitionSinkTopics = try reader.array("RepartitionSinkTopics", version: version, flexible: true)
@@ -497,7 +486,6 @@ extension StreamsGroupDescribeResponse.Member: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.memberID = try reader.string("MemberId", flexible: true)
         self.memberEpoch = try reader.int32("MemberEpoch")
         self.instanceID = try reader.nullableString("InstanceId", flexible: true)

@@ -58,20 +58,13 @@ public struct SyncGroupRequest: WireRequest {
 
 extension SyncGroupRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 4
         self.groupID = try reader.string("GroupId", flexible: flexible)
         self.generationID = try reader.int32("GenerationId")
         self.memberID = try reader.string("MemberId", flexible: flexible)
-        if version >= 3 {
-            self.groupInstanceID = try reader.nullableString("GroupInstanceId", flexible: flexible)
-        }
-        if version >= 5 {
-            self.protocolType = try reader.nullableString("ProtocolType", flexible: flexible)
-        }
-        if version >= 5 {
-            self.protocolName = try reader.nullableString("ProtocolName", flexible: flexible)
-        }
+        self.groupInstanceID = try version >= 3 ? reader.nullableString("GroupInstanceId", flexible: flexible) : nil
+        self.protocolType = try version >= 5 ? reader.nullableString("ProtocolType", flexible: flexible) : nil
+        self.protocolName = try version >= 5 ? reader.nullableString("ProtocolName", flexible: flexible) : nil
         self.assignments = try reader.array("Assignments", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -106,7 +99,6 @@ extension SyncGroupRequest.SyncGroupRequestAssignment: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.memberID = try reader.string("MemberId", flexible: flexible)
         self.assignment = try reader.bytes("Assignment", flexible: flexible)
         if flexible {
@@ -157,18 +149,11 @@ public struct SyncGroupResponse: WireResponse {
 
 extension SyncGroupResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 4
-        if version >= 1 {
-            self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
-        }
+        self.throttleTimeMs = try version >= 1 ? reader.int32("ThrottleTimeMs") : 0
         self.errorCode = try reader.errorCode("ErrorCode")
-        if version >= 5 {
-            self.protocolType = try reader.nullableString("ProtocolType", flexible: flexible)
-        }
-        if version >= 5 {
-            self.protocolName = try reader.nullableString("ProtocolName", flexible: flexible)
-        }
+        self.protocolType = try version >= 5 ? reader.nullableString("ProtocolType", flexible: flexible) : nil
+        self.protocolName = try version >= 5 ? reader.nullableString("ProtocolName", flexible: flexible) : nil
         self.assignment = try reader.bytes("Assignment", flexible: flexible)
         if flexible {
             try reader.skipTags()

@@ -81,21 +81,14 @@ public struct TxnOffsetCommitRequest: WireRequest {
 
 extension TxnOffsetCommitRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 3
         self.transactionalID = try reader.string("TransactionalId", flexible: flexible)
         self.groupID = try reader.string("GroupId", flexible: flexible)
         self.producerID = try reader.int64("ProducerId")
         self.producerEpoch = try reader.int16("ProducerEpoch")
-        if version >= 3 {
-            self.generationID = try reader.int32("GenerationId")
-        }
-        if version >= 3 {
-            self.memberID = try reader.string("MemberId", flexible: flexible)
-        }
-        if version >= 3 {
-            self.groupInstanceID = try reader.nullableString("GroupInstanceId", flexible: flexible)
-        }
+        self.generationID = try version >= 3 ? reader.int32("GenerationId") : -1
+        self.memberID = try version >= 3 ? reader.string("MemberId", flexible: flexible) : ""
+        self.groupInstanceID = try version >= 3 ? reader.nullableString("GroupInstanceId", flexible: flexible) : nil
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -135,7 +128,6 @@ extension TxnOffsetCommitRequest.TxnOffsetCommitRequestTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -158,12 +150,9 @@ extension TxnOffsetCommitRequest.TxnOffsetCommitRequestPartition: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.committedOffset = try reader.int64("CommittedOffset")
-        if version >= 2 {
-            self.committedLeaderEpoch = try reader.int32("CommittedLeaderEpoch")
-        }
+        self.committedLeaderEpoch = try version >= 2 ? reader.int32("CommittedLeaderEpoch") : -1
         self.committedMetadata = try reader.nullableString("CommittedMetadata", flexible: flexible)
         if flexible {
             try reader.skipTags()
@@ -233,7 +222,6 @@ public struct TxnOffsetCommitResponse: WireResponse {
 
 extension TxnOffsetCommitResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         let flexible = version >= 3
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
@@ -257,7 +245,6 @@ extension TxnOffsetCommitResponse.TxnOffsetCommitResponseTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: flexible)
         self.partitions = try reader.array("Partitions", version: version, flexible: flexible)
         if flexible {
@@ -280,7 +267,6 @@ extension TxnOffsetCommitResponse.TxnOffsetCommitResponsePartition: WireElement 
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.errorCode = try reader.errorCode("ErrorCode")
         if flexible {

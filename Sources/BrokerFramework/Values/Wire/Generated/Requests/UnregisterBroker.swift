@@ -22,7 +22,6 @@ public struct UnregisterBrokerRequest: WireRequest {
 
 extension UnregisterBrokerRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.brokerID = try reader.int32("BrokerId")
         try reader.skipTags()
     }
@@ -57,7 +56,6 @@ public struct UnregisterBrokerResponse: WireResponse {
 
 extension UnregisterBrokerResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)

@@ -51,12 +51,9 @@ public struct UpdateFeaturesRequest: WireRequest {
 
 extension UpdateFeaturesRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.timeoutMs = try reader.int32("timeoutMs")
         self.featureUpdates = try reader.array("FeatureUpdates", version: version, flexible: true)
-        if version >= 1 {
-            self.validateOnly = try reader.bool("ValidateOnly")
-        }
+        self.validateOnly = try version >= 1 ? reader.bool("ValidateOnly") : false
         try reader.skipTags()
     }
 
@@ -77,15 +74,10 @@ extension UpdateFeaturesRequest.FeatureUpdateKey: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.feature = try reader.string("Feature", flexible: true)
         self.maxVersionLevel = try reader.int16("MaxVersionLevel")
-        if version <= 0 {
-            self.allowDowngrade = try reader.bool("AllowDowngrade")
-        }
-        if version >= 1 {
-            self.upgradeType = try reader.int8("UpgradeType")
-        }
+        self.allowDowngrade = try version <= 0 ? reader.bool("AllowDowngrade") : false
+        self.upgradeType = try version >= 1 ? reader.int8("UpgradeType") : 1
         try reader.skipTags()
     }
 
@@ -152,13 +144,10 @@ public struct UpdateFeaturesResponse: WireResponse {
 
 extension UpdateFeaturesResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)
-        if version <= 1 {
-            self.results = try reader.array("Results", version: version, flexible: true)
-        }
+        self.results = try version <= 1 ? reader.array("Results", version: version, flexible: true) : []
         try reader.skipTags()
     }
 
@@ -178,7 +167,6 @@ extension UpdateFeaturesResponse.UpdatableFeatureResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.feature = try reader.string("Feature", flexible: true)
         self.errorCode = try reader.errorCode("ErrorCode")
         self.errorMessage = try reader.nullableString("ErrorMessage", flexible: true)

@@ -68,7 +68,6 @@ public struct UpdateRaftVoterRequest: WireRequest {
 
 extension UpdateRaftVoterRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.clusterID = try reader.nullableString("ClusterId", flexible: true)
         self.currentLeaderEpoch = try reader.int32("CurrentLeaderEpoch")
         self.voterID = try reader.int32("VoterId")
@@ -94,7 +93,6 @@ extension UpdateRaftVoterRequest.Listener: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.host = try reader.string("Host", flexible: true)
         self.port = try reader.uint16("Port")
@@ -115,7 +113,6 @@ extension UpdateRaftVoterRequest.KRaftVersionFeature: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.minSupportedVersion = try reader.int16("MinSupportedVersion")
         self.maxSupportedVersion = try reader.int16("MaxSupportedVersion")
         try reader.skipTags()
@@ -183,9 +180,9 @@ public struct UpdateRaftVoterResponse: WireResponse {
 
 extension UpdateRaftVoterResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.throttleTimeMs = try reader.int32("ThrottleTimeMs")
         self.errorCode = try reader.errorCode("ErrorCode")
+        self.currentLeader = .init()
         var tags = try reader.beginTags()
         while let tag = try reader.nextTag(&tags) {
             switch tag {
@@ -216,7 +213,6 @@ extension UpdateRaftVoterResponse.CurrentLeader: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.leaderID = try reader.int32("LeaderId")
         self.leaderEpoch = try reader.int32("LeaderEpoch")
         self.host = try reader.string("Host", flexible: true)

@@ -78,11 +78,8 @@ public struct VoteRequest: WireRequest {
 
 extension VoteRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.clusterID = try reader.nullableString("ClusterId", flexible: true)
-        if version >= 1 {
-            self.voterID = try reader.int32("VoterId")
-        }
+        self.voterID = try version >= 1 ? reader.int32("VoterId") : -1
         self.topics = try reader.array("Topics", version: version, flexible: true)
         try reader.skipTags()
     }
@@ -102,7 +99,6 @@ extension VoteRequest.TopicData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: true)
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -121,21 +117,14 @@ extension VoteRequest.PartitionData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.replicaEpoch = try reader.int32("ReplicaEpoch")
         self.replicaID = try reader.int32("ReplicaId")
-        if version >= 1 {
-            self.replicaDirectoryID = try reader.uuid("ReplicaDirectoryId")
-        }
-        if version >= 1 {
-            self.voterDirectoryID = try reader.uuid("VoterDirectoryId")
-        }
+        self.replicaDirectoryID = try version >= 1 ? reader.uuid("ReplicaDirectoryId") : .zero
+        self.voterDirectoryID = try version >= 1 ? reader.uuid("VoterDirectoryId") : .zero
         self.lastOffsetEpoch = try reader.int32("LastOffsetEpoch")
         self.lastOffset = try reader.int64("LastOffset")
-        if version >= 2 {
-            self.preVote = try reader.bool("PreVote")
-        }
+        self.preVote = try version >= 2 ? reader.bool("PreVote") : false
         try reader.skipTags()
     }
 
@@ -240,9 +229,9 @@ public struct VoteResponse: WireResponse {
 
 extension VoteResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.errorCode = try reader.errorCode("ErrorCode")
         self.topics = try reader.array("Topics", version: version, flexible: true)
+        self.nodeEndpoints = []
         var tags = try reader.beginTags()
         while let tag = try reader.nextTag(&tags) {
             switch tag {
@@ -276,7 +265,6 @@ extension VoteResponse.TopicData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.topicName = try reader.string("TopicName", flexible: true)
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -295,7 +283,6 @@ extension VoteResponse.PartitionData: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.errorCode = try reader.errorCode("ErrorCode")
         self.leaderID = try reader.int32("LeaderId")
@@ -320,7 +307,6 @@ extension VoteResponse.NodeEndpoint: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.nodeID = try reader.int32("NodeId")
         self.host = try reader.string("Host", flexible: true)
         self.port = try reader.uint16("Port")

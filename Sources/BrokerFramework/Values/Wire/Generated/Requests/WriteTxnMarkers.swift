@@ -63,7 +63,6 @@ public struct WriteTxnMarkersRequest: WireRequest {
 
 extension WriteTxnMarkersRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.markers = try reader.array("Markers", version: version, flexible: true)
         try reader.skipTags()
     }
@@ -79,15 +78,12 @@ extension WriteTxnMarkersRequest.WritableTxnMarker: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.producerID = try reader.int64("ProducerId")
         self.producerEpoch = try reader.int16("ProducerEpoch")
         self.transactionResult = try reader.bool("TransactionResult")
         self.topics = try reader.array("Topics", version: version, flexible: true)
         self.coordinatorEpoch = try reader.int32("CoordinatorEpoch")
-        if version >= 2 {
-            self.transactionVersion = try reader.int8("TransactionVersion")
-        }
+        self.transactionVersion = try version >= 2 ? reader.int8("TransactionVersion") : 0
         try reader.skipTags()
     }
 
@@ -110,7 +106,6 @@ extension WriteTxnMarkersRequest.WritableTxnMarkerTopic: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.partitionIndexes = try reader.array("PartitionIndexes", version: version, flexible: true)
         try reader.skipTags()
@@ -184,7 +179,6 @@ public struct WriteTxnMarkersResponse: WireResponse {
 
 extension WriteTxnMarkersResponse {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
-        self.init()
         self.markers = try reader.array("Markers", version: version, flexible: true)
         try reader.skipTags()
     }
@@ -200,7 +194,6 @@ extension WriteTxnMarkersResponse.WritableTxnMarkerResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.producerID = try reader.int64("ProducerId")
         self.topics = try reader.array("Topics", version: version, flexible: true)
         try reader.skipTags()
@@ -219,7 +212,6 @@ extension WriteTxnMarkersResponse.WritableTxnMarkerTopicResult: WireElement {
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.name = try reader.string("Name", flexible: true)
         self.partitions = try reader.array("Partitions", version: version, flexible: true)
         try reader.skipTags()
@@ -238,7 +230,6 @@ extension WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult: WireElement 
 
     @inline(never)
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self.init()
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.errorCode = try reader.errorCode("ErrorCode")
         try reader.skipTags()
