@@ -96,6 +96,23 @@ struct RewriteTests {
         }
     }
 
+    @Test(arguments: [StorageError.Code.tooManyOpenFiles, .noSpace])
+    func `a rewriting that fails takes nothing of a later one at the next start`(code: StorageError.Code) throws {
+        for call in 1...30 {
+            let storage = CrashStorage()
+            let log = try written(storage)
+            storage.inject(.fail(at: call, code))
+            _ = try? log.rewriteSegments([0, 6], now: 0, keep: half)
+            storage.inject(nil)
+            guard log.failure == nil, try log.segments().count == 4 else { continue }
+            _ = try log.deleteSegments(below: 6)
+            _ = try log.rewriteSegments([6, 12], now: 0) { $0.buffer }
+            let again = try open(storage.reopened(), facts: LogRecoveryFacts(wasClean: false, recoveryPoint: 24))
+            #expect(
+                try again.everything().map(\.header.baseOffset).suffix(6) == [12, 14, 16, 18, 20, 22], "call \(call)")
+        }
+    }
+
     @Test func `after a kill, what is old goes though nobody appends, and its producers stay known`() throws {
         let storage = CrashStorage()
         let log = try open(storage)

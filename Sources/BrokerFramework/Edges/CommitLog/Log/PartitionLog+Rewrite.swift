@@ -51,14 +51,17 @@ extension PartitionLog {
         return try writer.withLock { _ throws(LogError) in
             // Whoever lets go of the log waits for the lock: its directory is still its own.
             try checkUsable()
+            // After a crash a decision is carried out, whatever became of the old segments.
+            guard state.withLock({ $0.generation }) == generation else {
+                try? storage.remove(rewriting.path + ".cleaned")
+                return nothing
+            }
+            do throws(LogError) { try holdPlace() } catch { throw drop(rewriting, .log(error)) }
             do throws(SegmentRewriting.Failure) { try rewriting.decide() } catch { throw drop(rewriting, error) }
             let segment = rewriting.segment
-            try holdPlace()
             return try flusher.withLock { _ throws(LogError) in
                 guard try install(segment, for: old, generation: generation) else {
-                    do throws(StorageError) { try storage.remove(rewriting.path + ".swap") } catch {
-                        throw state.withLock { $0.fail(error) }
-                    }
+                    do throws(StorageError) { try rewriting.revoke() } catch { throw state.withLock { $0.fail(error) } }
                     return nothing
                 }
                 return try exchange(segment, for: old, files)

@@ -40,11 +40,19 @@ struct SegmentRewriting {
 
     /// From here on a start completes the exchange. Nobody else may have the log's directory meanwhile.
     mutating func decide() throws(Failure) {
-        do {
+        do throws(StorageError) {
             try files.storage.rename(path + ".cleaned", to: path + ".swap")
-            try files.storage.synchronizeDirectory(files.directory)
+            do throws(StorageError) { try files.storage.secureDirectory(files.directory) } catch {
+                try revoke()
+                throw error
+            }
         } catch { throw .storage(error) }
         segment.file = files.storage.file(path + ".swap")
+    }
+
+    /// Takes the decision back. A failure is final: if the log went on, a start would put the file in the place of newer ones.
+    func revoke() throws(StorageError) {
+        do { try files.storage.remove(path + ".swap") } catch { throw StorageError(.failed, error.message) }
     }
 
     private mutating func copy(
