@@ -1,5 +1,6 @@
 """Transactions, as librdkafka, kafka-python, aiokafka and Apache Kafka's Java client use them."""
 import asyncio
+import time
 
 import aiokafka
 import confluent_kafka
@@ -7,7 +8,7 @@ import kafka
 import pytest
 
 import java_client as java
-from broker import until
+from broker import partition_directory, until
 from conftest import REPORT, create_topic
 from groups import fresh, serving
 from processor import Processor
@@ -232,3 +233,22 @@ def test_hundreds_of_logs_that_are_closed_together_come_back_with_their_transact
         broker.stop()
         broker.start()
         assert sorted(committed(broker, topic, len(kept), count)) == sorted(kept)
+
+
+def test_what_was_aborted_stays_so_without_indexes_and_producers(start_broker):
+    broker = start_broker({"producer.id.expiration.ms": "500", "log.retention.check.interval.ms": "200"})
+    name = create_topic(broker)
+    producer = confluent_kafka.Producer({"bootstrap.servers": broker.address, "transactional.id": "t"})
+    producer.init_transactions(20)
+    for value, end in ("aborted", producer.abort_transaction), ("committed", producer.commit_transaction):
+        producer.begin_transaction()
+        producer.produce(name, value)
+        producer.flush()
+        end(20)
+    del producer, end
+    assert committed(broker, name, 1) == ["committed"]
+    time.sleep(1.5)  # the producer is forgotten: a day as a rule
+    assert broker.stop()[0] == 0
+    (partition_directory(broker, name) / f"{0:020}.index").unlink()
+    broker.start()
+    assert committed(broker, name, 1) == ["committed"]

@@ -43,12 +43,12 @@ extension LogLoader {
         for segment in state.sealed + [state.active] where segment.size > 0 {
             sources.append((segment, segment.file ?? files.storage.file(files.path(segment.baseOffset, .log))))
         }
-        if facts.wasClean && state.snapshots.isEmpty && !sources.isEmpty {
+        // Segments that were read again need their aborted transactions again too.
+        let firstRead = sources.first { $0.0.offsetIndex != nil && $0.0.aborted == nil }?.0.baseOffset
+        if facts.wasClean && state.snapshots.isEmpty && !sources.isEmpty && firstRead == nil {
             report.rows.insert(.noSnapshot)
             sources = []
         }
-        // Segments that were read again need their aborted transactions again too.
-        let firstRead = sources.first { $0.0.offsetIndex != nil && $0.0.aborted == nil }?.0.baseOffset
         // Between an older snapshot and the log's start batches may be missing: rather none than an outdated sequence.
         let continued = state.snapshots.filter { $0 >= firstBase }
         let outcome = try ProducerReplay(files: files, configuration: state.configuration, now: state.lastFlush).run(

@@ -46,7 +46,7 @@ package enum LogRecoveryRow: Character, Sendable, CaseIterable, Hashable {
     /// A producer snapshot is damaged, or lies beyond the log's end → removed; an older one is used.
     case badSnapshot = "M"
     /// Clean, with records but no producer snapshot at all: written by a broker that kept none → no producer is
-    /// known, nothing is read.
+    /// known, and nothing is read unless indexes are made anew.
     case noSnapshot = "N"
     /// A segment begins with a sound message in a format before v2 → the log does not open, nothing is changed.
     case oldFormat = "O"
