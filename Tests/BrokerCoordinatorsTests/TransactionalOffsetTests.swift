@@ -20,6 +20,18 @@ import Testing
         #expect(bench.shard.undecided(of: "g").isEmpty)
     }
 
+    @Test func `an offset that expires does not take along the one that a transaction is writing`() throws {
+        let bench = GroupBench { ($0.offsetsRetention, $0.retentionCheckInterval) = (5_000, 1_000) }
+        bench.commit("g", 1)
+        bench.holdsWrites = true
+        bench.commit("g", 5, by: 7)
+        bench.advance(7_000)
+        while !bench.held.isEmpty { bench.decide(nil) }
+        bench.holdsWrites = false
+        bench.end(transactionOf: 7, commits: true)
+        #expect(bench.shard.committed("g", "t", 0)?.offset == 5)
+    }
+
     @Test func `an aborted one leaves the offset as it was`() throws {
         let bench = GroupBench()
         bench.commit("g", 1)

@@ -138,6 +138,16 @@ struct GroupContext: Sendable {
 
     func hasCommitUnderWay(of group: String) -> Bool { commitCounts[group] != nil }
 
+    /// The groups that have offsets on their way to the log in transactions.
+    var groupsWithTransactionalOffsetsUnderWay: [String] {
+        writes.values.compactMap { write in
+            guard case .transactionalCommit(_, let records, _, _) = write,
+                case .offsetCommit(let key, _)? = records.first
+            else { return nil }
+            return key.group
+        }
+    }
+
     /// The partitions for which offsets of a group are on their way to the log in transactions.
     func transactionalOffsetsUnderWay(of group: String) -> [TopicPartition] {
         var partitions: [TopicPartition] = []

@@ -205,7 +205,7 @@ extension GroupShard {
     /// Forgets offsets whose time is over, and groups that have nothing left (KIP-211).
     mutating func forgetExpiredOffsets() {
         var records: [GroupCoordinatorRecord] = []
-        let inTransactions = Set(writers.keys)
+        let inTransactions = Set(writers.keys).union(context.groupsWithTransactionalOffsetsUnderWay)
         for id in groups.keys.sorted() {
             // Behind a commit that is on its way, a tombstone would take what is being renewed.
             guard let group = groups[id], !context.hasCommitUnderWay(of: id), !inTransactions.contains(id) else {
