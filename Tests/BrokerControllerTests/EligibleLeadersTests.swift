@@ -159,6 +159,23 @@ struct EligibleLeadersTests {
         #expect(try partition(cluster).leader == 2)
     }
 
+    @Test func `fewer replicas in sync for a topic end those rights in its intake, too`() throws {
+        var cluster = try cluster()
+        let routing: [MetadataRecord] = [
+            .config(.setting("partitioner.mode", to: "route", of: ConfigResource(.topic, "t")))
+        ]
+        try cluster.commit(routing)
+        try cluster.commit(cluster.controller.intakes(after: routing, using: &cluster.generator))
+        let intake = TopicName.intake(of: try cluster.topic("t").id)
+        for broker: NodeID in [3, 1] { try cluster.commit(cluster.controller.fence(broker)) }
+        #expect(try cluster.topic(intake).partitions[0].eligibleLeaderReplicas == [1])
+        let request = IncrementalAlterConfigsRequest(resources: [
+            .init(resourceType: 2, resourceName: "t", configs: [.init(name: "min.insync.replicas", value: "1")])
+        ])
+        _ = try cluster.decide { controller, _ in controller.alterConfigs(request) { _ in nil } }
+        #expect(try cluster.topic(intake).partitions[0].eligibleLeaderReplicas == [])
+    }
+
     @Test func `preferred leaders take over again when time has passed`() throws {
         var cluster = try cluster()
         try cluster.commit(cluster.controller.fence(1))

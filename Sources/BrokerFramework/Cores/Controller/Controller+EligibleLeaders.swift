@@ -41,9 +41,10 @@ extension Controller {
                     + "\(BrokerFeatures.eligibleLeaders) is on.")
         }
         let planner = PartitionPlanner(self)
+        let intake = image.topics[resource.name].map { TopicName.intake(of: $0.id) }
         return partitionChanges { topic, number, partition in
             guard partition.leader != -1, !partition.eligibleLeaderReplicas.isEmpty,
-                resource.kind == .broker || topic.name == resource.name
+                resource.kind == .broker || topic.name == resource.name || topic.name == intake
             else { return nil }
             return planner.change(number, of: topic) { $0.eligibleLeaderReplicas = [] }
         }
