@@ -103,6 +103,27 @@ import Testing
         #expect(effects.fetchRequests.map(\.lastFetchedEpoch) == [1])
     }
 
+    @Test func `voters that were never committed go with the log that a snapshot replaces`() throws {
+        var bench = Bench()
+        let committed = bench.replica.voters
+        let phantom = VoterSet((1...4).map { Voter(key: Bench.key($0), endpoints: [Bench.endpoint($0)]) })
+        let fetch = bench.follow()
+        var effects = bench.answer(fetch, .records([BatchSpan(baseOffset: 0, endOffset: 12, epoch: 1)]))
+        _ = bench.step(.votersRead(phantom, at: 11))
+        #expect(bench.replica.voters == phantom)
+        bench.flush(effects)
+        let id = OffsetAndEpoch(offset: 10, epoch: 2)
+        let next = bench.begin(3, epoch: 2).effects.sent.first?.correlation
+        effects = bench.answer(next, .snapshot(id), from: 3)
+        let part = FetchSnapshotResponse(
+            header: ResponseHeader(leaderID: 3, leaderEpoch: 2), snapshotID: id, sizeInBytes: 5, position: 0,
+            byteCount: 5)
+        _ = bench.step(.responseReceived(try #require(effects.sent.first).correlation, .fetchSnapshot(part)))
+        #expect(bench.step(.snapshotInstalled(id)).contains(.resetLog(to: id)))
+        _ = bench.step(.votersRead(committed, at: 9))
+        #expect(bench.replica.voters == committed)
+    }
+
     @Test func `a snapshot that was installed just before a crash is taken up at the start`() {
         let id = OffsetAndEpoch(offset: 10, epoch: 2)
         let log = LogShape(

@@ -61,6 +61,8 @@ extension RaftReplica {
 
     mutating func resetLog(to id: OffsetAndEpoch) {
         log.reset(to: id)
+        // What the log has said beyond it may never have been committed; the snapshot tells who votes.
+        voterHistory.truncate(to: highWatermark)
         flushes.reset(to: id.offset)
         emit(.resetLog(to: id))
     }
