@@ -49,26 +49,13 @@ extension DirectoryLogs {
         if !strays.isEmpty { try? directory.storage.synchronizeDirectory("") }
     }
 
-    /// Has the compacted logs that are being moved here copied anew, once a leader answers. They may be left from before a move away,
-    /// and nobody kept tombstones and markers for them since.
-    func distrustReturning(_ image: MetadataImage, to broker: NodeID, isCompacted: (TopicImage) -> Bool) {
-        for (name, entry) in state.withLock({ $0.entries }) {
-            guard let log = entry.log, let topic = image.topics[entry.topicID] else { continue }
-            let partition = topic.partitions[Int(name.partition)]
-            let countedOn = partition.isr + partition.eligibleLeaderReplicas
-            if partition.addingReplicas.contains(broker), !countedOn.contains(broker), isCompacted(topic) {
-                log.openGapAtStart()
-            }
-        }
-    }
-
     /// Recovers every log, if the directory was not left in order; otherwise looks at the ends of those that have other replicas, which
     /// would go by them. Answers the logs that may lack records.
     ///
     /// - Parameter isCurrent: false for a directory that the broker has not had last, such as a backup.
     package func recover(
         _ image: MetadataImage, of broker: NodeID, isCurrent: Bool, threads: any WorkThreads, progress: StartProgress,
-        configuration: @escaping @Sendable (TopicImage) -> LogConfiguration
+        isCompacted: @Sendable (TopicImage) -> Bool, configuration: @escaping @Sendable (TopicImage) -> LogConfiguration
     ) async -> [RecoveredLog] {
         let wasInOrder = opened.wasClean && isCurrent
         let owned = state.withLock { $0.entries }.compactMap { name, entry -> (TopicPartition, TopicImage)? in
@@ -93,6 +80,13 @@ extension DirectoryLogs {
                 if partition.replicas.count > 1 { cutDamagedEnd(of: log) } else { log.settleGap() }
                 let countedOn = partition.isr + partition.eligibleLeaderReplicas
                 let isDamaged = isShort(name, endingAt: end.offset)
+                // It may be left from before a move away, and nobody kept tombstones and markers for it since. It is copied anew
+                // when a leader answers, so no election must count on its records.
+                if partition.addingReplicas.contains(broker), !countedOn.contains(broker), isCompacted(topic) {
+                    log.openGapAtStart()
+                    return RecoveredLog(
+                        topic.id, name.partition, end: log.end(at: log.logStartOffset), isDamaged: isDamaged)
+                }
                 // The last leader has all that it took over: what others have of epochs before its own was never committed.
                 let last = partition.leader == -1 ? partition.lastKnownEligibleLeaderReplicas.first : partition.leader
                 if last == broker, !isDamaged, log.recovery.firstGap == nil, let epoch = log.recovery.epochAtEnd {

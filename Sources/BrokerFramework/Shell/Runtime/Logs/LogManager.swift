@@ -207,8 +207,7 @@ package final class LogManager: Sendable {
             && known?.logDirectories.contains { $0 == owner.directoryID } == true
         var lost = await main.recover(
             image, of: owner.nodeID, isCurrent: isCurrent, threads: workers, progress: progress,
-            configuration: configuration)
-        main.distrustReturning(image, to: owner.nodeID, isCompacted: isCompacted)
+            isCompacted: isCompacted, configuration: configuration)
         let topics = Dictionary(grouping: image.topics.all) { chosen(by: $0) }
         for (name, topics) in topics {
             guard let name, let logs = try? logs(in: name) else { continue }
@@ -216,8 +215,7 @@ package final class LogManager: Sendable {
             if isPersistent {
                 lost += await logs.recover(
                     image, of: owner.nodeID, isCurrent: isCurrent, threads: logs.threads ?? workers, progress: progress,
-                    configuration: configuration)
-                logs.distrustReturning(image, to: owner.nodeID, isCompacted: isCompacted)
+                    isCompacted: isCompacted, configuration: configuration)
             }
             if isPersistent, logs.opened.wasClean { continue }
             // What was not told above is empty, whatever it held before. Of the broker's own directory the controller knows that.

@@ -97,7 +97,7 @@ extension ReplicaManager {
             guard let log = try? makePartition(key, topic, image).log else { return nil }
             // One that has fallen could not be opened before.
             let gap = image.fallenReplicas.contains { $0.id == nodeID } ? log.recovery.firstGap : nil
-            return RecoveredLog(topic.id, key.partition, end: log.end(at: gap ?? log.logEndOffset))
+            return RecoveredLog(topic.id, key.partition, end: log.end(at: log.gap ?? gap ?? log.logEndOffset))
         }
     }
 
