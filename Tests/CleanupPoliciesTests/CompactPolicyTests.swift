@@ -45,6 +45,7 @@ import Testing
         let idle = log([(100, 100)], now: 1000)
         #expect(policy(most: 500).plan(for: idle) == CleanupPlan(sealsActive: true))
         #expect(policy(most: 900).plan(for: idle) == .nothing)
+        #expect(policy(most: 500).plan(for: log([(100, -1)], now: 1000)) == .nothing, "nobody knows how old it is")
     }
 
     /// Runs a filter over records as a pass does, and answers what is left.

@@ -32,7 +32,9 @@ public struct CompactPolicy: RecordCleanupPolicy, Plugin {
 
     public func plan(for log: CleanupLog) -> CleanupPlan {
         // A segment that nobody writes to any more is never sealed by itself.
-        let isOverdue = log.active.map { log.now - $0.largestTimestamp > configuration.maximumLagMilliseconds }
+        let isOverdue = log.active.map {
+            $0.largestTimestamp >= 0 && log.now - $0.largestTimestamp > configuration.maximumLagMilliseconds
+        }
         return CleanupPlan(rewrite: due(in: log), sealsActive: isOverdue ?? false)
     }
 

@@ -92,9 +92,9 @@ package struct Cleaner: Sendable {
         }
         // Records without timestamps are at least as old as what came after them.
         var later = world.wallTime() - log.activeAge(at: world.wallTime())
-        for index in segments.indices.reversed() where segments[index].size > 0 {
+        for index in segments.indices.reversed() where !segments[index].isActive && segments[index].size > 0 {
             if segments[index].largestTimestamp < 0 { segments[index].largestTimestamp = later }
-            if !segments[index].isActive { later = segments[index].largestTimestamp }
+            later = segments[index].largestTimestamp
         }
         return CleanupLog(
             topic: partition.topic.topic, partition: partition.topic.partition,
