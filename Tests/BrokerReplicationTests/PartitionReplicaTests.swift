@@ -126,6 +126,20 @@ import Testing
         #expect(replica.highWatermark == 0 && !replica.hasEnoughInSync)
     }
 
+    @Test func `a follower that is nearly in sync holds up records only while it gets on`() {
+        var replica = replica([1, 2])
+        var partition = replica.partition
+        (partition.isr, partition.partitionEpoch) = ([1], 1)
+        replica.assigned(partition, at: 0)
+        replica.appended(to: 10)
+        _ = replica.fetched(by: 2, from: 0, at: 1)
+        replica.appended(to: 20)
+        #expect(replica.highWatermark == 10)
+        // Its disk is full.
+        #expect(replica.fetched(by: 2, from: 0, at: 2).isEmpty)
+        #expect(replica.highWatermark == 20)
+    }
+
     @Test func `a follower gets in sync with a leader that is written to all the time`() {
         var replica = replica([1, 2])
         var partition = replica.partition

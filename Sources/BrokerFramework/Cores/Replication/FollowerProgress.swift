@@ -29,9 +29,11 @@ struct FollowerProgress: Sendable {
             // With records coming all the time it is always a little behind, but has what there was when it last asked.
             caughtUpAt = max(caughtUpAt, lastFetch.at)
         }
+        // One that asks for the same again may be unable to take it, and would hold up all for as long as it may lag.
+        let getsOn = offset > end || offset >= logEnd
         end = offset
         lastFetch = (now, logEnd)
-        isNear = isEligible && isThere && isCaughtUp(with: logEnd, at: now, maximumLag: maximumLag)
+        isNear = getsOn && isEligible && isThere && isCaughtUp(with: logEnd, at: now, maximumLag: maximumLag)
     }
 
     /// It has not caught up in time.
