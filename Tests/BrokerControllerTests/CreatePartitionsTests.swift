@@ -37,6 +37,17 @@ struct CreatePartitionsTests {
         for partition in after { #expect(partition.replicas.count == 2 && partition.leader == partition.replicas[0]) }
     }
 
+    @Test func `no partition is made whose directory could have no name`() throws {
+        var cluster = try Cluster(brokers: 1)
+        let name = String(repeating: "x", count: 249)
+        _ = try cluster.create(.automatic(name))
+        let topic = try cluster.topic(name).id
+        try cluster.commit(
+            (1..<100_000).map { .partition(.init(partitionID: $0, topicID: topic, replicas: [1], isr: [1], leader: 1)) }
+        )
+        #expect(try grow(&cluster, [Self.wanted(name, 100_001)]).map(\.errorCode) == [.invalidPartitions])
+    }
+
     @Test func `the topic of the groups does not grow, or they would look for their offsets elsewhere`() throws {
         var cluster = try cluster()
         _ = try cluster.create(.automatic("__consumer_offsets"))

@@ -41,6 +41,7 @@ import Testing
         "[z-a]", "\\", "(a{1000}){1000}",
         String(repeating: "(a{0,999}){0}", count: 100), "[[:no:]]", "a++", "a**", "a{2}{3}", "(a+?)+??", "\\1", "\\xg1",
         "\\x{110000}", "\\p{Xx}", "\\p{L", "\\p",
+        "[" + (0...200).map { "\\x{\(String(0x100 + 2 * $0, radix: 16))}" }.joined() + "]",
     ])
     func `what is no pattern is refused in words`(pattern: String) {
         #expect(throws: NamePattern.Problem.self) { try NamePattern(pattern) }

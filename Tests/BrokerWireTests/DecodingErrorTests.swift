@@ -48,8 +48,10 @@ import Testing
     func `a name that no topic can have counts for each of its partitions`(length: Int, isRefused: Bool) throws {
         let topic = DescribeProducersRequest.TopicRequest(
             name: String(repeating: "a", count: length), partitionIndexes: Array(0..<5000))
-        let frame = try DescribeProducersRequest(topics: [topic]).encode(version: 0)
-        #expect(((try? DescribeProducersRequest.decode(frame, version: 0)) == nil) == isRefused)
+        var frame = try DescribeProducersRequest(topics: [topic]).encode(version: 0)
+        #expect((try? DescribeProducersRequest.decode(frame, version: 0)) != nil, "what the broker has written is read")
+        let request = try? DescribeProducersRequest.decode(consuming: &frame, version: 0, isUntrusted: true)
+        #expect((request == nil) == isRefused)
     }
 
     @Test func `lengths below null, and null where it is not allowed`() {

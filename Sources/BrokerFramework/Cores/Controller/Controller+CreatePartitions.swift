@@ -69,6 +69,10 @@ extension Controller {
         if count == present {
             throw KafkaError(.invalidPartitions, "Topic already has \(present) partition(s).")
         }
+        // A file system's names have 255 bytes.
+        guard "\(topic.name)-\(count - 1)".utf8.count <= 255 else {
+            throw KafkaError(.invalidPartitions, "A topic with so long a name cannot have so many partitions.")
+        }
         if count < present {
             throw KafkaError(
                 .invalidPartitions,

@@ -173,7 +173,7 @@ public struct WireReader: ~Copyable {
         guard let length = try extent(field, flexible: flexible, short: true) else { return nil }
         // A compact length could say more, but no string may be longer, or it could not be written in other versions.
         guard length <= Int(Int16.max) else { throw failure(.tooLong(length), field) }
-        overlongName = length > 255 && Self.namesTopic(field) ? length : 0
+        overlongName = length > 255 && isUntrusted && Self.namesTopic(field) ? length : 0
         if length == 0 { return "" }
         let range = UnsafeRawBufferPointer(rebasing: bytes[position..<position &+ length])
         defer { position &+= length }

@@ -259,7 +259,10 @@ struct PatternParser {
             found.ranges.append(first...high)
         }
         guard take("]") else { throw problem("a [ does not end") }
-        return found.simplified
+        found = found.simplified
+        // They are gone through for each character of each name.
+        guard found.ranges.count <= 200 else { throw problem("it becomes too large") }
+        return found
     }
 
     /// `[:alpha:]` and the like.

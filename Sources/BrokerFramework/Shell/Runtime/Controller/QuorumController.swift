@@ -390,6 +390,12 @@ final class QuorumController {
         try next.decided(records, endingAt: end)
         let intakes = next.controller.intakes(after: records, using: &generator)
         if !intakes.isEmpty { try next.decided(intakes, endingAt: end + Offset(intakes.count)) }
+        let most = max(Controller.maximumPartitionCount, active?.controller.image.topics.partitionCount ?? 0)
+        guard next.controller.image.topics.partitionCount <= most else {
+            throw KafkaError(
+                .policyViolation,
+                "A cluster can have \(Controller.maximumPartitionCount) partitions: delete topics to make room.")
+        }
         _ = try quorum.append(
             records + intakes,
             metadataVersion: next.controller.image.features["metadata.version"] ?? Controller.latestMetadataVersion)

@@ -84,6 +84,10 @@ package final class MetadataLog {
             guard byteCount <= Self.largestChangeByteCount else {
                 throw KafkaError(.policyViolation, "Too much for one change of the metadata: ask for less at a time.")
             }
+            // Readers bound the memory that a record may take, beyond an allowance; one that they refuse would stop every node.
+            if value.readableBytes > 256, (try? MetadataRecord.decodeFramed(value)) == nil {
+                throw KafkaError(.policyViolation, "Too many small things for one record of the metadata.")
+            }
             builder.append(timestamp: now, key: nil, value: value)
         }
         return try append(builder, epoch: epoch, now: now)

@@ -87,6 +87,7 @@ extension ConfigDefinition {
             return problem(with: number)
         case .double:
             guard let number = Double(value), number.isFinite || value == standard else { return mistyped(value) }
+            if rule == .positive, number <= 0 { return refusal(of: value, expected: "a number above 0") }
             if case .fraction(let range) = rule, !range.contains(number) {
                 return "Invalid value \(value.excerpt) for '\(name)': it must be from \(range.lowerBound) to "
                     + "\(range.upperBound)."

@@ -1,0 +1,46 @@
+"""Whatever the metadata takes, the broker starts with again."""
+import uuid
+
+import pytest
+
+from broker import External, free_port
+from conftest import create_topic
+from messages import API_VERSIONS, CREATE_TOPICS, DESCRIBE_CLUSTER
+from wire import Api
+
+POLICY_VIOLATION = 44
+REGISTRATION = Api(
+    "BrokerRegistration", 62, 0,
+    """broker:i32 cluster:string incarnation:uuid listeners:[name:string host:string port:u16 protocol:i16]
+    features:[name:string first:i16 last:i16] rack:string? migrating:bool|1+ directories:*uuid|2+ previous:i64=-1|3+
+    padding:bytes@7""",
+    "throttle:i32 error:i16 epoch:i64")
+
+
+def test_a_broker_with_as_many_partitions_as_it_takes_comes_back_from_a_crash(start_broker):
+    broker = start_broker()
+    with broker.connect(60) as wire:
+        errors = [wire.call(CREATE_TOPICS, 5, topics=[{"name": f"t{number}", "partitions": 10_000}]).topics[0].error
+                  for number in range(41)]
+    assert errors == [0] * 40 + [POLICY_VIOLATION]
+    broker.kill()
+    broker.start(seconds=120)
+
+
+@pytest.mark.parametrize("more", [[{"name": "x" * 30_000}], [{"name": f"{number:x}"} for number in range(20_000)]],
+                         ids=["a long name", "many small things"])
+def test_a_registration_that_is_taken_can_be_read_again(start_broker, more):
+    port = free_port()
+    broker = start_broker({"listeners": f"PLAINTEXT://127.0.0.1:{free_port()},CONTROLLER://127.0.0.1:{port}",
+                           "controller.listener.names": "CONTROLLER"})
+    with broker.connect() as wire:
+        cluster = wire.call(DESCRIBE_CLUSTER, 0).cluster_id
+        features = [dict(row) for row in wire.call(API_VERSIONS, 4, software_name="a", software_version="1").supported]
+    with External(f"127.0.0.1:{port}").connect() as wire:
+        wire.call(
+            REGISTRATION, 3, broker=77, cluster=cluster, incarnation=uuid.uuid4().bytes, rack=None,
+            features=features + more, directories=[uuid.uuid4().bytes for _ in range(20)],
+            padding=bytes(100_000))
+    broker.kill()
+    broker.start()
+    create_topic(broker)
