@@ -15,7 +15,7 @@ if [ "$(uname)" = Linux ]; then
     options+=(-Xlinker --eh-frame-hdr -Xlinker --wrap=__register_frame_info -Xlinker --wrap=__deregister_frame_info)
 fi
 for product in broker generate-manual; do
-    swift build -c release --product $product --scratch-path .build-dist "${options[@]}"
+    swift build -c release --product $product --scratch-path .build-dist "${options[@]}" ${SWIFT_OPTIONS-}
 done
 built=$(swift build -c release --scratch-path .build-dist --show-bin-path)
 mkdir -p dist

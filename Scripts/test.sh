@@ -3,31 +3,37 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+# For every build of the tests: nobody reads debug information there.
+export SWIFT_OPTIONS=${SWIFT_OPTIONS--debug-info-format none}
+
 lint() {
     swift format lint --strict --recursive Package.swift Sources Tests Templates Examples
 }
 
-units() {
+swift_test() {
     local log passed=true
     log=$(mktemp)
-    # Imports are held against Package.swift; and all at once, the simulations would starve the tests that wait for answers.
-    swift test --explicit-target-dependency-import-check error --disable-xctest --parallel \
-        --experimental-maximum-parallelization-width 4 --skip 'BrokerRuntimeTests.(Cluster)?LifeTests' 2>&1 \
+    # Imports are held against Package.swift.
+    swift test $SWIFT_OPTIONS --explicit-target-dependency-import-check error --disable-xctest "$@" 2>&1 \
         | tee "$log" || passed=false
     # A process that ends in the middle says nothing of what it has not run.
     if ! $passed || ! grep -q 'Test run with .* passed' "$log"; then
         # Once more where it is looked for: among a thousand tests that passed nobody finds it.
-        printf '\nThe unit tests failed, or did not run to their end:\n' >&2
+        printf '\nThe tests failed, or did not run to their end:\n' >&2
         grep -aE '✘|error:|Fatal' "$log" | head -50 >&2
         exit 1
     fi
     rm -f "$log"
 }
 
+simulations='BrokerRuntimeTests.(Cluster)?LifeTests'
+
+# All at once, the simulations would starve the tests that wait for answers.
+units() { swift_test --parallel --experimental-maximum-parallelization-width 4 --skip "$simulations"; }
+
 # Lives of log directories and of clusters, with every fault there is.
 lives() {
-    SWIFT_DETERMINISTIC_HASHING=1 BROKER_LIFE_COUNT=400 BROKER_CLUSTER_COUNT=200 swift test --disable-xctest \
-        --filter 'BrokerRuntimeTests.(Cluster)?LifeTests'
+    SWIFT_DETERMINISTIC_HASHING=1 BROKER_LIFE_COUNT=400 BROKER_CLUSTER_COUNT=200 swift_test --filter "$simulations"
 }
 
 # Templates and examples, outside the repository.
@@ -42,14 +48,15 @@ docs() {
     Tests/Documentation/run.sh
 }
 
+# Against $BROKER, or else the debug build.
 clients() {
     Scripts/setup.sh tests
-    swift build --product broker
-    BROKER="$(swift build --show-bin-path)/broker" .venv/bin/pytest -q "$@" Tests/Interop
+    [ -n "${BROKER-}" ] || swift build $SWIFT_OPTIONS --product broker
+    BROKER=${BROKER:-$(swift build --show-bin-path)/broker} .venv/bin/pytest -q "$@" Tests/Interop
 }
 
 # Real clients against the broker.
-interop() { clients -n 2 -m 'not alone'; }
+interop() { clients -n 3 -m 'not alone'; }
 
 # Those of them that need the machine for themselves.
 alone() { clients -m alone; }
@@ -74,21 +81,39 @@ fuzz() {
     Tests/Fuzz/run.sh "${FUZZ_SECONDS:-10}"
 }
 
-if [ $# -eq 0 ]; then
-    set -- lint units lives templates docs interop alone cost packages fuzz
-    # The static executable and the fuzzers are built in the time that other parts leave. What fails is done again by its part, which says why.
-    swift package resolve
+run() {
+    for part in "$@"; do
+        printf '\n== %s\n' "$part" >&2
+        begun=$SECONDS
+        # What it exports is not for the next.
+        ("$part")
+        printf '== %s passed in %s s\n' "$part" $((SECONDS - begun)) >&2
+    done
+}
+
+# Runs parts, and a command in the time that they leave: beside COMMAND PART…
+beside() {
+    told=$(mktemp)
     set -m
     # Not by nice, which SwiftPM takes back.
-    chrt --idle 0 sh -c 'Tests/Fuzz/run.sh 0 & Scripts/dist.sh; wait' </dev/null >/dev/null 2>&1 &
+    chrt --idle 0 sh -c "$1" </dev/null >"$told" 2>&1 &
     set +m
-    trap 'kill -- -$! 2>/dev/null || true' EXIT
+    trap 'kill -- -$! 2>/dev/null || true; rm -f "$told"' EXIT
+    run "${@:2}"
+    printf '\n== %s\n' "$1" >&2
+    tail -n +1 -f --pid=$! "$told"
+    wait $!
+    rm "$told"
+    trap - EXIT
+}
+
+if [ $# -gt 0 ]; then
+    run "$@"
+else
+    swift package resolve
+    beside Scripts/dist.sh lint units templates docs
+    run cost packages
+    # Clients mostly wait, and simulations never do.
+    BROKER=$PWD/dist/broker beside 'Tests/Fuzz/run.sh 0 & Scripts/test.sh lives && wait $!' interop alone
+    run fuzz
 fi
-for part in "$@"; do
-    printf '\n== %s\n' "$part" >&2
-    begun=$SECONDS
-    if [ "$part" = cost ]; then wait && trap - EXIT; fi
-    # What it exports is not for the next.
-    ("$part")
-    printf '== %s passed in %s s\n' "$part" $((SECONDS - begun)) >&2
-done

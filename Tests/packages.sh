@@ -15,7 +15,7 @@ test_package() {
     cp "$root/Package.resolved" "$package"
     (
         cd "$package"
-        options=(--scratch-path "$scratch" --only-use-versions-from-resolved-file)
+        options=(${SWIFT_OPTIONS-} --scratch-path "$scratch" --only-use-versions-from-resolved-file)
         if [ -n "$product" ]; then
             swift build --product "$product" "${options[@]}"
             cp "$(swift build --show-bin-path "${options[@]}")/$product" "$work"

@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 source Tests/packages.sh
 
-swift build --product broker >&2
+swift build ${SWIFT_OPTIONS-} --product broker >&2
 cp "$(swift build --show-bin-path)/broker" "$work/broker"
 
 for source in Templates/*/ Examples/*/; do
@@ -59,7 +59,7 @@ echo 'allow User:alice * *' >rules.txt
 
 say "What 'broker build' makes of the same packages"
 "$work/broker" build --with ../vip-by-region --with ../tiny-store --out "$work/built-broker" \
-    --configuration debug --scratch-path "$scratch" -- --only-use-versions-from-resolved-file
+    --configuration debug --scratch-path "$scratch" -- ${SWIFT_OPTIONS-} --only-use-versions-from-resolved-file
 "$work/built-broker" plugins check vip-by-region
 "$work/built-broker" plugins check tiny-store
 
