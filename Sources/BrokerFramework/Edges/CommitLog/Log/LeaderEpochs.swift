@@ -31,8 +31,9 @@ package struct LeaderEpochs: Hashable, Sendable {
     package mutating func assign(_ epoch: LeaderEpoch, startOffset: Offset) -> Bool {
         if let last = entries.last, last.epoch == epoch, last.startOffset <= startOffset { return false }
         guard epoch >= 0 else { return false }
-        while let last = entries.last, last.epoch >= epoch || last.startOffset >= startOffset { entries.removeLast() }
-        entries.append(Entry(epoch: epoch, startOffset: startOffset))
+        while let last = entries.last, last.epoch > epoch || last.startOffset >= startOffset { entries.removeLast() }
+        // An epoch that goes on where a later one wrote nothing still begins where it did.
+        if entries.last?.epoch != epoch { entries.append(Entry(epoch: epoch, startOffset: startOffset)) }
         return true
     }
 

@@ -60,6 +60,7 @@ extension PartitionLog {
                     continue
                 }
                 let point: Offset? = state.withLock { state in
+                    if !work.isComplete { state.epochsAreDirty = true }
                     // Segments were deleted meanwhile: what was secured is looked at anew.
                     guard state.generation == work.generation else { return nil }
                     Self.accept(work, now: now, in: &state)
@@ -157,7 +158,6 @@ extension PartitionLog {
     }
 
     private static func accept(_ work: FlushWork, now: Timestamp, in state: inout LogState) {
-        if !work.isComplete { state.epochsAreDirty = true }
         if work.isComplete, work.isDurable { state.recoveryPoint = max(state.recoveryPoint, work.end) }
         state.lastFlush = now
         state.snapshotsLackRoom = work.snapshotsLackRoom

@@ -11,6 +11,7 @@ extension PartitionLog {
     /// below the point that the checkpoint has.
     ///
     /// - Returns: the log's new end; nothing happens if it ends at or before `offset`.
+    /// - Throws: the log is as it was then, or offline.
     @discardableResult
     package func truncate(to offset: Offset, now: Timestamp) throws(LogError) -> Offset {
         try writer.withLock { _ throws(LogError) in
@@ -82,6 +83,11 @@ extension PartitionLog {
         // Damage goes as the batches that it was.
         let limit = kept.damage.first { $0.offsets.upperBound > offset }?.positions.lowerBound ?? kept.size
         let position = try locate(offset, in: file, from: hint, limit: limit, damage: kept.damage)?.position ?? limit
+        // All that is read comes first: an error that passes must find nothing changed.
+        var segment = try rebuildTail(of: kept, file: file, to: position)
+        let end = segment.nextOffset
+        let producers = try replay(upTo: end, segments: bases[..<index], tail: segment, file: file, now: now)
+        let stale = try storedSnapshots(files).filter { $0 > end }
 
         // Newest first, so that a crash in between leaves a log without holes.
         do {
@@ -94,12 +100,9 @@ extension PartitionLog {
                 // Otherwise what is cut could come back behind what is appended in its place.
                 try file.secure()
             }
-        } catch { throw state.withLock { $0.fail(error) } }
+        } catch { throw failHalfway(error) }
 
-        var segment = try rebuildTail(of: kept, file: file, to: position)
-        let end = segment.nextOffset
-        let producers = try replay(upTo: end, segments: bases[..<index], tail: segment, file: file, now: now)
-        let stale = state.withLock { state -> [Offset] in
+        state.withLock { state in
             state.generation += 1
             state.sealed.removeSubrange(index...)
             segment.file = file
@@ -112,10 +115,8 @@ extension PartitionLog {
             state.epochs.truncate(toEnd: end)
             state.epochsAreDirty = true
             state.hasTornTail = false
-            let stale = state.snapshots.filter { $0 > end }
             state.snapshots.removeAll { $0 > end }
             state.pendingSnapshots.removeAll { $0.offset > end }
-            return stale
         }
         try writeEpochs(removing: stale, files)
         return end
@@ -205,22 +206,30 @@ extension PartitionLog {
 
     private func restart(at offset: Offset, now: Timestamp) throws(LogError) {
         try flusher.withLock { _ throws(LogError) in
-            let (bases, old, directory) = try state.withLock { state throws(LogError) in
+            let (bases, directory) = try state.withLock { state throws(LogError) in
                 try state.checkUsable()
-                return (
-                    state.sealed.map(\.baseOffset) + [state.active.baseOffset],
-                    state.snapshots, state.directory
-                )
+                return (state.sealed.map(\.baseOffset) + [state.active.baseOffset], state.directory)
             }
             try makeDirectory()
             let files = SegmentFiles(storage: storage, directory: directory)
-            let file = storage.file(files.path(offset, .log))
+            let old = try storedSnapshots(files)
+            let (oldest, path) = (files.path(bases[0], .log), files.path(offset, .log))
+            // An empty file holds the place: without it the log would begin at 0 after a restart. It alone needs room, and is
+            // made while nothing has changed.
             do throws(StorageError) {
-                for base in bases.reversed() { try files.removeAll(of: base) }
-                // An empty file holds the place: without it the log would begin at 0 after a restart.
-                try file.truncate(to: 0)
-                try storage.secureDirectory(directory)
+                let empty = storage.file(path + ".tmp")
+                defer { empty.close() }
+                try empty.truncate(to: 0)
             } catch { throw state.withLock { $0.fail(error) } }
+            do throws(StorageError) {
+                for base in bases.dropFirst().reversed() { try files.removeAll(of: base) }
+                try files.removeIndexes(of: bases[0])
+                // By way of the oldest segment's name: a directory that is left without any would not open.
+                try storage.rename(path + ".tmp", to: oldest)
+                if oldest != path { try storage.rename(oldest, to: path) }
+                try storage.secureDirectory(directory)
+            } catch { throw failHalfway(error) }
+            let file = storage.file(path)
             state.withLock { state in
                 state.generation += 1
                 state.sealed = []
@@ -242,10 +251,37 @@ extension PartitionLog {
 
     private func writeEpochs(removing snapshots: [Offset], _ files: SegmentFiles) throws(LogError) {
         let epochs = state.withLock { $0.epochs }
+        let path = files.directory + "/" + LogFileName.leaderEpochCheckpoint
         do throws(StorageError) {
             for offset in snapshots { try storage.remove(files.path(offset, .snapshot)) }
-            try storage.replaceWhole(
-                files.directory + "/" + LogFileName.leaderEpochCheckpoint, with: CheckpointText.encode(epochs))
-        } catch { throw state.withLock { $0.fail(error) } }
+            do throws(StorageError) {
+                try storage.replaceWhole(path, with: CheckpointText.encode(epochs), durably: .content)
+            } catch {
+                guard error.passes else { throw error }
+                // Those of before would be believed. The next flush writes them; until then a start reads them from the batches.
+                try storage.remove(path)
+            }
+            try storage.secureDirectory(files.directory)
+        } catch { throw failHalfway(error) }
+    }
+
+    /// Also those that a flush wrote before it failed, which the state does not know. Where descriptors are short, this is
+    /// what finds none.
+    private func storedSnapshots(_ files: SegmentFiles) throws(LogError) -> [Offset] {
+        let entries: [StorageEntry]
+        do throws(StorageError) { entries = try storage.list(files.directory) } catch {
+            throw state.withLock { $0.fail(error) }
+        }
+        return entries.compactMap { entry -> Offset? in
+            guard let file = LogFileName.parse(entry.name), file.kind == .snapshot, file.stage == nil else {
+                return nil
+            }
+            return file.baseOffset
+        }
+    }
+
+    /// Once files are gone no error passes: what is appended would go to files that a start does not find, or reads wrongly.
+    private func failHalfway(_ error: StorageError) -> LogError {
+        state.withLock { $0.fail(error.passes ? StorageError(.failed, error.message) : error) }
     }
 }

@@ -19,6 +19,12 @@ extension LogLoader {
         // Of an emptied log only its epoch tells an election how far it has come. The metadata has snapshots for that.
         let isEmptied = end == state.logStartOffset && end > 0 && !facts.isAlwaysFlushed
         state.epochs.truncate(toEnd: end + (isEmptied ? 1 : 0))
+        // One that wrote nothing may have given way to more records of the epoch before it, since the last flush.
+        let (read, flushed, sound) = (LeaderEpochs(readEpochs), facts.recoveryPoint, report.firstGap ?? end)
+        for entry in before.entries where !facts.wasClean && entry.startOffset >= flushed && entry.startOffset < sound {
+            guard let found = read.epoch(for: entry.startOffset), found < entry.epoch else { continue }
+            state.epochs.truncate(toEnd: entry.startOffset)
+        }
         for entry in readEpochs where entry.epoch != state.epochs.epoch(for: entry.startOffset) {
             state.epochs.assign(entry.epoch, startOffset: entry.startOffset)
         }

@@ -330,20 +330,21 @@ package final class DirectoryLogs: Sendable {
     package func checkpointIfNeeded() throws(StorageError) {
         try checkpointing.withLock { _ throws(StorageError) in
             guard state.withLock({ $0.needsCheckpoint }) else { return }
-            do throws(StorageError) { try writeCheckpoints() } catch {
-                needCheckpoint()
-                throw error
-            }
+            try writeCheckpoints()
         }
     }
 
     func needCheckpoint() { state.withLock { $0.needsCheckpoint = true } }
 
     private func writeCheckpoints() throws(StorageError) {
-        let (entries, outdated, metadataLog, policies) = state.withLock { state in
+        let (entries, outdated, metadataLog, policies, wasNeeded) = state.withLock { state in
+            let wasNeeded = state.needsCheckpoint
             state.needsCheckpoint = false
-            return (state.entries, state.outdated, state.metadataLog, state.checkpointedPolicies)
+            return (state.entries, state.outdated, state.metadataLog, state.checkpointedPolicies, wasNeeded)
         }
+        // What was needed stays so when this fails, whoever asked.
+        var isWritten = false
+        defer { if wasNeeded, !isWritten { needCheckpoint() } }
         var recovery: [TopicPartition: Offset] = [:]
         var (starts, ends) = (recovery, recovery)
         var cleaned = Dictionary(uniqueKeysWithValues: policies.map { ($0, recovery) })
@@ -364,6 +365,7 @@ package final class DirectoryLogs: Sendable {
         try directory.write(.logStart, starts)
         try directory.write(.highWatermark, ends)
         for (policy, offsets) in cleaned { try directory.write(.cleaner(policy), offsets) }
+        isWritten = true
         state.withLock { state in
             state.outdated.subtract(outdated)
             state.recoveryPoints = recovery

@@ -91,11 +91,17 @@ package struct MetadataSnapshots: Sendable {
 
         let part = path(name + ".part")
         let file = storage.file(part)
-        try file.truncate(to: 0)
-        try file.write(writer.bytes, at: 0)
-        try file.synchronize()
-        file.close()
-        try storage.rename(part, to: path(name))
+        do throws(StorageError) {
+            try file.truncate(to: 0)
+            try file.write(writer.bytes, at: 0)
+            try file.synchronize()
+            file.close()
+            try storage.rename(part, to: path(name))
+        } catch {
+            // It has taken all the room that there was, and the next attempt has another name.
+            try? storage.remove(part)
+            throw error
+        }
         try storage.synchronizeDirectory(directory)
         return Int64(writer.bytes.readableBytes)
     }

@@ -118,8 +118,10 @@ extension Partition {
         let end = try log.truncate(to: offset, now: world.wallTime())
         tell { $0.truncated(to: end) }
         logs.truncated(log, to: end)
-        // What is appended from now on is not durable, though it may lie below the point that the checkpoint has.
-        try? logs.checkpoint()
+        // What is appended from now on is not durable, though it may lie below the point that the checkpoint has. What fails is
+        // tried again each second.
+        logs.needCheckpoint()
+        try? logs.checkpointIfNeeded()
     }
 
     /// Begins anew where the leader's log begins, if that lies behind the end of this one, or this one is empty. May block.
@@ -132,7 +134,8 @@ extension Partition {
             }
             try log.truncateFullyAndStart(at: offset, now: world.wallTime())
             tell { $0.appended(to: offset) }
-            try? logs.checkpoint()
+            logs.needCheckpoint()
+            try? logs.checkpointIfNeeded()
         }
     }
 

@@ -1,0 +1,132 @@
+import BrokerCommitLog
+import BrokerModel
+import BrokerPluginAPI
+import BrokerTestKit
+import NIOCore
+import Synchronization
+import Testing
+
+/// Has a log's old segments deleted just when a flush finds no room for its epochs.
+private final class MeddlingStorage: StorageBackend {
+    let disk = CrashStorage()
+    let victim = Mutex<PartitionLog?>(nil)
+
+    func file(_ path: String) -> any StorageFile {
+        if path.hasSuffix("checkpoint.tmp"), let log = victim.withLock({ $0 }) {
+            victim.withLock { $0 = nil }
+            _ = try? log.deleteSegments(below: log.logStartOffset)
+            disk.inject(.fail(at: 1, .noSpace))
+        }
+        return disk.file(path)
+    }
+
+    func list(_ directory: String) throws(StorageError) -> [StorageEntry] { try disk.list(directory) }
+    func rename(_ path: String, to newPath: String) throws(StorageError) { try disk.rename(path, to: newPath) }
+    func remove(_ path: String) throws(StorageError) { try disk.remove(path) }
+    func synchronizeDirectory(_ directory: String) throws(StorageError) { try disk.synchronizeDirectory(directory) }
+    func lock(_ path: String) throws(StorageError) -> any StorageLock { try disk.lock(path) }
+    func space() throws(StorageError) -> StorageSpace { try disk.space() }
+}
+
+/// An error that passes leaves nothing on the disk that the log does not know of.
+struct HalfDoneTests {
+    /// Segments at 0, 6, 12 and 18; epoch 1 begins at 8.
+    private func written(_ storage: any StorageBackend) throws -> PartitionLog {
+        let log = try open(storage)
+        for index in 0..<12 {
+            if index > 0 && index % 3 == 0 { try log.roll(now: 0) }
+            try log.append(batch(2, value: 100, tag: UInt64(index)), epoch: index < 4 ? 0 : 1)
+        }
+        try log.flush(now: 0)
+        return log
+    }
+
+    private func killed(_ log: PartitionLog, on storage: CrashStorage) throws -> PartitionLog {
+        try open(storage.reopened(), facts: LogRecoveryFacts(wasClean: false, recoveryPoint: log.recoveryPoint))
+    }
+
+    private func cut(_ log: PartitionLog, fully: Bool) throws {
+        if fully { return try log.truncateFullyAndStart(at: 40, now: 0) }
+        try log.truncate(to: 8, now: 0)
+    }
+
+    @Test(arguments: [false, true])
+    func `a cut that fails has changed nothing, or the log is offline`(fully: Bool) throws {
+        for call in 1...40 {
+            let faults: [CrashStorage.Fault] = [
+                .fail(at: call, .noSpace), .fail(at: call, .tooManyOpenFiles),
+                .failLooking(at: call, .tooManyOpenFiles), .full(from: call),
+            ]
+            for fault in faults {
+                let storage = CrashStorage()
+                let log = try written(storage)
+                let before = try log.everything().map(\.buffer)
+                storage.inject(fault)
+                var isCut = true
+                do { try cut(log, fully: fully) } catch { isCut = false }
+                let isFull = storage.isFull
+                storage.inject(nil)
+                guard log.failure == nil else {
+                    #expect(!isFull, "a full disk passes: \(fault)")
+                    _ = try killed(log, on: storage)
+                    continue
+                }
+                if !isCut {
+                    let stored = try killed(log, on: storage).everything().map(\.buffer)
+                    let served = try log.everything().map(\.buffer)
+                    #expect(stored == before && served == before, "\(fault)")
+                    try cut(log, fully: fully)
+                }
+                try log.append(batch(2, tag: 99), epoch: 0)
+                let again = try killed(log, on: storage)
+                let stored = try again.everything().map(\.buffer)
+                let served = try log.everything().map(\.buffer)
+                #expect(stored == served, "\(fault)")
+                #expect(again.leaderEpochs == log.leaderEpochs, "\(fault)")
+            }
+        }
+    }
+
+    @Test func `a cut takes the snapshots with it that a flush wrote before it failed`() throws {
+        for call in 1...25 {
+            let storage = CrashStorage()
+            let log = try open(storage)
+            try log.append(batch(1, producer: 5, producerEpoch: 0, sequence: 0))
+            try log.append(batch(1, producer: 5, producerEpoch: 0, sequence: 1))
+            try log.roll(now: 0)
+            storage.inject(.fail(at: call, .tooManyOpenFiles))
+            _ = try? log.flush(now: 0)
+            storage.inject(nil)
+            try log.truncate(to: 1, now: 0)
+            let snapshots = try storage.list("orders-0").map(\.name).filter { $0.hasSuffix(".snapshot") }
+            #expect(snapshots.isEmpty, "call \(call)")
+        }
+    }
+
+    @Test func `epochs that found no room are written later, though segments were deleted meanwhile`() throws {
+        let storage = MeddlingStorage()
+        let log = try written(storage)
+        try log.advanceLogStart(to: 6)
+        try log.append(batch(), epoch: 2)
+        try log.roll(now: 0)
+        try log.append(batch(), epoch: 3)
+        storage.victim.withLock { $0 = log }
+        try log.flush(now: 0)
+        #expect(storage.disk.hasFailed)
+        let again = try killed(log, on: storage.disk)
+        #expect(again.leaderEpochs == log.leaderEpochs)
+    }
+
+    @Test func `an epoch without records gives way to more of the one before it, also after a kill`() throws {
+        let storage = CrashStorage()
+        let log = try open(storage)
+        try log.append(batch(), epoch: 1)
+        log.assignEpoch(2)
+        try log.flush(now: 0)
+        try log.append(batch(), epoch: 1)
+        let expected = LeaderEpochs([LeaderEpochs.Entry(epoch: 1, startOffset: 0)])
+        let again = try killed(log, on: storage)
+        #expect(log.leaderEpochs == expected)
+        #expect(again.leaderEpochs == expected)
+    }
+}
