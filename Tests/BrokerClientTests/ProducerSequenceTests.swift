@@ -22,6 +22,17 @@ import Testing
         #expect(core.plan(now: 0).requests.map(\.numbers) == [[[0, 1]], [[0, 2]]])
     }
 
+    @Test func `after a long silence a batch goes alone, since the broker may have forgotten the producer`() {
+        var core = Core(.immediate())
+        core.establish()
+        let day: Int64 = 86_400_000
+        for number in 0..<3 { core.add(number, now: day) }
+        let first = core.plan(now: day).requests
+        #expect(first.map(\.numbers) == [[[0, 1]]])
+        _ = core.succeed(first[0], now: day)
+        #expect(core.plan(now: day).requests.map(\.numbers) == [[[0, 2]], [[0, 3]]])
+    }
+
     @Test func `no batch goes more than four after the oldest unsettled one, so that the broker knows that again`() {
         var core = Core(.immediate())
         core.establish()

@@ -151,6 +151,27 @@ struct TransactionTests {
         }
     }
 
+    @Test func `who has lost its membership commits no progress`() async throws {
+        try await with { _, cluster in
+            let producer = try producer(cluster)
+            try await producer.transaction { _ = try await $0.send(ProducerRecord(topic: "in", value: "1")) }
+            let consumer = consumer(cluster, group: "processors")
+            try await consumer.subscribe(["in"])
+            var records: [ConsumerRecord] = []
+            while records.isEmpty { records = try await consumer.poll() }
+            let member = try await consumer.progress(over: records).member
+            await consumer.step(.commitRefused(member, .unknownMemberId))
+            let progress = try await consumer.progress(over: records)
+            let session = try #require(producer.transactions)
+            await #expect {
+                try await session.transaction(hasOffsets: true) { _, transaction in
+                    try await consumer.commit(progress, in: transaction)
+                }
+            } throws: { ($0 as? ClientError)?.server == .unknownMemberId }
+            await consumer.close()
+        }
+    }
+
     /// Processes `in` until `count` records are through, by ever new clients if one is shut out. Every seventh try fails after sending.
     private func process(_ cluster: Cluster, _ count: Int) async throws {
         let consumer = consumer(cluster, group: "processors")

@@ -74,4 +74,23 @@ import Testing
             #expect(try await bench.admin.listGroupOffsets("g")[partition(1)]?.offset == 4)
         }
     }
+
+    @Test func `going back is committed, though a commit of more is still under way`() async throws {
+        try await GroupBroker.with(partitions: 1) { bench in
+            try await bench.fill(0..<4, partitions: 1)
+            let consumer = bench.consumer { $0.autoCommitIntervalMilliseconds = nil }
+            await consumer.assign([partition()])
+            try await poll([consumer]) { $0.count == 4 }
+            try await consumer.commit([partition(): CommittedOffset(1)])
+            bench.broker.faults.hold(.offsetCommit)
+            try await consumer.enqueueCommit()
+            try await consumer.seek(partition(), to: .offset(1))
+            try await consumer.enqueueCommit()
+            bench.broker.faults.removeAll()
+            // After those before it.
+            try await consumer.commit([:])
+            #expect(try await bench.admin.listGroupOffsets("g")[partition()]?.offset == 1)
+            await consumer.close()
+        }
+    }
 }

@@ -96,6 +96,7 @@ extension ClientError {
         switch error.reason {
         case .connectionFailed: code = .connectionFailed
         case .connectionClosed: code = .connectionClosed
+        case .closed where error.isRetired: code = .connectionClosed
         case .closed:
             self = .closed
             return

@@ -43,6 +43,10 @@ extension Consumer {
     func commit(_ progress: ConsumerProgress, in transaction: TransactionIdentity) async throws(ClientError) {
         let group = try membership()
         let groupID = group.configuration.groupID
+        // The coordinator would take it for a commit of nobody's, and let it pass.
+        if progress.member.generation < 0, group.choice != nil {
+            throw GroupMember.explained(.unknownMemberId, "commit to group '\(groupID)' in a transaction")
+        }
         let topics = Dictionary(grouping: progress.ranges.sorted { $0.key < $1.key }, by: \.key.topic)
         let request = TxnOffsetCommitRequest(
             transactionalID: transaction.transactionalID, groupID: groupID, producerID: transaction.producer.id,

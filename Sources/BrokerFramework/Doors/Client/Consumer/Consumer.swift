@@ -98,6 +98,8 @@ public actor Consumer {
         }
         withdraw([partition])
         partitions[partition]?.seek(position, generation: nextGeneration())
+        // A commit may be under way: what the group had before it is no reason to leave out the next.
+        partitions[partition]?.committed = nil
         wake()
     }
 

@@ -23,6 +23,8 @@ struct PartitionQueue<Waiter: Sendable>: Sendable {
 
     /// The broker remembers so many batches of a producer.
     private static var rememberedCount: Int { 5 }
+    /// After so long without records the broker may have forgotten the producer, and takes any number again.
+    private static var forgettingMilliseconds: Int64 { 600_000 }
 
     let partition: TopicPartition
     /// Whether the records belong to a transaction. Its epoch is the coordinator's to raise, so what would begin another one here
@@ -41,6 +43,8 @@ struct PartitionQueue<Waiter: Sendable>: Sendable {
     private var nextOrdinal = 0
     /// Whether the broker has taken a batch of this epoch.
     private var isEstablished = false
+    /// When the last record came.
+    private var lastRecordAt: Int64 = 0
     /// Set when the broker has refused the numbers.
     private var isRefused = false
     /// The ordinal of the last batch that was given up, while nothing shows whether the broker has its numbers.
@@ -72,6 +76,8 @@ struct PartitionQueue<Waiter: Sendable>: Sendable {
         _ record: ProducerRecord, timestamp: Timestamp, waiter: Waiter, reserved: Int, now: Int64, batchLimit: Int,
         nextID: inout Int
     ) -> Bool {
+        if now &- lastRecordAt >= Self.forgettingMilliseconds, isEmpty { isEstablished = false }
+        lastRecordAt = now
         var isNews = false
         let batchLimit = min(batchLimit, largestByteCount)
         if let open, open.builder.byteCount + reserved > batchLimit || open.builder.recordCount == .max { close() }

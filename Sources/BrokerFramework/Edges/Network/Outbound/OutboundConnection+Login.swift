@@ -37,7 +37,8 @@ extension OutboundConnection {
             response = try await send(SaslAuthenticateRequest(authBytes: ByteBuffer(bytes: message)))
         } catch { throw .retry(error.message) }
         guard response.errorCode == .none else { throw .reject(response.errorMessage ?? "\(response.errorCode)") }
-        if response.sessionLifetimeMs > 0 { retire(afterMilliseconds: response.sessionLifetimeMs * 8 / 10) }
+        let lifetime = response.sessionLifetimeMs
+        if lifetime > 0 { retire(afterMilliseconds: lifetime - lifetime / 5) }
         return Array(buffer: response.authBytes)
     }
 }

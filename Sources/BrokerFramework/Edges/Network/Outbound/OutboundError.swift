@@ -29,6 +29,8 @@ package struct OutboundError: Error, Sendable, CustomStringConvertible {
     package var underlying: (any Error)?
     /// Whether the machine answered that no process listens there.
     package var isRefused = false
+    /// Whether the connection has ended with its login: another one will do.
+    package var isRetired = false
 
     package init(_ reason: Reason, _ message: String, underlying: (any Error)? = nil) {
         self.reason = reason

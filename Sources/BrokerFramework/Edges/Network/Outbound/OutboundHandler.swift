@@ -118,7 +118,10 @@ final class OutboundHandler: ChannelInboundHandler {
     /// Closes the connection when all is answered.
     func retire() {
         isRetiring = true
-        if pending.isEmpty { end(OutboundError(.closed, "the login at \(address) is over")) }
+        guard pending.isEmpty else { return }
+        var error = OutboundError(.closed, "the login at \(address) is over")
+        error.isRetired = true
+        end(error)
     }
 
     func channelInactive(context: ChannelHandlerContext) {
