@@ -187,14 +187,19 @@ let plugins: [Target] =
         policies("ReplicaSelectors", ["RackAware", "Leader"], ["BrokerModel"]),
         policies("TopicPolicies", ["Limits", "Naming"]),
         .target(
-            name: "BrokerTLS", dependencies: ["BrokerPluginAPI", asn1, nioCore, nioSSL, nioTLS] + crypto,
+            name: "TLSSupport", dependencies: ["BrokerPluginAPI", nioCore, nioSSL],
+            path: "Sources/Plugins/Encryption/Support", swiftSettings: strict),
+        .target(
+            name: "BrokerTLS", dependencies: ["BrokerPluginAPI", "TLSSupport", asn1, nioCore, nioSSL, nioTLS] + crypto,
             path: "Sources/Plugins/Encryption/TLS", exclude: ["README.md"], swiftSettings: strict),
         .target(
             name: "SASLPlain", dependencies: ["BrokerPluginAPI"], path: "Sources/Plugins/SASLMechanisms/Plain",
             exclude: ["README.md"], swiftSettings: strict),
         .target(
             name: "SASLOAuthBearer",
-            dependencies: ["BrokerModel", "BrokerPluginAPI", jwt, logging, nioCore, nioHTTP1, nioPosix, nioSSL],
+            dependencies: [
+                "BrokerModel", "BrokerPluginAPI", "TLSSupport", jwt, logging, nioCore, nioHTTP1, nioPosix, nioSSL,
+            ],
             path: "Sources/Plugins/SASLMechanisms/OAuthBearer", exclude: ["README.md"], swiftSettings: strict),
         .target(
             name: "SASLScram", dependencies: ["BrokerPluginAPI"] + crypto, path: "Sources/Plugins/SASLMechanisms/Scram",

@@ -303,3 +303,30 @@ def test_who_is_removed_is_out_when_the_login_is_over(start_broker, authority):
             return errors and "SaslAuthenticationException" in errors[-1]
 
         until(refused, 20, 0.1, f"a refusal; {errors}")
+
+
+def test_the_own_producer_goes_on_when_its_login_is_over(start_broker, authority, tmp_path):
+    broker = guarded(start_broker, authority, **{"connections.max.reauth.ms": "1000"})
+    name, door = create_topic(broker, "t"), Door(broker, "SASL_PLAINTEXT", mechanism="PLAIN")
+    command = [broker.executable, "produce", name, "-b", door.address, "--command-config", door.file(tmp_path)]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE) as producer:
+        producer.stdin.write(b"before\n")
+        producer.stdin.flush()
+        time.sleep(2)
+        _, errors = producer.communicate(b"after\n", timeout=20)
+    assert producer.returncode == 0, errors
+    assert CommandLine(broker.executable, broker).ask("consume", name, "--exit") == b"before\nafter\n"
+
+
+def test_a_login_may_be_good_for_as_long_as_can_be_said(start_broker, authority, tmp_path):
+    broker = guarded(start_broker, authority, **{"connections.max.reauth.ms": str(2**63 - 1)})
+    door = Door(broker, "SASL_PLAINTEXT", mechanism="PLAIN")
+    CommandLine(broker.executable, door).ask("topics", "list", "--command-config", door.file(tmp_path))
+
+
+def test_a_certificate_for_an_address_is_none_for_a_name_that_leads_there(start_broker, authority, tmp_path):
+    broker = guarded(start_broker, authority, **{
+        "ssl.keystore.location": authority.issue("address", "/CN=stranger", "IP:127.0.0.1")})
+    door = Door(broker, "SASL_SSL", authority, "PLAIN")
+    assert "another name" in CommandLine(broker.executable, door).fails(
+        "topics", "list", "--timeout", "3", "--command-config", door.file(tmp_path))

@@ -35,6 +35,7 @@ def issuer():
             pass
 
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Quiet)
+    found.handler = Quiet
     found.authority, tls = Authority(directory), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(found.authority.issue("provider", "/CN=localhost"))
     server.socket = tls.wrap_socket(server.socket, server_side=True)
@@ -155,3 +156,25 @@ def test_without_an_issuer_the_broker_does_not_start(start_broker, issuer):
         start_broker({"listeners": "SASL_PLAINTEXT://127.0.0.1:0", "sasl.enabled.mechanisms": "OAUTHBEARER",
                       "sasl.mechanism.inter.broker.protocol": "PLAIN",
                       "sasl.oauthbearer.jwks.endpoint.url": f"file://{issuer.keys}"})
+
+
+def test_keys_are_not_taken_from_who_has_only_a_certificate_for_its_address(start_broker, issuer):
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), issuer.handler)
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(issuer.authority.issue("stranger", "/CN=stranger", "IP:127.0.0.1"))
+    server.socket = tls.wrap_socket(server.socket, server_side=True)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    try:
+        broker = start_broker({
+            "listeners": "PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0", "inter.broker.listener.name": "PLAINTEXT",
+            "sasl.enabled.mechanisms": "OAUTHBEARER",
+            "sasl.oauthbearer.jwks.endpoint.url": f"https://localhost:{server.server_port}/keys.json",
+            "sasl.oauthbearer.jwks.endpoint.ca.location": str(issuer.authority.certificate),
+            "sasl.oauthbearer.expected.issuer": issuer.name, "sasl.oauthbearer.expected.audience": "broker"})
+        errors, door = [], Door(broker, "SASL_PLAINTEXT")
+        admin = AdminClient({"bootstrap.servers": door.address, "error_cb": errors.append,
+                             **settings("confluent-kafka", issuer.token("alice"))})
+        until(lambda: admin.poll(0.05) or errors, 5, what="a refusal")
+        until(lambda: "another name" in broker.log(100), 5, what="the reason in the log")
+    finally:
+        server.shutdown()

@@ -114,6 +114,7 @@ struct LayeringTests {
         // Help that several plug-ins of a kind share is no plug-in.
         let shared: Set<String> = [
             "Codecs/All", "Codecs/Support", "StorageBackends/CFile", "Partitioners/Support", "CleanupPolicies/Support",
+            "Encryption/Support",
         ]
         var count = 0
         for kind in try manager.contentsOfDirectory(atPath: plugins.path) {

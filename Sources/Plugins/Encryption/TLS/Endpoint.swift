@@ -2,6 +2,7 @@ import BrokerPluginAPI
 import NIOCore
 import NIOSSL
 import NIOTLS
+import TLSSupport
 
 /// One side's keys, certificates and rules, ready for connections.
 struct Endpoint: TLSEndpoint {
@@ -36,7 +37,11 @@ struct Endpoint: TLSEndpoint {
         guard isServer else {
             // An address is no name that a server can be asked for; it is looked for in the certificate all the same.
             let isAddress = host.map { (try? SocketAddress(ipAddress: $0, port: 0)) != nil } ?? true
-            try pipeline.addHandler(try NIOSSLClientHandler(context: context, serverHostname: isAddress ? nil : host))
+            let name = isAddress ? nil : host
+            try pipeline.addHandler(
+                settings.checksHost
+                    ? NIOSSLClientHandler.insisting(on: name, context)
+                    : NIOSSLClientHandler(context: context, serverHostname: name))
             return try pipeline.addHandler(HandshakeProblem())
         }
         let note = RequestedHost()

@@ -3,6 +3,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
+import TLSSupport
 
 #if canImport(FoundationEssentials)
     import FoundationEssentials
@@ -50,7 +51,7 @@ final class Download: ChannelInboundHandler {
         let bootstrap = ClientBootstrap(group: loop).connectTimeout(timeout).channelInitializer { channel in
             channel.eventLoop.makeCompletedFuture {
                 let pipeline = channel.pipeline.syncOperations
-                if let tls { try pipeline.addHandler(NIOSSLClientHandler(context: tls, serverHostname: name)) }
+                if let tls { try pipeline.addHandler(NIOSSLClientHandler.insisting(on: name, tls)) }
                 try pipeline.addHTTPClientHandlers()
                 try pipeline.addHandler(Download(head, answer))
             }

@@ -1,0 +1,30 @@
+internal import BrokerPluginAPI
+internal import NIOCore
+package import NIOSSL
+
+extension NIOSSLClientHandler {
+    /// One that checks the server's name, if it is asked for by one. SwiftNIO is content with a certificate for the address that
+    /// the name has led to, which whoever forges the answer of DNS has for its own.
+    package static func insisting(on host: String?, _ context: NIOSSLContext) throws -> NIOSSLClientHandler {
+        guard let host else { return try NIOSSLClientHandler(context: context, serverHostname: nil) }
+        return try _makeSSLClientHandler(context: context, serverHostname: host) { certificate, channel in
+            let names = certificate._subjectAlternativeNames()
+            let isNamed = names.contains {
+                $0.nameType == .dnsName && isCovered(host, by: String(decoding: $0.contents, as: UTF8.self))
+            }
+            // Without an address in it, it has got this far by its name.
+            if isNamed || !names.contains(where: { $0.nameType == .ipAddress }) {
+                return channel.eventLoop.makeSucceededVoidFuture()
+            }
+            return channel.eventLoop.makeFailedFuture(
+                PluginError.reject("its certificate is for another name than \(host)"))
+        }
+    }
+}
+
+/// A star stands for one whole label (RFC 9525, section 6.3).
+private func isCovered(_ host: String, by name: String) -> Bool {
+    let own: [Substring] = host.lowercased().split(separator: ".")
+    let theirs: [Substring] = name.lowercased().split(separator: ".")
+    return theirs.first == "*" ? own.count > 1 && own.dropFirst() == theirs.dropFirst() : own == theirs
+}
