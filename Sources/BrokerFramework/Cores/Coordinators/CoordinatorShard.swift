@@ -123,12 +123,9 @@ package struct TransactionEnd: Hashable, Sendable {
 package enum CoordinatorPartitioning {
     /// The partition of `key` among `count`: Java's hash of the string, as every Kafka broker computes it.
     package static func partition(of key: String, count: Int) -> PartitionIndex {
-        let hash = key.utf8.allSatisfy { $0 < 0x80 } ? hash(key.utf8) : hash(key.utf16)
+        var hash: Int32 = 0
+        for unit in key.utf16 { hash = hash &* 31 &+ Int32(unit) }
         guard count > 0, hash != .min else { return 0 }
         return abs(hash) % Int32(clamping: count)
-    }
-
-    private static func hash(_ units: some Sequence<some UnsignedInteger>) -> Int32 {
-        units.reduce(0) { $0 &* 31 &+ Int32(truncatingIfNeeded: $1) }
     }
 }
