@@ -60,12 +60,14 @@ struct DrainCommand: AsyncParsableCommand {
     private func remainder(after moving: Set<TopicPartition>, _ desk: ReassignmentDesk) async throws -> Set<
         TopicPartition
     > {
-        try await desk.waitForTheEnd(of: moving, patience: .seconds(connection.timeout))
-        // Brokers hear of the end a little later than the controller.
-        let end = ContinuousClock.now + .seconds(connection.timeout)
+        // Brokers hear of a move's beginning, and of its end, a little later than the controller.
+        var deadline: ContinuousClock.Instant?
         while true {
+            try await desk.waitForTheEnd(of: moving, patience: .seconds(connection.timeout))
             let held = try await desk.findPartitions { $0.replicas.contains(node) }
             guard let stayed = held.intersection(moving).min() else { return held }
+            let end = deadline ?? ContinuousClock.now + .seconds(connection.timeout)
+            deadline = end
             guard ContinuousClock.now < end else {
                 throw CommandFailure(
                     "\(stayed) is still on node \(node).", advice: "Its move may have been cancelled: drain again.")
