@@ -56,7 +56,7 @@ clients() {
 }
 
 # Real clients against the broker.
-interop() { clients -n 3 -m 'not alone'; }
+interop() { clients -n 2 -m 'not alone'; }
 
 # Those of them that need the machine for themselves.
 alone() { clients -m alone; }
