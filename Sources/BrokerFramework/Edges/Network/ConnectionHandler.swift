@@ -237,7 +237,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     private static let turn: Int64 = 2_000_000
 
     private func handleFrames() {
-        guard !isHandlingFrames, let bound, peer != nil || login != nil else { return }
+        guard !isHandlingFrames, let context, let bound, peer != nil || login != nil else { return }
         var (handled, begun) = (0, Int64(0))
         isHandlingFrames = true
         defer {
@@ -250,11 +250,11 @@ final class ConnectionHandler: ChannelInboundHandler {
                 return
             case .badLength:
                 isClosing = true
-                context?.close(promise: nil)
+                context.close(promise: nil)
                 return
             case .frame(let frame):
                 halfRead.completed()
-                if login != nil, let context, takeLogin(frame, context, bound) { continue }
+                if login != nil, takeLogin(frame, context, bound) { continue }
                 budget.take(frame.readableBytes)
                 let number = replies.open(byteCount: frame.readableBytes)
                 guard let peer = peer ?? login?.guest else { return }
