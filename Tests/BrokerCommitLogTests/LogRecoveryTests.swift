@@ -214,6 +214,39 @@ struct LogRecoveryTests {
         #expect(try disk.file(path(4, .log, ".stray")).size() == (kept == [0] ? size : 0))
     }
 
+    @Test
+    func
+        `where each append waits for its flush, no power cut leaves a later segment without the end of the one before`()
+        throws
+    {
+        let configuration = smallSegments { $0.flushMessages = 1 }
+        let log = try open(storage, configuration)
+        try log.append(batch(2, value: 100))
+        try log.flush(now: 0)
+        while try log.segments().count < 3 { try log.append(batch(2, value: 100)) }
+        for seed in 0..<50 as Range<UInt64> {
+            let found = try offsets(try open(storage.crash(seed: seed), configuration))
+            #expect(found == found.indices.map { Offset(2 * $0) })
+        }
+    }
+
+    @Test func `where each append waits for its flush, only a full segment is sealed before that`() throws {
+        let log = try open(storage, smallSegments { ($0.flushMessages, $0.segmentMilliseconds) = (1, 1) })
+        for time in 0..<5 as Range<Int64> { try log.append(batch(timestamp: Timestamp(time * 1000))) }
+        #expect(try log.segments().count == 1)
+        try log.flush(now: 0)
+        try log.append(batch(timestamp: 9000))
+        #expect(try log.segments().count == 2)
+    }
+
+    @Test func `an election is told where a log's uncommitted records begin, however many leaders wrote them`() throws {
+        let log = try open(storage, LogConfiguration())
+        for epoch in 1...20 as ClosedRange<LeaderEpoch> { try log.append(batch(2), epoch: epoch) }
+        log.highWatermark = 2
+        let ends = log.ends(upTo: 40)
+        #expect(ends.count == 9 && ends.last == LogEnd(epoch: 1, offset: 2))
+    }
+
     @Test func `S: so are changes of the metadata that shared a flush with it`() throws {
         let log = try open(storage, LogConfiguration())
         for index in 0..<3 { try log.append(batch(2, value: 1000, tag: UInt64(index))) }

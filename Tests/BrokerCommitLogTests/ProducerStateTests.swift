@@ -296,4 +296,17 @@ struct ProducerStateTests {
         #expect(kept.count == 50_001)
         #expect(Array(kept.prefix(2)) == [0, 50_000])
     }
+
+    @Test func `where half of the producers are not idle, not each new one has all of them sorted`() throws {
+        let log = try open(MemoryStorageBackend(), smallSegments { $0.segmentBytes = 1 << 30 })
+        var bytes = ByteBuffer()
+        for id in Int64(0)..<100_010 {
+            bytes.writeImmutableBuffer(
+                batch(
+                    offset: id, producer: id, producerEpoch: 0, sequence: 0,
+                    attributes: id < 49_999 ? .transactional : []))
+        }
+        _ = try log.appendReplicated(bytes, now: 0)
+        #expect(log.activeProducers.count == 100_009)
+    }
 }

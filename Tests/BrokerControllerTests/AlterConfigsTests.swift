@@ -53,6 +53,18 @@ struct AlterConfigsTests {
         #expect(cluster.controller.image.config(of: topic)["cleanup.policy"] == "compact", "no item twice")
     }
 
+    @Test func `one request has only so much of long configs judged anew`() throws {
+        var cluster = try cluster()
+        let (names, long) = (
+            (0..<36).map { "long\($0)" }, "delete" + String(repeating: " ", count: 30_000) + ",compact"
+        )
+        for name in names { _ = try cluster.create(.automatic(name, configs: [("cleanup.policy", long)])) }
+        let request = IncrementalAlterConfigsRequest(
+            resources: names.map { resource(.topic, $0, (.set, "segment.ms", "7")) } + [resource(.topic, "t")])
+        let codes = cluster.controller.alterConfigs(request) { _ in nil }.reply.responses.map(\.errorCode)
+        #expect(codes.first == ErrorCode.none && codes.last == .policyViolation)
+    }
+
     @Test func `only what differs is written`() throws {
         var cluster = try cluster()
         let request = IncrementalAlterConfigsRequest(resources: [

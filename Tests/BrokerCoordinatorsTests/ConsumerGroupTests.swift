@@ -55,6 +55,17 @@ import Testing
         #expect(greedy.owned.count == 200)
     }
 
+    @Test func `a group whose epochs are used up does not end the broker`() throws {
+        let bench = GroupBench()
+        var value = ConsumerGroupMetadataValue()
+        value.epoch = .max
+        bench.entries = [.record(.consumerGroupMetadata(.init(groupID: "g"), value))]
+        try bench.crash()
+        var consumer = BenchConsumer(id: "a")
+        bench.heartbeat(&consumer, topics)
+        #expect(group(bench)?.epoch == .max && group(bench)?.members.count == 1)
+    }
+
     @Test func `names that no topic can have are not kept as a subscription`() {
         let bench = GroupBench()
         var consumer = BenchConsumer(

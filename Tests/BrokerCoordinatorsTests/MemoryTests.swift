@@ -70,6 +70,26 @@ struct MemoryTests {
         #expect((0..<100).allSatisfy { transact("small\($0)", 10) })
     }
 
+    @Test func `idle ids do not stop a large transaction, time and again`() throws {
+        let bench = TransactionBench(room: 6_000_000, takenByOthers: 5_900_000)
+        for _ in 0..<3 {
+            let producer = try #require(bench.producer(bench.begin("large")))
+            #expect(bench.code(bench.add(Array(0..<500), producer, to: "large")) == .concurrentTransactions)
+            #expect(bench.code(bench.add(Array(0..<300), producer, to: "large")) == ErrorCode.none)
+            bench.end(producer, of: "large")
+            bench.deliver()
+        }
+    }
+
+    @Test func `a group with offsets gets its consumer back on a full broker`() {
+        let bench = GroupBench(room: 100_000)
+        _ = bench.commit("g", 1)
+        #expect(fill(bench) < 100)
+        let protocols = [("range", String(repeating: "t", count: 17_000))]
+        #expect(bench.joined(bench.join("new", protocols: protocols))?.errorCode == .groupMaxSizeReached)
+        #expect(bench.joined(bench.join("g", protocols: protocols))?.errorCode == .memberIdRequired)
+    }
+
     @Test func `transactional ids that are there go on when no new one is let in, until they expire`() throws {
         let bench = TransactionBench(room: 10_000)
         let count = (0..<1_000).prefix { bench.producer(bench.begin("id\($0)")) != nil }.count

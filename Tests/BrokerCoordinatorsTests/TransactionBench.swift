@@ -22,11 +22,11 @@ final class TransactionBench {
     private var nextCall: UInt64 = 1
     private var nextProducer: ProducerID = 1_000
 
-    init(room: Int = .max, _ change: (inout TransactionShard.Settings) -> Void = { _ in }) {
+    init(room: Int = .max, takenByOthers: Int = 0, _ change: (inout TransactionShard.Settings) -> Void = { _ in }) {
         var settings = TransactionShard.Settings()
         change(&settings)
         self.settings = settings
-        shard = TransactionShard(settings: settings, memory: MemoryShare(limit: room))
+        shard = TransactionShard(settings: settings, memory: MemoryShare(limit: room) { own, _ in own + takenByOthers })
         shard.loaded(at: now)
     }
 

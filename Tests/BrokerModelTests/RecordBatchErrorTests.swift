@@ -15,18 +15,24 @@ import Testing
         return builder.build()
     }
 
-    /// Throws what the summary says of a batch that counts `count` records in `payload`.
-    @Test(arguments: [("x", 1_000, true), ("é", 300, true), ("é", 400, false)])
-    func `long names of headers that are not ASCII take a bounded part of a batch`(
-        letter: String, count: Int, isTaken: Bool
-    ) throws {
+    @Test(arguments: [("x", 100_000, true), ("é", 1_024, true), ("é", 1_025, false), ("é ", 30_000, true)])
+    func `a header's name has no endless word that is not ASCII`(letter: String, count: Int, isTaken: Bool) throws {
         var builder = RecordBatchBuilder()
-        let header = Record.Header(key: String(repeating: letter, count: 200 / letter.utf8.count), value: nil)
-        for _ in 0..<count { builder.append(timestamp: 0, key: nil, value: nil, headers: [header]) }
+        let header = Record.Header(key: String(repeating: letter, count: count), value: nil)
+        builder.append(timestamp: 0, key: nil, value: nil, headers: [header])
         let batch = try RecordBatch(builder.build())
         #expect(((try? batch.summarize(payload: batch.payload)) != nil) == isTaken)
     }
 
+    @Test func `of a header's name that is not UTF-8 the ASCII letters stay`() throws {
+        let header = RecordBatchHeader(
+            baseOffset: 0, batchLength: 0, lastOffsetDelta: 0, baseTimestamp: 0, maxTimestamp: 0, recordCount: 1)
+        let payload = ByteBuffer(bytes: [22, 0, 0, 0, 1, 1, 2, 6, 0x61, 0xE9, 0x62, 1])
+        var records = try RecordBatch(RecordBatchBuilder.assemble(header: header, payload: payload)).records
+        #expect(try records.next()?.headers.map(\.key) == ["a\u{FFFD}b"])
+    }
+
+    /// Throws what the summary says of a batch that counts `count` records in `payload`.
     private func summarize(_ payload: [UInt8], count: Int32 = 1, baseTimestamp: Timestamp = 0) throws {
         let header = RecordBatchHeader(
             baseOffset: 0, batchLength: 0, lastOffsetDelta: max(0, count - 1), baseTimestamp: baseTimestamp,

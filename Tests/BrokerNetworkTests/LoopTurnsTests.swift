@@ -17,7 +17,7 @@ struct LoopTurnsTests {
         let end = loop.makePromise(of: Void.self)
         let atOnce = try await loop.submit { () -> Int64 in
             // Each takes a tenth of a second.
-            func now() -> Int64 { done.count.load(ordering: .relaxed) * 100_000_000 }
+            @Sendable func now() -> Int64 { done.count.load(ordering: .relaxed) * 100_000_000 }
             for _ in 0..<10 {
                 turns.runUnlessCrowded(now: now) {
                     if done.count.wrappingAdd(1, ordering: .relaxed).newValue == 10 { end.succeed() }
@@ -26,6 +26,23 @@ struct LoopTurnsTests {
             return done.count.load(ordering: .relaxed)
         }.get()
         #expect(atOnce == 3)
+        try await end.futureResult.get()
+    }
+
+    @Test func `nobody overtakes those who found the loop crowded`() async throws {
+        let loop = MultiThreadedEventLoopGroup.singleton.next()
+        let (turns, done) = (LoopTurns(loop), Progress())
+        let end = loop.makePromise(of: Void.self)
+        // Twenty clients, each back with its next request as soon as the last is done, which takes a tenth of a second.
+        @Sendable func ask(_ number: Int64) {
+            turns.runUnlessCrowded(now: { done.count.load(ordering: .relaxed) * 100_000_000 }) {
+                let count = done.count.wrappingAdd(1, ordering: .relaxed).oldValue
+                #expect(count == number)
+                if number + 20 < 100 { loop.execute { ask(number + 20) } }
+                if count == 99 { end.succeed() }
+            }
+        }
+        loop.execute { for number in 0..<20 { ask(Int64(number)) } }
         try await end.futureResult.get()
     }
 }

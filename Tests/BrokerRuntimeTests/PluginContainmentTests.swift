@@ -75,6 +75,26 @@ import Testing
         #expect(answer(use) { () throws(PluginError) in 1 } == nil)
     }
 
+    @Test func `a call during which the whole process stood still is not held against the plug-in`() {
+        let containment = containment()
+        containment.watch(Timers(now: time.world.monotonicNanoseconds, schedule: { _, _ in Timers.Timer {} }))
+        let use = containment.use(.partitioner, "p", topic: "t")
+        _ = use.call { () throws(Never) in time.advance(1_300) }
+        #expect(answer(use) { () throws(PluginError) in 1 } == 1)
+    }
+
+    @Test func `a client cannot make a plug-in look slow by handing it much`() {
+        let containment = containment()
+        let use = containment.use(.partitioner, "p", topic: "t")
+        for _ in 0..<10 {
+            _ = use.call(for: 100 << 20) { () throws(Never) in
+                time.advance(2_000)
+                containment.lookForStalls()
+            }
+        }
+        #expect(answer(use) { () throws(PluginError) in 1 } == 1)
+    }
+
     @Test func `a call that does not come back turns the plug-in off while it is still under way`() {
         let containment = containment()
         let use = containment.use(.partitioner, "p", topic: "t")

@@ -16,6 +16,26 @@ struct UntrustedTests {
         #expect(try !isTaken([row + mark]))
     }
 
+    @Test(arguments: [
+        ("name", 1, 4_000, true), ("é", 1, 500, true), ("é", 1, 1_100, false), ("é", 1_100, 0, false),
+        ("n", 300, 200, false),
+    ])
+    func `who is in a hurry takes little that is slow to look up`(
+        letter: String, length: Int, partitionCount: Int32, isTaken: Bool
+    ) throws {
+        let topic = OffsetFetchRequest.OffsetFetchRequestTopic(
+            name: String(repeating: letter, count: length), partitionIndexes: Array(0..<partitionCount))
+        let bytes = try OffsetFetchRequest(groupID: "g", topics: [topic]).encode(version: 5)
+        func decode(isHurried: Bool) -> Bool {
+            var bytes = bytes
+            return
+                (try? OffsetFetchRequest.decode(consuming: &bytes, version: 5, isUntrusted: true, isHurried: isHurried))
+                != nil
+        }
+        #expect(decode(isHurried: false))
+        #expect(decode(isHurried: true) == isTaken)
+    }
+
     @Test func `a client names half a million things at most`() throws {
         #expect(try !isTaken(Array(repeating: "name", count: 500_001)))
     }

@@ -185,16 +185,18 @@ def test_a_start_on_a_full_disk_has_room_to_say_something_of_each_partition(star
         assert wire.call(DELETE_TOPICS, 4, names=names).topics[0].error == 0
 
 
-def test_a_broker_comes_back_several_times_on_the_same_full_disk(start_broker, small_disk):
+def test_a_broker_comes_back_time_and_again_on_the_same_full_disk(start_broker, small_disk):
     broker = start_broker({"log.segment.bytes": str(2 * MIB)}, directory=small_disk)
     name = create_topic(broker, segment_bytes=2 * MIB)
     until(lambda: os.path.exists(os.path.join(small_disk, "room-for-a-start")), 10, 0.1, "the reserve")
-    for end in (broker.kill, broker.stop, broker.kill, broker.stop):
+    for turn, end in enumerate((broker.kill, broker.stop) * 6):
         with broker.connect() as wire:
             for size in (MIB // 2, 50_000, 1000, 1):
                 while produce(wire, name, batch([Record(bytes(size))])).error == 0:
                     pass
-        fill(os.path.join(small_disk, "ballast"))
+        # Clients take all that they get; so do other programs, but each time that they do it costs a part of the reserve.
+        if turn < 4:
+            fill(os.path.join(small_disk, "ballast"))
         end()
         broker.start()
     with broker.connect() as wire:

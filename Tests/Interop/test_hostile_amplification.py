@@ -142,6 +142,27 @@ def test_large_answers_that_nobody_takes(victim, request):
             wire.close()
 
 
+def test_who_does_not_take_a_large_answer_makes_room_for_one_who_does(start_broker):
+    broker = start_broker({"queued.max.request.bytes": str(40 * MIB)})
+    asked = {"resources": [{"type": 32, "name": f"{number}"} for number in range(5_000)], "documentation": True}
+    idle = [broker.connect() for _ in range(5)]
+    for wire in idle:
+        wire.write(framed(request_bytes(DESCRIBE_CONFIGS, 4, 1, asked)))
+    until(lambda: len(select.select([wire.socket for wire in idle], [], [], 0)[0]) == len(idle), 30, what="their answers")
+    later = time.monotonic() + 0.3
+    until(lambda: time.monotonic() > later, what="the time in which who reads has read")
+    with broker.connect(timeout=60) as wire:
+        wire.write(framed(request_bytes(DESCRIBE_CONFIGS, 4, 1, asked)))
+        left = int.from_bytes(wire.socket.recv(4, socket.MSG_WAITALL), "big")
+        assert left > 8 * MIB
+        while left:
+            piece = wire.socket.recv(MIB)
+            assert piece, "it was closed"
+            left -= len(piece)
+    for wire in idle:
+        wire.close()
+
+
 def test_a_member_that_knows_half_a_million_protocols(victim, request):
     protocols = [{"name": f"{number:x}", "metadata": b""} for number in range(500_000)]
     frame = framed(request_bytes(JOIN_GROUP, 3, 1, {

@@ -55,6 +55,12 @@ def test_what_comes_after_clients_choose_again_does_not_overtake_what_came_befor
         assert produce(wire, name, batch([Record(b"new", b"k")])).base_offset == 100_000
 
 
+def test_a_batch_whose_parts_might_become_too_large_to_be_read_is_refused(broker):
+    name = create_topic(broker, **ROUTED)
+    with broker.connect(timeout=60) as wire:
+        assert [produce(wire, name, batch([Record(bytes(size << 20), b"k")], codec=1)).error for size in (23, 25)] == [0, 10]
+
+
 @pytest.mark.parametrize("client", ALL, ids=named)
 def test_clients_send_where_they_like(executable, broker, client):
     name = create_topic(broker, partitions=PARTITIONS, **ROUTED)

@@ -1,6 +1,10 @@
 """Three nodes that let in nobody who does not log in, each other included."""
+import base64
+import hashlib
+import hmac
 import shutil
 import ssl
+import time
 
 import pytest
 
@@ -8,9 +12,10 @@ from broker import free_port, until
 from certificates import Authority
 from clients import Confluent, Message
 from command_line import CommandLine
-from messages import METADATA
+from messages import API_VERSIONS, CREATE_TOPICS, METADATA
 from test_cluster import Everyone, Node, start_together
 from test_security_hostile import AUTHENTICATE, HANDSHAKE
+from wire import Closed, Connection
 
 LOGIN = ("org.apache.kafka.common.security.plain.PlainLoginModule required username=\"node\" password=\"between us\" "
          "user_node=\"between us\" user_alice=\"secret\";")
@@ -43,22 +48,72 @@ def authority():
     shutil.rmtree(found.directory)
 
 
-def test_nodes_log_in_by_scram_before_anybody_leads(executable, authority):
+@pytest.fixture
+def scram_nodes(executable, authority):
+    """The nodes, and the ports of their controllers."""
     login = 'ScramLoginModule required username="node" password="between us";'
     template = PROPERTIES.replace("PLAIN", "SCRAM-SHA-512").replace(".plain.", ".scram-sha-512.").format(
         login=login, identity=authority.issue("node", "/CN=node"), authority=authority.certificate)
-    controllers = {node: f"127.0.0.1:{free_port()}" for node in (1, 2, 3)}
-    user = ["--add-scram", "SCRAM-SHA-512=[name=node,password=between us]"]
-    nodes = [Node(executable, node, controllers, template=template, options=user) for node in controllers]
+    ports = {node: free_port() for node in (1, 2, 3)}
+    controllers = {node: f"127.0.0.1:{port}" for node, port in ports.items()}
+    users = [word for user in ("node,password=between us", "alice,password=old")
+             for word in ("--add-scram", f"SCRAM-SHA-512=[name={user}]")]
+    nodes = [Node(executable, node, controllers, template=template, options=users) for node in controllers]
     try:
         start_together(nodes)
-        # What is committed nobody knows then either.
-        for node in nodes:
-            node.kill()
-        start_together(nodes)
+        yield nodes, ports
     finally:
         for node in nodes:
             node.discard()
+
+
+def test_nodes_log_in_by_scram_before_anybody_leads(scram_nodes):
+    nodes, _ = scram_nodes
+    # What is committed nobody knows then either.
+    for node in nodes:
+        node.kill()
+    start_together(nodes)
+
+
+def log_in_by_scram(port, authority, user, password):
+    """RFC 5802."""
+    wire = Connection("127.0.0.1", port, 15)
+    wire.socket = ssl.create_default_context(cafile=authority.certificate).wrap_socket(wire.socket, server_hostname="127.0.0.1")
+    wire.call(HANDSHAKE, 1, mechanism="SCRAM-SHA-512")
+    first = f"n={user},r=nonce"
+    challenge = bytes(wire.call(AUTHENTICATE, 1, auth=f"n,,{first}".encode()).auth).decode()
+    told = dict(part.split("=", 1) for part in challenge.split(","))
+    salted = hashlib.pbkdf2_hmac("sha512", password.encode(), base64.b64decode(told["s"]), int(told["i"]))
+    key, last = hmac.digest(salted, b"Client Key", "sha512"), f"c=biws,r={told['r']}"
+    signature = hmac.digest(hashlib.sha512(key).digest(), f"{first},{challenge},{last}".encode(), "sha512")
+    proof = base64.b64encode(bytes(a ^ b for a, b in zip(key, signature))).decode()
+    assert wire.call(AUTHENTICATE, 1, auth=f"{last},p={proof}".encode()).error == 0
+    return wire
+
+
+def test_a_login_by_a_password_that_was_revoked_ends_when_the_node_hears_of_that(scram_nodes, authority, tmp_path):
+    (*others, late), ports = scram_nodes
+    late.stop()
+    file = tmp_path / "node.properties"
+    file.write_text(f"security.protocol=SASL_SSL\nssl.truststore.location={authority.certificate}\nsasl.mechanism=SCRAM-SHA-512\n"
+                    'sasl.jaas.config=ScramLoginModule required username="node" password="between us";\n')
+    CommandLine(late.executable, others[0]).ask("users", "remove", "alice", "--command-config", file)
+    for node in others:
+        node.kill()
+    late.launch()
+
+    def early():
+        try:
+            return log_in_by_scram(ports[3], authority, "alice", "old")
+        except ConnectionRefusedError:
+            return None
+
+    with until(early, 30, what="the controllers' listener") as wire:
+        assert wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "partitions": 1, "replication": 1}]).topics[0].error == 41
+        start_together(others)
+        late.ready_line(time.monotonic() + 30)
+        with pytest.raises((Closed, OSError)):
+            wire.call(API_VERSIONS, 0)
 
 
 @pytest.fixture

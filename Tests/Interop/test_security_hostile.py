@@ -11,6 +11,7 @@ import pytest
 
 from broker import free_port, until
 from certificates import Authority, openssl
+from command_line import CommandLine
 from groups import commit, delete, delete_offset
 from messages import *  # noqa: F403 — the names of the APIs
 from records import Record, batch
@@ -81,6 +82,14 @@ def test_another_spelling_of_a_name_gives_no_other_rights(secure):
         assert produce(alice, name).error == REFUSED and fetch(alice, name).error == REFUSED
     with pytest.raises(Closed):
         login(broker, kelvin + "arl", "Karl").call(API_VERSIONS, 0)
+
+
+def test_another_spelling_of_a_name_takes_no_user_s_place(secure):
+    broker = secure()
+    cli = CommandLine(broker.executable, broker)
+    cli.ask("users", "set", "Kate", input=b"her own\n")
+    assert "composed" in cli.fails("users", "remove", "\u212aate")
+    assert "Kate" in str(cli.rows("users", "list"))
 
 
 def test_nothing_is_written_behind_a_login_that_is_over_or_a_renewal_that_fails(secure):

@@ -16,6 +16,8 @@ extension Controller {
         let alterations = request.alterations
         let named = Dictionary(grouping: alterations) { Self.resource(of: $0) }.mapValues(\.count)
         var records: [MetadataRecord] = []
+        // All that a resource sets is judged anew, however little of it changes.
+        var room = 1 << 20
         let errors = alterations.map { alteration -> KafkaError? in
             do throws(KafkaError) {
                 let resource = Self.resource(of: alteration)
@@ -27,6 +29,10 @@ extension Controller {
                 if let refusal = refusal(resource) { throw refusal }
                 try check(resource)
                 let base = Request.replacesAll ? fixed(of: resource) : image.config(of: resource)
+                guard room > 0 else {
+                    throw KafkaError(.policyViolation, "These have very long configs: change fewer of them at a time.")
+                }
+                room -= base.values.reduce(0) { $0 + max(0, $1.utf8.count - 256) }
                 let next = try next(of: resource, from: base, changes)
                 let change = try change(resource, to: next)
                 if let judge, resource.kind == .topic, let topic = image.topics[resource.name],

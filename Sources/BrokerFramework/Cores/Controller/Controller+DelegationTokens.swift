@@ -31,8 +31,9 @@ extension Controller {
             throw KafkaError(.delegationTokenAuthorizationFailed, "Not authorized.")
         }
         let renewers = request.renewers.map { "\($0.principalType):\($0.principalName)" }
-        guard (renewers + [owner]).reduce(0, { $0 + $1.utf8.count }) <= 4096 else {
-            throw KafkaError(.invalidRequest, "Owner and renewers may have 4096 bytes together: every node keeps them.")
+        guard renewers.count <= 16, (renewers + [owner]).reduce(0, { $0 + $1.utf8.count }) <= 4096 else {
+            throw KafkaError(
+                .invalidRequest, "There can be 16 renewers, of 4096 bytes with the owner: every node keeps them.")
         }
         for principal in renewers + [owner] {
             guard PrincipalName.parts(of: principal).type == "User", PrincipalName.problem(with: principal) == nil

@@ -9,27 +9,31 @@ package struct MemoryShare: Sendable {
         case small = 4
         /// Groups with members, and transactions: those who are there go on while nobody else is let in.
         case atWork = 5
-
-        /// For something that will take so much: `small` is what it is if that is little.
-        init(keeping byteCount: Int, small: Purpose = .small) { self = byteCount > 16 << 10 ? .large : small }
     }
 
-    package private(set) var byteCount = 0
-    private let limit: Int
-    private let total: @Sendable (Int) -> Int
+    /// What takes more is large.
+    static let smallByteCount = 16 << 10
 
-    /// - Parameter total: is told how much this shard keeps; answers how much all do.
-    package init(limit: Int = .max, total: @escaping @Sendable (Int) -> Int = { $0 }) {
+    package private(set) var byteCount = 0
+    private var isLoaded = false
+    let limit: Int
+    private let total: @Sendable (_ byteCount: Int, _ isLoaded: Bool) -> Int
+
+    /// - Parameter total: is told how much this shard keeps; answers how much of what all keep counts.
+    package init(limit: Int = .max, total: @escaping @Sendable (Int, Bool) -> Int = { byteCount, _ in byteCount }) {
         (self.limit, self.total) = (limit, total)
     }
 
     func hasRoom(for more: Int, _ purpose: Purpose) -> Bool {
-        more <= 0 || (total(byteCount) + more) / purpose.rawValue <= limit / 4
+        more <= 0 || (total(byteCount, isLoaded) + more) / purpose.rawValue <= limit / 4
     }
+
+    /// What is added from now on is what clients ask for.
+    mutating func loaded() { isLoaded = true }
 
     mutating func add(_ more: Int) {
         guard more != 0 else { return }
         byteCount += more
-        _ = total(byteCount)
+        _ = total(byteCount, isLoaded)
     }
 }

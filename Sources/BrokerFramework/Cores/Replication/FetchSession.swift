@@ -91,8 +91,9 @@ package struct FetchSession: Sendable {
         }
         guard !keys.isEmpty else { return }
         let forgotten = Set(keys)
-        cached.removeAll { forgotten.contains($0.request.key) }
-        index.removeAll(keepingCapacity: true)
+        // Anew: sessions are bounded by the partitions that they have, not by those that they had.
+        cached = cached.filter { !forgotten.contains($0.request.key) }
+        index = Dictionary(minimumCapacity: cached.count)
         for (position, partition) in cached.enumerated() { index[partition.request.key] = position }
         start = cached.isEmpty ? 0 : start % cached.count
     }

@@ -152,6 +152,9 @@ extension Metric {
         "broker_group_lag_seconds", .gauge, labels: ["group", "topic", "partition"], unit: "seconds",
         "For how long the oldest of these records has been there. As exact as the metrics are asked for, and counted anew when "
             + "another broker coordinates the group.")
+    package static let coordinatorMemory = Metric(
+        "broker_coordinator_memory_ratio", .gauge, labels: ["kind"], unit: "ratio",
+        "How much of coordinator.memory.max.bytes groups take, and transactions. From 1 on new ones are refused.")
     package static let groupOffsets = groups("numoffsets", "Committed offsets that this broker keeps.")
     package static let groupRebalances = Metric(
         "kafka_server_group_coordinator_metrics_group_completed_rebalance_total", .counter,
@@ -164,7 +167,8 @@ extension Metric {
         "Partitions of __consumer_offsets that cannot be read; their groups are not served.")
 
     private static let groups = [
-        groupCount, groupsPreparing, groupsCompleting, groupsStable, groupsEmpty, consumerGroups, groupOffsets,
+        groupCount, groupsPreparing, groupsCompleting, groupsStable, groupsEmpty, consumerGroups, coordinatorMemory,
+        groupOffsets,
         groupRebalances, groupLag, groupLagTime, coordinatorsLoading, coordinatorsFailed,
     ]
 

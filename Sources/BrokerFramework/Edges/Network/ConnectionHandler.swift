@@ -178,9 +178,8 @@ final class ConnectionHandler: ChannelInboundHandler {
                 return self.restLoop = nil
             }
             guard handler.hasEffect(frame) else { continue }
-            budget.take(frame.readableBytes)
-            let number = replies.open(byteCount: frame.readableBytes)
-            handler.received(frame, from: peer, reply: Reply(connection: bound, number: number, receivedAt: lastRead))
+            handler.received(
+                frame, from: peer, reply: Reply(connection: bound, number: open(frame), receivedAt: lastRead))
         }
         turns.wait { bound.value.handleRest() }
     }
@@ -240,7 +239,12 @@ final class ConnectionHandler: ChannelInboundHandler {
     }
 
     /// Whether it asks for so little that it is served whatever others have in hand: their requests may wait for days.
-    private var isModest: Bool { replies.count == 0 && accumulator.nextByteCount <= min(1 << 20, budget.limit / 64) }
+    private var isModest: Bool {
+        let most = budget.isExhaustedTwice ? Self.smallByteCount : 1 << 20
+        return replies.count == 0 && accumulator.nextByteCount <= min(most, budget.limit / 64)
+    }
+
+    private static let smallByteCount = 16 << 10
 
     /// So many bytes of answers may wait for one before them; no more requests are taken then.
     private static let maximumHeldByteCount = 4 << 20
@@ -257,8 +261,7 @@ final class ConnectionHandler: ChannelInboundHandler {
             halfRead.note(accumulator.heldByteCount)
         }
         while mayHandle {
-            // Other nodes ask for the versions to see whether this one still runs, and give it up when that takes seconds.
-            if turns.isCrowded, let key = accumulator.nextKey, key != ConnectionLogin.apiVersions { return giveWay() }
+            if turns.isCrowded, mustQueue { return turns.enqueue(giveWay()) }
             switch accumulator.next() {
             case .needsMore:
                 return
@@ -269,8 +272,7 @@ final class ConnectionHandler: ChannelInboundHandler {
             case .frame(let frame):
                 halfRead.completed()
                 if login != nil, takeLogin(frame, context, bound) { continue }
-                budget.take(frame.readableBytes)
-                let number = replies.open(byteCount: frame.readableBytes)
+                let number = open(frame)
                 guard let peer = peer ?? login?.guest else { return }
                 handler.received(
                     frame, from: peer, reply: Reply(connection: bound, number: number, receivedAt: lastRead))
@@ -280,19 +282,32 @@ final class ConnectionHandler: ChannelInboundHandler {
                 guard handled % 4 == 0 else { continue }
                 let now = timers.now()
                 if handled == 4 { begun = now }
-                if now - begun > Self.turn { giveWay() }
+                if now - begun > Self.turn { turns.wait(giveWay()) }
             }
         }
         if budget.isExhausted { waitForBudget() }
     }
 
-    /// Goes on when the others of the event loop have had their turn.
-    private func giveWay() {
-        guard let bound else { return }
+    /// Counts a request as being in hand; answers its number.
+    private func open(_ frame: ByteBuffer) -> UInt64 {
+        let isLarge = frame.readableBytes > Self.smallByteCount
+        let byteCount = isLarge ? handler.memoryByteCount(ofLarge: frame) : frame.readableBytes
+        budget.take(byteCount)
+        return replies.open(byteCount: byteCount)
+    }
+
+    /// Other nodes ask for the versions to see whether this one still runs, and give it up when that takes seconds.
+    private var mustQueue: Bool {
+        guard let key = accumulator.nextKey else { return false }
+        return key != ConnectionLogin.apiVersions || accumulator.nextByteCount > 1024
+    }
+
+    /// Takes no more frames; answers how to go on when the others of the event loop have had their turn.
+    private func giveWay() -> @Sendable () -> Void {
         isWaitingForTurn = true
-        turns.wait {
-            bound.value.isWaitingForTurn = false
-            bound.value.resume()
+        return { [bound] in
+            bound?.value.isWaitingForTurn = false
+            bound?.value.resume()
         }
     }
 

@@ -45,6 +45,7 @@ final class InFlightBudget: Sendable {
     init(limit: Int) { self.limit = limit }
 
     var isExhausted: Bool { taken.load(ordering: .relaxed) >= limit }
+    var isExhaustedTwice: Bool { taken.load(ordering: .relaxed) / 2 >= limit }
     func take(_ byteCount: Int) { taken.wrappingAdd(byteCount, ordering: .relaxed) }
     func release(_ byteCount: Int) { taken.wrappingSubtract(byteCount, ordering: .relaxed) }
 }

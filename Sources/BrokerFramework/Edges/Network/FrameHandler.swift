@@ -17,6 +17,9 @@ package protocol FrameHandler: AnyObject, Sendable {
     /// Whether a frame of a client that has left still has to be carried out: with acks 0 nobody waits for answers.
     func hasEffect(_ frame: ByteBuffer) -> Bool
 
+    /// How much memory a large frame may come to take when it is decoded.
+    func memoryByteCount(ofLarge frame: ByteBuffer) -> Int
+
     /// The connection has gone: no answer reaches the client, but what it had sent before may still come. Called on its
     /// event loop.
     func disconnected(_ peer: Peer)
@@ -24,6 +27,8 @@ package protocol FrameHandler: AnyObject, Sendable {
 
 extension FrameHandler {
     package func waitsForEarlier(_ key: Int16) -> Bool { false }
+
+    package func memoryByteCount(ofLarge frame: ByteBuffer) -> Int { frame.readableBytes }
 }
 
 /// The two ends of a connection that is served.

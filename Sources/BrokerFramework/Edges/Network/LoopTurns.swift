@@ -32,11 +32,15 @@ final class LoopTurns: Sendable {
     private let waiting = Mutex(Waiting())
     /// For how many nanoseconds connections have had the event loop since it last showed that it gets to other things.
     private let busy = Atomic<Int64>(0)
+    /// Those who found the loop crowded, in the order in which they came.
+    private let queue = Mutex<CircularBuffer<Turn>>([])
+    /// Whether any stand in the queue, and it is not their turn.
+    private let isQueueing = Atomic(false)
 
     init(_ eventLoop: any EventLoop) { self.eventLoop = eventLoop }
 
-    /// Whether so many had much to do at the same moment that the others are to wait for their turn.
-    var isCrowded: Bool { busy.load(ordering: .relaxed) > 250_000_000 }
+    /// Whether so many had much to do at the same moment that others are to queue. Nobody passes while any do.
+    var isCrowded: Bool { busy.load(ordering: .relaxed) > 250_000_000 || isQueueing.load(ordering: .relaxed) }
 
     /// A connection has had the event loop for so many nanoseconds.
     func note(_ nanoseconds: Int64) {
@@ -48,11 +52,36 @@ final class LoopTurns: Sendable {
     /// Does at once what is cheap by itself, and may come by the thousand; in its turn if the loop is crowded. On the event loop.
     ///
     /// - Parameter now: in nanoseconds.
-    func runUnlessCrowded(now: () -> Int64, _ work: @escaping @Sendable () -> Void) {
-        if isCrowded { return wait(work) }
+    func runUnlessCrowded(now: @escaping @Sendable () -> Int64, _ work: @escaping @Sendable () -> Void) {
+        if isCrowded { return enqueue { [self] in runUnlessCrowded(now: now, work) } }
         let begun = now()
         work()
         note(now() - begun)
+    }
+
+    /// Calls `turn`, which notes its time, after all who found the loop crowded before. On the event loop.
+    func enqueue(_ turn: @escaping @Sendable () -> Void) {
+        let isFirst = queue.withLock { queue in
+            defer { queue.append(turn) }
+            return queue.isEmpty
+        }
+        guard isFirst else { return }
+        isQueueing.store(true, ordering: .relaxed)
+        scheduleQueue()
+    }
+
+    private func scheduleQueue() {
+        eventLoop.scheduleTask(in: .microseconds(100)) { [self] in
+            isQueueing.store(false, ordering: .relaxed)
+            busy.store(0, ordering: .relaxed)
+            while busy.load(ordering: .relaxed) < 20_000_000, let turn = queue.withLock({ $0.first }) {
+                turn()
+                queue.withLock { _ = $0.removeFirst() }
+            }
+            guard !queue.withLock({ $0.isEmpty }) else { return }
+            isQueueing.store(true, ordering: .relaxed)
+            eventLoop.execute { [self] in scheduleQueue() }
+        }
     }
 
     /// Calls `turn` on the event loop, when all who came before have had theirs.

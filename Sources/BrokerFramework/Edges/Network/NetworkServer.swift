@@ -40,6 +40,7 @@ package final class NetworkServer: Sendable {
     /// For what clients send that have not logged in.
     private let strangerBudget: InFlightBudget
     private let untakenBudget: InFlightBudget
+    private let idleReaders = IdleReaders()
     /// For answers that wait for earlier ones.
     private let heldBudget: InFlightBudget
     private let refusal: @Sendable (_ host: String) -> Int64?
@@ -171,7 +172,7 @@ package final class NetworkServer: Sendable {
                     id: id, session: Session(facts), security: security, encryption: encryption, handshake: handshake,
                     writer: ReplyWriter(
                         socket: encryption == nil && config.opened == nil ? PlainSocket(channel) : nil,
-                        untakenBudget: untakenBudget, timers: timers), identify: identify,
+                        untakenBudget: untakenBudget, idleReaders: idleReaders, timers: timers), identify: identify,
                     handler: handler, limits: config.limits,
                     budget: budget, heldBudget: heldBudget,
                     halfReadBudget: halfReadBudget, strangerBudget: strangerBudget,

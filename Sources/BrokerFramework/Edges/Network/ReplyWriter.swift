@@ -21,9 +21,11 @@ final class ReplyWriter {
     /// A buffer of up to so many bytes stays for the next answers.
     private static let keptByteCount = 1 << 10
     private var untaken: UntakenAnswers
+    private let idleReaders: IdleReaders
 
     /// - Parameter socket: nil where something stands between the handler and the socket.
-    init(socket: PlainSocket?, untakenBudget: InFlightBudget, timers: Timers) {
+    init(socket: PlainSocket?, untakenBudget: InFlightBudget, idleReaders: IdleReaders, timers: Timers) {
+        self.idleReaders = idleReaders
         self.socket = socket
         self.timers = timers
         untaken = UntakenAnswers(budget: untakenBudget)
@@ -82,13 +84,29 @@ final class ReplyWriter {
         // The part that is left holds all of the memory.
         let held = bytes.readableBytes > UntakenAnswers.small ? bytes.readableBytes : 0
         if held > 0 {
-            guard untaken.mayAdd(held) else { return close() }
+            if !untaken.mayAdd(held) {
+                guard untaken.mayTakeOthersRoom, let idle = idleReaders.evict(held, at: timers.now()) else {
+                    return close()
+                }
+                for channel in idle { channel.close(promise: nil) }
+                guard self.context != nil else { return }
+            }
             if untaken.add(held) { later { $0.judgeUntaken() } }
+            noteProgress(of: context.channel)
         } else if socket == nil {
             needsFlush = true
             return context.write(NIOAny(IOData.byteBuffer(rest)), promise: nil)
         }
-        queue(.byteBuffer(rest)) { [self] in untaken.remove(held) }
+        queue(.byteBuffer(rest)) { [self, channel = context.channel] in
+            guard held > 0 else { return }
+            untaken.remove(held)
+            idleReaders.forget(channel)
+        }
+    }
+
+    private func noteProgress(of channel: any Channel) {
+        if untaken.isReading { return idleReaders.forget(channel) }
+        idleReaders.note(channel, holding: untaken.held, at: timers.now())
     }
 
     /// By sendfile, unless the bytes are encrypted on their way: see `RegionReader`.
@@ -132,7 +150,9 @@ final class ReplyWriter {
         let waiting = try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)
         switch untaken.judge(waiting: waiting ?? 0) {
         case .isDone: return
-        case .isWatched: later { $0.judgeUntaken() }
+        case .isWatched:
+            if let context { noteProgress(of: context.channel) }
+            later { $0.judgeUntaken() }
         case .isGivenUp: close()
         }
     }

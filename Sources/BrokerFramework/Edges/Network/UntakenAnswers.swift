@@ -1,3 +1,6 @@
+import NIOCore
+import Synchronization
+
 /// Answers in memory that a client has not taken yet, and whether it goes on taking them.
 ///
 /// They have a budget over all connections. While it is used up, clients that stand still, or would take longer than a
@@ -13,7 +16,7 @@ struct UntakenAnswers {
     private static let patience = 2
 
     private let budget: InFlightBudget
-    private var held = 0
+    private(set) var held = 0
     private var isWatched = false
     /// How much waited for the client when it was last looked at.
     private var lastWaiting = 0
@@ -21,8 +24,14 @@ struct UntakenAnswers {
 
     init(budget: InFlightBudget) { self.budget = budget }
 
+    /// Whether the client took enough between the last two looks.
+    private(set) var isReading = false
+
     /// Whether there is room for an answer of so many bytes.
     func mayAdd(_ byteCount: Int) -> Bool { byteCount <= Self.large || !budget.isExhausted }
+
+    /// Whether those who were closed to make room have let go of it, more or less: an encrypted connection takes seconds for that.
+    var mayTakeOthersRoom: Bool { !budget.isExhaustedTwice }
 
     /// An answer of so many bytes waits for the client now. Answers whether to look at it in a while.
     mutating func add(_ byteCount: Int) -> Bool {
@@ -41,14 +50,52 @@ struct UntakenAnswers {
     /// What is to become of a client of which so many bytes wait now.
     mutating func judge(waiting: Int) -> Verdict {
         guard held > 0 else {
-            (isWatched, lastWaiting, slowWatches) = (false, 0, 0)
+            (isWatched, isReading, lastWaiting, slowWatches) = (false, false, 0, 0)
             return .isDone
         }
-        let isSlow = budget.isExhausted && waiting > lastWaiting - max(Self.small, lastWaiting / 60)
-        slowWatches = isSlow ? slowWatches + 1 : 0
+        isReading = waiting <= lastWaiting - max(Self.small, lastWaiting / 60)
+        slowWatches = budget.isExhausted && !isReading ? slowWatches + 1 : 0
         lastWaiting = waiting
         return slowWatches > Self.patience ? .isGivenUp : .isWatched
     }
 
     enum Verdict { case isDone, isWatched, isGivenUp }
+}
+
+/// The clients of a server that have large answers and were not seen to take them: they make room for new ones. Safe on any thread.
+final class IdleReaders: Sendable {
+    private struct Reader {
+        let channel: any Channel
+        /// In nanoseconds.
+        let since: Int64
+        var byteCount: Int
+    }
+
+    /// Who reads at once has its answer by then.
+    private static let grace: Int64 = 250_000_000
+    private let readers = Mutex<[ObjectIdentifier: Reader]>([:])
+
+    func note(_ channel: any Channel, holding byteCount: Int, at now: Int64) {
+        readers.withLock {
+            $0[ObjectIdentifier(channel), default: Reader(channel: channel, since: now, byteCount: 0)].byteCount =
+                byteCount
+        }
+    }
+
+    func forget(_ channel: any Channel) { readers.withLock { $0[ObjectIdentifier(channel)] = nil } }
+
+    /// Takes out those who have been idle for longest and hold so many bytes together; nil if all do not.
+    func evict(_ byteCount: Int, at now: Int64) -> [any Channel]? {
+        readers.withLock { readers in
+            var (chosen, freed) = ([any Channel](), 0)
+            for reader in readers.values.filter({ now - $0.since > Self.grace }).sorted(by: { $0.since < $1.since })
+            where freed < byteCount {
+                chosen.append(reader.channel)
+                freed += reader.byteCount
+            }
+            guard freed >= byteCount else { return nil }
+            for channel in chosen { readers[ObjectIdentifier(channel)] = nil }
+            return chosen
+        }
+    }
 }

@@ -88,7 +88,7 @@ public struct RecordSequence: Sendable {
                 let name = try parser.headerKey()
                 headers.append(
                     Record.Header(
-                        key: String(decoding: UnsafeRawBufferPointer(rebasing: bytes[name]), as: UTF8.self),
+                        key: Self.text(of: UnsafeRawBufferPointer(rebasing: bytes[name])),
                         value: slice(try parser.field(.header))))
             }
         }
@@ -99,6 +99,19 @@ public struct RecordSequence: Sendable {
             timestamp: header.attributes.contains(.logAppendTime)
                 ? header.maxTimestamp : Timestamp(header.baseTimestamp.milliseconds &+ timestampDelta),
             key: slice(key), value: slice(value), headers: headers)
+    }
+
+    /// Of what is not UTF-8 only the ASCII letters stay: to repair it as strings do takes a hundred times as long.
+    private static func text(of bytes: UnsafeRawBufferPointer) -> String {
+        if let text = String(validating: bytes, as: UTF8.self) { return text }
+        return String(unsafeUninitializedCapacity: 3 * bytes.count) { utf8 in
+            var count = 0
+            for byte in bytes {
+                (utf8[count], utf8[count + 1], utf8[count + 2]) = (byte < 0x80 ? byte : 0xEF, 0xBF, 0xBD)
+                count += byte < 0x80 ? 1 : 3
+            }
+            return count
+        }
     }
 
     private func slice(_ range: Range<Int>?) -> ByteBuffer? {

@@ -20,17 +20,6 @@ extension RecordBatch {
         try payload.withUnsafeReadableBytes { raw throws(RecordBatchError) in try summarize(raw) }
     }
 
-    /// Whether a long name would be slow to compare, as plug-ins do; or to find that out, after others of its batch.
-    ///
-    /// - Parameter room: how many bytes of such names that are not ASCII the batch may still have.
-    @inline(never)
-    private static func isSlow(_ name: Slice<UnsafeRawBufferPointer>, room: inout Int) -> Bool {
-        let bytes = UnsafeRawBufferPointer(rebasing: name)
-        guard bytes.reduce(0, |) >= 0x80 else { return false }
-        room -= bytes.count
-        return room < 0 || !String(decoding: bytes, as: UTF8.self).isStreamSafe
-    }
-
     private func summarize(_ bytes: UnsafeRawBufferPointer) throws(RecordBatchError) -> RecordBatchSummary {
         let count = header.recordCount
         let baseTimestamp = header.baseTimestamp.milliseconds
@@ -42,7 +31,6 @@ extension RecordBatch {
         var firstRecordWithoutKey = -1
         var position = 0
         var headersLeft = RecordBatch.maximumItemCount
-        var nameRoom = 64 << 10
         var index: Int32 = 0
         while index < most {
             guard position < bytes.count else { throw .badRecordCount(count) }
@@ -57,7 +45,8 @@ extension RecordBatch {
             guard headersLeft >= 0 else { throw .tooManyItems }
             while headers > 0 {
                 let name = try parser.headerKey()
-                if name.count > 128, Self.isSlow(bytes[name], room: &nameRoom) {
+                // Plug-ins compare names.
+                if name.count > 128, UnsafeRawBufferPointer(rebasing: bytes[name]).hasEndlessWord {
                     throw .badRecord(index: Int(index), reason: .header)
                 }
                 _ = try parser.field(.header)

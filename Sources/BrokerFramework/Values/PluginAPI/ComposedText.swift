@@ -20,11 +20,13 @@ extension Unicode.Scalar {
         if value < 0x80 { return true }
         let (own, before) = (properties.canonicalCombiningClass, previous.properties.canonicalCombiningClass)
         guard own == .notReordered || own >= before, !properties.isFullCompositionExclusion else { return false }
+        // What a later version of Unicode joins is not known here.
+        guard let age = properties.age, age.major <= 16 else { return false }
         switch value {
         // Common in Hindi and Sinhala, where they join only a few letters.
         case 0x093C, 0x0DCA: return before == .notReordered && !Self.joined.contains(previous.value)
         case 0x0300...0x0345, 0x0653...0x0655, 0x0C56, 0x3099, 0x309A, 0x110BA: return false
-        case 0x1161...0x1175, 0x11A8...0x11C2: return false
+        case 0x1161...0x1175, 0x11A8...0x11C2, 0x1611E...0x16129, 0x16D67...0x16D68: return false
         default: return !Self.joining.contains(value)
         }
     }
@@ -34,6 +36,7 @@ extension Unicode.Scalar {
     /// Vowel signs that join the letter before them, though they are no combining marks (NFC_Quick_Check=Maybe).
     private static let joining: Set<UInt32> = [
         0x09BE, 0x09D7, 0x0B3E, 0x0B56, 0x0B57, 0x0BBE, 0x0BD7, 0x0CC2, 0x0CD5, 0x0CD6, 0x0D3E, 0x0D57, 0x0DCF, 0x0DDF,
-        0x102E, 0x1B35, 0x11127, 0x1133E, 0x11357, 0x114B0, 0x114BA, 0x114BD, 0x115AF, 0x11930,
+        0x102E, 0x1B35, 0x11127, 0x1133E, 0x11357, 0x114B0, 0x114BA, 0x114BD, 0x115AF, 0x11930, 0x113B8, 0x113BB,
+        0x113C2, 0x113C5, 0x113C7, 0x113C8, 0x113C9,
     ]
 }

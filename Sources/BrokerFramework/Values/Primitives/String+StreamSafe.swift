@@ -10,3 +10,16 @@ extension String {
         }
     }
 }
+
+extension UnsafeRawBufferPointer {
+    /// Whether text has room for a thousand marks in a row: a cheaper question than `isStreamSafe`, for text of any length.
+    @inline(never)
+    package var hasEndlessWord: Bool {
+        var count = 0
+        for byte in self {
+            count = byte < 0x80 ? 0 : count &+ 1
+            if count > 2048 { return true }
+        }
+        return false
+    }
+}

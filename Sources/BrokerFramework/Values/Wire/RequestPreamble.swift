@@ -30,7 +30,7 @@ public enum RequestPreamble: Equatable, Sendable {
             return .unsupportedVersion(key, version: version, correlationID: correlationID)
         }
         let header = try RequestHeader.decode(
-            consuming: &buffer, version: key.requestHeaderVersion(version), isUntrusted: true)
+            consuming: &buffer, version: key.requestHeaderVersion(version), isUntrusted: true, isHurried: true)
         return .supported(key, header)
     }
 }

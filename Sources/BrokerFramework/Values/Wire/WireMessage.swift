@@ -63,16 +63,20 @@ extension WireMessage {
 
     /// Reads a message from the front of `buffer` and moves its reader index behind it.
     ///
-    /// - Parameter isUntrusted: refuses more than 500,000 elements of arrays, and strings with more than 30 combining marks in a row.
+    /// - Parameters:
+    ///   - isUntrusted: refuses more than 500,000 elements of arrays, and strings with more than 30 combining marks in a row.
+    ///   - isHurried: for a thread that others wait for: refuses, too, as `.excessiveMemory`, what is slow to look up, such as more
+    ///     than 2 KiB of untrusted names that are not ASCII.
     @inlinable
-    public static func decode(consuming buffer: inout ByteBuffer, version: Int16, isUntrusted: Bool = false)
-        throws(WireError) -> Self
-    {
+    public static func decode(
+        consuming buffer: inout ByteBuffer, version: Int16, isUntrusted: Bool = false, isHurried: Bool = false
+    ) throws(WireError) -> Self {
         try checkVersion(version)
         var byteCount = 0
         do {
             let message = try WireReader.read(buffer) { reader throws(WireError) in
                 reader.isUntrusted = isUntrusted
+                if isHurried { reader.slowBudget = 32 << 10 }
                 let message = try Self(from: &reader, version: version)
                 byteCount = reader.position
                 return message

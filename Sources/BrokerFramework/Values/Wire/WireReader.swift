@@ -20,6 +20,8 @@ public struct WireReader: ~Copyable {
     /// The length of the last string, if that is a name longer than any topic's. It counts for each element of the array behind it: a
     /// topic's name is hashed and judged for each of its partitions.
     private var overlongName = 0
+    /// How many more bytes of names that are slow to look up it may have; one that is not ASCII counts 16 times.
+    @usableFromInline var slowBudget = Int.max
 
     /// A decoded message may take this many times its size on the wire. Real ones stay below half of it; only long arrays
     /// of structs with empty or one-letter strings come near.
@@ -183,9 +185,11 @@ public struct WireReader: ~Copyable {
             if isUntrusted, Self.namesTopic(field) {
                 overlongName = 16 &* length
                 try charge(2 &* length, 0, field)
+                try charge(slow: overlongName, field)
             } else if isUntrusted, !Self.isOnlyKept(field) {
                 // Other names may be so. To sort or hash a megabyte of them takes up to a second.
                 try charge(length / 2, 0, field)
+                try charge(slow: 16 &* length, field)
             }
             return try text(of: range, field)
         }
@@ -304,6 +308,7 @@ public struct WireReader: ~Copyable {
         // More than fit cannot be read, and the error comes from the element that ends too early.
         let fitting = min(count, remaining / Element.minimumByteCount)
         try charge(fitting, MemoryLayout<Element>.stride &+ overlongName, field)
+        if overlongName > 0 { try charge(slow: fitting &* overlongName, field) }
         var elements: [Element] = []
         elements.reserveCapacity(fitting)
         for index in 0..<count {
@@ -314,6 +319,12 @@ public struct WireReader: ~Copyable {
             }
         }
         return elements
+    }
+
+    @inline(never)
+    private mutating func charge(slow byteCount: Int, _ field: StaticString) throws(WireError) {
+        slowBudget &-= byteCount
+        guard slowBudget >= 0 else { throw failure(.excessiveMemory, field) }
     }
 
     @inline(never)

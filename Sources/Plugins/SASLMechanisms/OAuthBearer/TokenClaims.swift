@@ -41,8 +41,11 @@ struct TokenClaims: JWTPayload {
     /// Who is let in, and until when.
     func login(_ wanted: OAuthBearer.Configuration, at time: Timestamp) throws(PluginError) -> SASLReply {
         let (now, skew) = (Double(time.milliseconds) / 1000, Double(wanted.skewSeconds))
-        guard texts["iss"] == wanted.issuer else { throw Self.refusal("it is not from the issuer that is trusted") }
-        guard !Set(audiences).isDisjoint(with: wanted.audiences) else {
+        // Byte by byte: strings take the sign for Kelvin for a K.
+        guard texts["iss"]?.utf8.elementsEqual(wanted.issuer.utf8) == true else {
+            throw Self.refusal("it is not from the issuer that is trusted")
+        }
+        guard !Set(audiences.map { Array($0.utf8) }).isDisjoint(with: wanted.audiences.map { Array($0.utf8) }) else {
             throw Self.refusal("it is for another audience")
         }
         guard let expiry = numbers["exp"], expiry.isFinite, expiry < 1e12 else {

@@ -15,12 +15,13 @@ public struct RegionRouter: ExplainablePartitioner, Plugin {
         }
     }
 
-    private let regions: [String: Int]
+    /// As bytes: keys come from anybody, and some text takes very long to compare.
+    private let regions: [ByteBuffer: Int]
 
     public init(_ configuration: Configuration) throws(PluginError) {
-        var regions: [String: Int] = [:]
+        var regions: [ByteBuffer: Int] = [:]
         for (index, region) in configuration.regions.enumerated() {
-            guard regions.updateValue(index, forKey: region) == nil else {
+            guard regions.updateValue(index, forKey: ByteBuffer(string: region)) == nil else {
                 throw .reject("`regions` names '\(region)' twice.")
             }
         }
@@ -41,11 +42,12 @@ public struct RegionRouter: ExplainablePartitioner, Plugin {
         let count = Int(record.partitionCount)
         let runs = regions.count + 1
         guard count >= runs else { return (0..<record.partitionCount, "there are fewer partitions than regions") }
-        let region = record.key.map { String(buffer: $0).prefix { $0 != "/" } }
-        let index = region.flatMap { regions[String($0)] } ?? regions.count
+        let region = ByteBuffer((record.key ?? ByteBuffer()).readableBytesView.prefix { $0 != UInt8(ascii: "/") })
+        let index = regions[region] ?? regions.count
         let bounds = (index * count / runs, (index + 1) * count / runs)
         let reason =
-            index == regions.count ? "its key names no region of ours" : "its key begins with '\(region ?? "")/'"
+            index == regions.count
+            ? "its key names no region of ours" : "its key begins with '\(String(buffer: region))/'"
         return (PartitionIndex(bounds.0)..<PartitionIndex(bounds.1), reason)
     }
 }

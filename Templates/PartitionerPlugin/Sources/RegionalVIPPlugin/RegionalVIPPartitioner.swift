@@ -39,15 +39,17 @@ public struct RegionalVIPPartitioner: ExplainablePartitioner, Plugin {
         }
     }
 
-    private let regions: [String: Int]
-    private let customers: Set<String>
+    // As bytes: keys come from anybody, and some text takes very long to compare.
+    private let regions: [ByteBuffer: Int]
+    private let customers: Set<ByteBuffer>
     private let reserved: Int
     private let hash: KeyHash
 
     public init(_ configuration: Configuration) {
         regions = Dictionary(
-            configuration.regions.enumerated().map { ($0.element, $0.offset) }, uniquingKeysWith: { first, _ in first })
-        customers = Set(configuration.customers)
+            configuration.regions.enumerated().map { (ByteBuffer(string: $0.element), $0.offset) },
+            uniquingKeysWith: { first, _ in first })
+        customers = Set(configuration.customers.map { ByteBuffer(string: $0) })
         reserved = configuration.reserved
         hash = configuration.hash
     }
@@ -72,10 +74,12 @@ public struct RegionalVIPPartitioner: ExplainablePartitioner, Plugin {
         guard count >= 2 * runs else {
             return (0..<PartitionIndex(count), "there are too few partitions to set any aside")
         }
-        let parts = record.key.map { String(buffer: $0).split(separator: "/", maxSplits: 1).map(String.init) } ?? []
+        let parts =
+            record.key?.readableBytesView.split(separator: UInt8(ascii: "/"), maxSplits: 1).map { ByteBuffer($0) } ?? []
         let index = parts.first.flatMap { regions[$0] } ?? regions.count
         let run = (index * count / runs)..<((index + 1) * count / runs)
-        let place = index == regions.count ? "its key names no region" : "its key is of region '\(parts[0])'"
+        let place =
+            index == regions.count ? "its key names no region" : "its key is of region '\(String(buffer: parts[0]))'"
         let split = run.lowerBound + min(reserved, run.count - 1)
         let isImportant = parts.count == 2 && customers.contains(parts[1])
         let lane = isImportant ? run.lowerBound..<split : split..<run.upperBound

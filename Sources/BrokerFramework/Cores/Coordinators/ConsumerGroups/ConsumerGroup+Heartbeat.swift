@@ -145,7 +145,7 @@ extension ConsumerGroup {
     private func hash(of all: SubscribableTopics) -> Int64 {
         // Each is looked up once, however many subscribe to it: this is asked after every change of the metadata.
         var names: Set<String> = []
-        for pattern in Set(members.values.compactMap(\.pattern)) { names.formUnion(patterns[pattern]?.names ?? []) }
+        for pattern in subscriberCounts.keys { names.formUnion(patterns[pattern]?.names ?? []) }
         for subscribed in Set(members.values.map(\.topics)) { names.formUnion(subscribed) }
         let topics = names.compactMap(all.find)
         var hash: UInt64 = 0xcbf2_9ce4_8422_2325
@@ -170,7 +170,8 @@ extension ConsumerGroup {
 
         mutating func raiseEpoch(topicsHash: Int64) {
             var value = ConsumerGroupMetadataValue()
-            value.epoch = group.epoch + 1
+            // Only who means harm gets a group so far; it stays as it is then.
+            value.epoch = min(group.epoch, .max - 1) + 1
             value.metadataHash = topicsHash
             note(.consumerGroupMetadata(.init(groupID: group.id), value))
         }

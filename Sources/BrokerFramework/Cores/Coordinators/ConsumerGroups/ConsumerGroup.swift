@@ -31,6 +31,8 @@ package struct ConsumerGroup: Sendable {
     var checkedVersion: Int64 = -1
     /// Of the patterns that members subscribe to; not written down.
     var patterns: [String: TopicMatcher] = [:]
+    /// How many members subscribe to each pattern.
+    private(set) var subscriberCounts: [String: Int] = [:]
     /// When partitions were last shared out, on the monotonic clock; nil if not since the group was loaded. Not written down.
     var sharedAt: Int64?
     /// When its last member went, or it was loaded without any; nil while it has members.
@@ -68,7 +70,7 @@ package struct ConsumerGroup: Sendable {
     package func unsubscribed(among topics: some Sequence<String>) -> Set<String> {
         var rest = Set(topics)
         for member in members.values where !rest.isEmpty { rest.subtract(member.topics) }
-        let matchers = Set(members.values.compactMap(\.pattern)).compactMap { patterns[$0] }
+        let matchers = subscriberCounts.keys.compactMap { patterns[$0] }
         return rest.filter { topic in !matchers.contains { $0.mayStand(for: topic) } }
     }
 
@@ -90,7 +92,9 @@ package struct ConsumerGroup: Sendable {
             topicsHash = value.metadataHash
         case .consumerGroupMemberMetadata(let key, let value):
             guard let value else { return remove(key.memberID) }
+            count(-1, subscriber: key.memberID)
             members[key.memberID, default: ConsumerMember(id: key.memberID)].take(value)
+            count(1, subscriber: key.memberID)
             if let pattern = value.subscribedTopicRegex, patterns[pattern] == nil {
                 patterns[pattern] = try? TopicMatcher(pattern)
             }
@@ -114,9 +118,15 @@ package struct ConsumerGroup: Sendable {
 
     private mutating func remove(_ id: String) {
         release(id)
+        count(-1, subscriber: id)
         members[id] = nil
-        let used = Set(members.values.compactMap(\.pattern))
-        patterns = patterns.filter { used.contains($0.key) }
+        if patterns.count != subscriberCounts.count { patterns = patterns.filter { subscriberCounts[$0.key] != nil } }
+    }
+
+    private mutating func count(_ more: Int, subscriber id: String) {
+        guard let pattern = members[id]?.pattern else { return }
+        let count = subscriberCounts[pattern, default: 0] + more
+        subscriberCounts[pattern] = count > 0 ? count : nil
     }
 
     private mutating func release(_ id: String) {

@@ -85,7 +85,9 @@ package struct NameMatcher: Sendable {
 
     private mutating func move(from place: Place, over character: Unicode.Scalar) -> Place {
         let next = passed(place, to: character).filter { step in
-            if case .character(let allowed) = steps[Int(step)] { allowed.contains(character) } else { false }
+            guard case .character(let allowed) = steps[Int(step)] else { return false }
+            cost += allowed.cost
+            return allowed.contains(character)
         }
         return closure(next.map { $0 + 1 }, Before(character))
     }

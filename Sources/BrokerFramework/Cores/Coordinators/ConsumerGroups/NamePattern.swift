@@ -49,6 +49,9 @@ struct CharacterClass: Hashable, Sendable {
         return isIn != isInverted
     }
 
+    /// How many steps it costs to look a character up, beside the one that it is.
+    var cost: Int { others.reduce(ranges.count / 8 + categories.count / 4) { $0 + 1 + $1.cost } }
+
     mutating func add(_ other: CharacterClass) {
         guard !other.isInverted, other.others.isEmpty else { return others.append(other) }
         ranges += other.ranges

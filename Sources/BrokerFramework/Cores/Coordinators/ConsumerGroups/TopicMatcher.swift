@@ -34,6 +34,8 @@ package struct TopicMatcher: Sendable {
 package struct TopicSearch: Sendable {
     /// Those whose topics are found, and those that are still to be looked at.
     package private(set) var matchers: [TopicMatcher]
+    /// Whether the last turn got through few names: usual patterns take about a step for a letter.
+    package private(set) var isCostly = false
     private let names: [String]
     private let version: Int64
     private let now: Int64
@@ -52,7 +54,7 @@ package struct TopicSearch: Sendable {
         var budget = Self.turn
         while matcher < matchers.count {
             var search = search ?? matchers[matcher].search
-            let begun = search.cost
+            let (begun, first) = (search.cost, position)
             while position < names.count, search.cost - begun < budget {
                 if search.matches(names[position]) { found.insert(names[position]) }
                 position += 1
@@ -60,6 +62,7 @@ package struct TopicSearch: Sendable {
             budget -= search.cost - begun
             guard position == names.count else {
                 self.search = search
+                isCostly = search.cost - begun > 1_000 * (position - first)
                 return false
             }
             matchers[matcher].take(found, version: version, at: now)
@@ -70,5 +73,5 @@ package struct TopicSearch: Sendable {
     }
 
     /// In steps of patterns that are followed.
-    private static let turn = 500_000
+    private static let turn = 100_000
 }

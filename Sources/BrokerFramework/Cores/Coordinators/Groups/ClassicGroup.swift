@@ -187,7 +187,8 @@ package struct ClassicGroup: Sendable {
             guard let subscription = try? ConsumerProtocol.decodeSubscription(metadata) else {
                 return subscribedTopics = nil
             }
-            topics.formUnion(subscription.topics)
+            // No topic has another name, and it would be slow to hash.
+            topics.formUnion(subscription.topics.lazy.filter { $0.utf8.allSatisfy { $0 < 0x80 } })
         }
         subscribedTopics = topics
     }

@@ -88,7 +88,13 @@ struct GroupContext: Sendable {
     }
 
     func isChanging(_ group: String) -> Bool { changing[group] != nil }
-    mutating func wait(for group: String, _ waiting: Waiting) { changing[group]?.append(waiting) }
+
+    /// Each change has all who wait asked anew, so they are not many: the others ask again by themselves.
+    mutating func wait(for group: String, _ waiting: Waiting) {
+        guard changing[group]?.count ?? 0 < 1_000 else { return refuse(waiting, .coordinatorLoadInProgress) }
+        changing[group]?.append(waiting)
+    }
+
     mutating func endChange(of group: String) -> [Waiting] { changing.removeValue(forKey: group) ?? [] }
 
     private mutating func begin(_ write: Write) -> WriteToken {
@@ -107,17 +113,19 @@ struct GroupContext: Sendable {
         return write
     }
 
+    private mutating func refuse(_ waiting: Waiting, _ code: ErrorCode) {
+        switch waiting {
+        case .heartbeat(_, let call): reply(call, .heartbeat(.failure(KafkaError(code))))
+        case .join(let join):
+            reply(
+                join.call,
+                .join(.failure(code, memberID: join.request.memberID, version: join.version)))
+        }
+    }
+
     /// Gives up all writes; answers them.
     mutating func abandonWrites() -> [Write] {
-        for waiting in changing.values.joined() {
-            switch waiting {
-            case .heartbeat(_, let call): reply(call, .heartbeat(.failure(KafkaError(.notCoordinator))))
-            case .join(let join):
-                reply(
-                    join.call,
-                    .join(.failure(.notCoordinator, memberID: join.request.memberID, version: join.version)))
-            }
-        }
+        for waiting in changing.values.joined() { refuse(waiting, .notCoordinator) }
         defer {
             writes = [:]
             commitCounts = [:]

@@ -56,6 +56,10 @@ package struct GroupOffsets: Sendable, Equatable {
     /// In order.
     package var topicNames: [String] { topics.keys.sorted() }
 
+    func hasAny(of names: Set<String>) -> Bool {
+        names.count < topics.count ? names.contains { topics[$0] != nil } : topics.keys.contains(where: names.contains)
+    }
+
     package subscript(topic: String, partition: PartitionIndex) -> CommittedOffset? {
         get { topics[topic]?[partition] }
         set {

@@ -9,14 +9,18 @@ internal import OrderedCollections
 extension GroupShard {
     /// Why a group may not come to take so many bytes, its offsets apart; nil if it may.
     func refusal(of byteCount: Int, for id: String) -> ErrorCode? {
-        refusal(of: byteCount - rooms[id, default: 0], for: id, keeping: byteCount)
+        let more = byteCount - rooms[id, default: 0]
+        // One that has offsets is no new one, though its only consumer has just started again.
+        if offsets[id] != nil, memory.hasRoom(for: more, .atWork) { return nil }
+        return refusal(of: more, for: id, keeping: byteCount)
     }
 
     /// One that is at work grows without asking for it: with its topics, and when it was loaded without all that it had. It gets more
     /// room than others, and never the error that ends a consumer.
     private func refusal(of more: Int, for id: String, keeping byteCount: Int) -> ErrorCode? {
         if hasMembers(id) { return memory.hasRoom(for: more, .atWork) ? nil : .coordinatorLoadInProgress }
-        return memory.hasRoom(for: more, .init(keeping: byteCount)) ? nil : .groupMaxSizeReached
+        return memory.hasRoom(for: more, byteCount > MemoryShare.smallByteCount ? .large : .small)
+            ? nil : .groupMaxSizeReached
     }
 
     private func hasMembers(_ id: String) -> Bool {

@@ -200,8 +200,8 @@ extension GroupShard {
         context.now = now
         let names = Set(topics)
         var records: [GroupCoordinatorRecord] = []
-        for id in offsets.keys.sorted() {
-            guard let known = offsets[id] else { continue }
+        let candidates = names.contains { offsetCounts[$0] != nil } ? offsets : [:]
+        for (id, known) in candidates.lazy.filter({ $0.value.hasAny(of: names) }).sorted(by: { $0.key < $1.key }) {
             for topic in known.topicNames where names.contains(topic) {
                 // The new topic may have offsets already. Those of the old one are told from them by its id, where they have it.
                 let isRenewed = renewed.contains(topic)

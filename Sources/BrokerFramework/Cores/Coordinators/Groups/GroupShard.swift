@@ -21,6 +21,8 @@ package struct GroupShard: CoordinatorShard {
     private var undecidedCount = 0
     private(set) var isLoaded = false
     var context: GroupContext
+    /// How many of the offsets are each topic's: not every topic that is deleted has all groups looked at.
+    private(set) var offsetCounts: [String: Int] = [:]
     package internal(set) var memory: MemoryShare
     /// How much of it is each group's.
     var rooms: [String: Int] = [:]
@@ -147,7 +149,13 @@ package struct GroupShard: CoordinatorShard {
     }
 
     private mutating func store(_ key: OffsetCommitKey, _ value: OffsetCommitValue?) {
-        account(key, from: committed(key.group, key.topic, key.partition)?.metadata, to: value?.metadata)
+        let before = committed(key.group, key.topic, key.partition)?.metadata
+        account(key, from: before, to: value?.metadata)
+        if (before == nil) != (value == nil) {
+            let count = offsetCounts[key.topic, default: 0] + (value == nil ? -1 : 1)
+            offsetCounts[key.topic] = count > 0 ? count : nil
+            offsetCounts.trim()
+        }
         guard let value else {
             offsets[key.group]?[key.topic, key.partition] = nil
             if offsets[key.group]?.isEmpty == true { offsets[key.group] = nil }
@@ -186,6 +194,7 @@ package struct GroupShard: CoordinatorShard {
                 }
             }
         }
+        memory.loaded()
         context.set(.retention, of: "", in: context.settings.retentionCheckInterval)
     }
 
@@ -255,6 +264,9 @@ package struct GroupShard: CoordinatorShard {
     }
 
     // MARK: Membership
+
+    /// Whether what is asked of a group has to wait, as it came, until a change is written down.
+    package func isChanging(_ id: String) -> Bool { context.isChanging(id) }
 
     /// Answers later, with `.join`.
     package mutating func join(_ join: GroupJoin, at now: CoordinatorTime) {

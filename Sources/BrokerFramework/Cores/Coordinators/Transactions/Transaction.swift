@@ -66,7 +66,11 @@ package struct Transaction: Hashable, Sendable {
     var isSpent: Bool { epoch == .max }
 
     /// About how much memory it takes under that name.
-    func byteCount(as id: String) -> Int { partitions.reduce(300 + id.utf8.count) { $0 + 60 + $1.topic.utf8.count } }
+    func byteCount(as id: String) -> Int {
+        partitions.reduce(Self.idleByteCount(as: id)) { $0 + 60 + $1.topic.utf8.count }
+    }
+
+    static func idleByteCount(as id: String) -> Int { 300 + id.utf8.count }
 
     // MARK: What happens to it
 

@@ -87,8 +87,10 @@ extension TransactionShard {
         }
         let next = transaction.adding(change.partitions, version: change.version, at: now.wall)
         let byteCount = next.byteCount(as: id)
-        guard memory.hasRoom(for: byteCount - transaction.byteCount(as: id), .init(keeping: byteCount, small: .atWork))
-        else {
+        let more = byteCount - transaction.byteCount(as: id)
+        // Idle ids must not stop a few large ones. Of 50 shards together these leave room for new ids.
+        let isModest = byteCount <= MemoryShare.smallByteCount || openByteCount + more <= memory.limit / 256
+        guard memory.hasRoom(for: more, isModest ? .atWork : .large) else {
             // Clients ask again after that.
             return reply(call, .added(.concurrentTransactions))
         }

@@ -52,6 +52,8 @@ package struct TransactionShard: CoordinatorShard {
 
     package private(set) var transactions: [String: Transaction] = [:]
     package private(set) var memory: MemoryShare
+    /// The part of it that the partitions of transactions take.
+    private(set) var openByteCount = 0
     let settings: Settings
     var now = CoordinatorTime(monotonic: 0, wall: 0)
     private var timers = TimerQueue<Timer>()
@@ -90,11 +92,14 @@ package struct TransactionShard: CoordinatorShard {
 
     private mutating func store(_ next: Transaction?, as id: String) {
         let before = exchange(&transactions[id], with: next)
-        memory.add((next?.byteCount(as: id) ?? 0) - (before?.byteCount(as: id) ?? 0))
+        let more = (next?.byteCount(as: id) ?? 0) - (before?.byteCount(as: id) ?? 0)
+        memory.add(more)
+        openByteCount += more - ((next == nil ? 0 : 1) - (before == nil ? 0 : 1)) * Transaction.idleByteCount(as: id)
     }
 
     package mutating func loaded(at now: CoordinatorTime) {
         self.now = now
+        memory.loaded()
         for (id, transaction) in transactions.sorted(by: { $0.key < $1.key }) {
             if transaction.isDecided { perform(transaction.markers(for: id)) }
             if transaction.state == .ongoing { setTimeout(of: id, transaction, notBefore: settings.grace) }

@@ -98,7 +98,7 @@ struct BundleCommand: AsyncParsableCommand {
         switch output {
         case .text:
             out.line("== \(question)\(code.map { " (\($0))" } ?? "")")
-            for line in answer { out.line(line) }
+            for line in answer { out.line(TextTable.escaped(line)) }
             out.line("")
         case .json:
             out.line([

@@ -196,7 +196,7 @@ package struct LogInspector {
                     .with("votedId", state.votedID).with("votedDirectoryId", state.votedDirectoryID.description))
         case CleanShutdownFile.fileName:
             tell(InspectedLine("cleanShutdown").with("brokerEpoch", CleanShutdownFile(bytes).brokerEpoch))
-        case LogDirectory.reserveName: tell(InspectedLine("reserve").with("byteCount", bytes.readableBytes))
+        case DiskReserve.fileName: tell(InspectedLine("reserve").with("byteCount", bytes.readableBytes))
         case _ where LogDirectory.Checkpoint(fileName: name) != nil:
             guard let offsets = CheckpointText.decodeOffsets(bytes) else { return tell(malformed(name)) }
             for (partition, offset) in offsets.sorted(by: { $0.key < $1.key }) {

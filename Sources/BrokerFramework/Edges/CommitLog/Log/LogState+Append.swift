@@ -100,7 +100,7 @@ extension LogState {
         try cutTornTail()
         let rolls = mustRoll(
             byteCount: headers.byteCount, lastOffset: headers.lastOffset, maxTimestamp: headers.maxTimestamp, now: now)
-        if rolls { roll(now: now) }
+        if rolls { try roll(now: now) }
         if active.size == 0, active.relative(headers.lastOffset) > Offset(Int32.max) {
             // A replica whose leader's log has a hole: the segment must begin where the records do.
             moveActive(to: first.baseOffset)

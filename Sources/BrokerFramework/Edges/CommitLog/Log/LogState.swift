@@ -88,9 +88,14 @@ struct LogState: ~Copyable, Sendable {
         hasTornTail = false
     }
 
+    /// Whether each append waits for its flush, and some do now.
+    private var awaitsFlush: Bool { configuration.flushMessages == 1 && recoveryPoint < logEndOffset }
+
     /// Seals the active segment and begins another one at the log's end. Nothing stands behind the segment's end.
-    mutating func roll(now: Timestamp) {
+    mutating func roll(now: Timestamp) throws(LogError) {
         guard active.size > 0 else { return }
+        // Or a power cut could leave later batches without these, and their producer would send all of them again.
+        if awaitsFlush { do { try activeFile.secure() } catch { throw fail(error) } }
         // What was reserved for it and not used is free again. If that fails, nothing but room is lost.
         if configuration.preallocate { try? active.file?.truncate(to: Int64(active.size)) }
         let base = logEndOffset
@@ -108,6 +113,8 @@ struct LogState: ~Copyable, Sendable {
         let limit = min(configuration.segmentBytes, Int(Int32.max))
         if active.size > limit - byteCount { return true }
         if active.relative(lastOffset) > Offset(Int32.max) { return true }
+        // The other reasons can wait until it takes no fsync.
+        if awaitsFlush { return false }
         if active.offsetIndex?.entries.count ?? 0 >= configuration.maximumOffsetIndexEntries { return true }
         if active.timeIndex?.entries.count ?? 0 >= configuration.maximumTimeIndexEntries { return true }
         let age: Int64 =

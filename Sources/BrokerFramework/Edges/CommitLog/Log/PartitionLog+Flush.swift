@@ -61,6 +61,8 @@ extension PartitionLog {
                 }
                 let point: Offset? = state.withLock { state in
                     if !work.isComplete { state.epochsAreDirty = true }
+                    // The system tells only one fsync of an error, and that may have been a roll's.
+                    if case .offline? = state.failure { return nil }
                     // Segments were deleted meanwhile: what was secured is looked at anew.
                     guard state.generation == work.generation else { return nil }
                     Self.accept(work, now: now, in: &state)

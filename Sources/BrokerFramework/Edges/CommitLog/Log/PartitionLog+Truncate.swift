@@ -63,7 +63,7 @@ extension PartitionLog {
             try state.withLock { state throws(LogError) in
                 try state.checkUsable()
                 try state.cutTornTail()
-                state.roll(now: now)
+                try state.roll(now: now)
             }
             try holdPlace()
             return activeBaseOffset

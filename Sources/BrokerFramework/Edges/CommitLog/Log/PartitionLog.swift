@@ -155,7 +155,7 @@ package final class PartitionLog: Sendable {
     // MARK: Appending
 
     /// Appends batches as the partition's leader. The only I/O is one write, except for the first record ever, which
-    /// makes the directory and `partition.metadata`.
+    /// makes the directory and `partition.metadata`, and for an fsync where a segment fills up under `flush.messages=1`.
     ///
     /// The batches must have been validated (checksums, records); headers are checked again. Base offset, leader
     /// epoch and, for log-append time, timestamp and checksum are set in place, in the buffer's storage: the bytes must
@@ -319,6 +319,7 @@ package final class PartitionLog: Sendable {
         }
         let committed = highWatermark
         let starts = leaderEpochs.entries.map(\.startOffset).filter { $0 >= committed && $0 < offset }
-        return ([offset] + starts.suffix(8).reversed()).map(end(at:))
+        // What lies before the lowest counts as committed.
+        return ([offset] + (starts.prefix(1) + starts.dropFirst().suffix(7)).reversed()).map(end(at:))
     }
 }

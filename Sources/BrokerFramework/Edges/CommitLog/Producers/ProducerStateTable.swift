@@ -58,7 +58,7 @@ package struct ProducerStateTable: Hashable, Sendable {
     /// Takes over what an append made of a producer; `ended` if the append ended its transaction.
     mutating func commit(_ producer: ProducerState, raisesEpoch: Bool, ended: EndedTransaction?) {
         let before = producers.updateValue(producer, forKey: producer.producerID)
-        if before == nil, producers.count % Self.maximumCount == 0 { forgetIdlerHalf() }
+        if before == nil, producers.count >= sweptCount + Self.maximumCount / 2 { forgetIdlerHalf() }
         if let ended {
             openTransactions.removeAll { $0.producerID == ended.producerID }
             endedTransactions.append(ended)
@@ -75,6 +75,8 @@ package struct ProducerStateTable: Hashable, Sendable {
 
     /// Clients may invent producers: each takes seven times the bytes of its batch in memory, for a day, and again after a start.
     private static let maximumCount = 100_000
+    /// How many the last sweep has left, half of that at least: each is paid for by as many new ones, though most may not be idle.
+    private var sweptCount = maximumCount / 2
 
     @inline(never)
     private mutating func forgetIdlerHalf() {
@@ -82,6 +84,7 @@ package struct ProducerStateTable: Hashable, Sendable {
         let idle = producers.values.filter { $0.transactionStart == nil && !RouterProducerID.contains($0.producerID) }
             .map { (offset: $0.lastOffset, id: $0.producerID) }.sorted { $0 < $1 }
         for entry in idle.dropLast(Self.maximumCount / 2) { producers[entry.id] = nil }
+        sweptCount = max(producers.count, Self.maximumCount / 2)
     }
 
     /// Puts a producer in place as a snapshot has it.

@@ -52,7 +52,7 @@ struct BrokerAssembly {
             config, plugins, isEphemeral: isEphemeral, formats: formatsEmptyDirectories, clusterID: clusterID,
             world: world, logger: logger)
         shutdown.add { [opened = directory.opened] in opened.directory.abandon() }
-        if !isEphemeral { directory.opened.directory.useReserveIfFull(partitionCount: 0) }
+        directory.reserve?.makeRoomForStart()
 
         let threads = BrokerThreads(config, security, hooks, world)
         threads.watch(by: operations)
@@ -78,8 +78,14 @@ struct BrokerAssembly {
                 name, metadata: data.metadata, containment: directory.containment, world: world, timers: threads.timers,
                 logger: logger)
         }
+        if quorum.formerUsers != nil { quorum.controller.trustsLoginsSince.store(.max, ordering: .relaxed) }
         let controllerListener = try await controllers.listen(protection).first
         try await quorum.controller.join(logger)
+        if let users = quorum.formerUsers {
+            // A password may have been revoked while this node was away.
+            if users != data.metadata.image.scram { await controllers.disconnectAll() }
+            quorum.controller.trustsLoginsSince.store(world.monotonicNanoseconds(), ordering: .relaxed)
+        }
         let isBroker = config.isBroker
         let recovered = isBroker ? await data.recover(basis, progress: operations.progress) : []
 
@@ -94,9 +100,6 @@ struct BrokerAssembly {
         }
         let bound = try await clients.listen(listeners, protection)
         if isBroker {
-            if !isEphemeral {
-                directory.opened.directory.useReserveIfFull(partitionCount: data.metadata.image.topics.partitionCount)
-            }
             try await life.begin(endpoints: listeners.endpoints(bound), recovered: recovered)
             warnOfVoidConfig(data.metadata.image)
             for logs in data.storages.open { try? logs.checkpointIfNeeded() }

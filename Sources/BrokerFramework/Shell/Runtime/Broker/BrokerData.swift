@@ -21,6 +21,8 @@ struct BrokerData: Sendable {
     let transactions: TransactionCoordinator
     let transactionEnds: TransactionEnds
     let channels: BrokerChannels
+    let groupMemory: CoordinatorMemory
+    let transactionMemory: CoordinatorMemory
     let groupLags: GroupLags
     let quotas: ClientQuotas
     let replicaSelector: ContainedReplicaSelector?
@@ -61,7 +63,7 @@ struct BrokerData: Sendable {
             routers: threads.areShared ? threads.workers : containment.threads, containment: containment, world: world,
             timers: threads.timers, logger: logger)
         let groupSettings = GroupSettings(config)
-        let groupMemory = CoordinatorMemory(of: "groups and their offsets", config, logger: logger)
+        groupMemory = CoordinatorMemory(of: "groups and their offsets", config, logger: logger)
         let assignors = GroupAssignors(
             plugins.policies.groupAssignors.map {
                 let use = containment.use(.groupAssignor, $0.name, topic: nil)
@@ -71,7 +73,8 @@ struct BrokerData: Sendable {
             topic: TopicName.consumerOffsets, metadata: metadata, nodeID: config.nodeID, partitions: partitions,
             threads: threads.groups, workers: threads.workers, world: world, timers: threads.timers,
             logger: logger
-        ) { GroupShard(settings: groupSettings, assignors: assignors, memory: groupMemory.makeShare()) }
+        ) { [groupMemory] in GroupShard(settings: groupSettings, assignors: assignors, memory: groupMemory.makeShare())
+        }
         groupLags = GroupLags(
             groups: groups, partitions: partitions, metadata: metadata, nodeID: config.nodeID, channels: channels,
             world: world)
@@ -80,13 +83,15 @@ struct BrokerData: Sendable {
             ends: transactionEnds, metadata: metadata, nodeID: config.nodeID, channels: channels,
             timers: threads.timers, threads: threads.side)
         let transactionSettings = TransactionShard.Settings(config)
-        let transactionMemory = CoordinatorMemory(of: "transactional ids", config, logger: logger)
+        transactionMemory = CoordinatorMemory(of: "transactional ids", config, logger: logger)
         transactions = TransactionCoordinator(
             topic: TopicName.transactionState, metadata: metadata, nodeID: config.nodeID, partitions: partitions,
             threads: threads.transactions, workers: threads.workers, world: world, timers: threads.timers,
             logger: logger,
             perform: { sender.send($0) }
-        ) { TransactionShard(settings: transactionSettings, memory: transactionMemory.makeShare()) }
+        ) { [transactionMemory] in
+            TransactionShard(settings: transactionSettings, memory: transactionMemory.makeShare())
+        }
         acls = plugins.authorizer as? any AclAuthorizer
         replicaSelector = plugins.policies.replicaSelector.map {
             ContainedReplicaSelector(selector: $0, use: basis.use(of: .replicaSelector))

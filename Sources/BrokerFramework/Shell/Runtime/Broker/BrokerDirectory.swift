@@ -13,6 +13,8 @@ struct BrokerDirectory {
     let id: KafkaUUID
     let isEphemeral: Bool
     let containment: PluginContainment
+    /// Nil where nothing outlasts the process.
+    let reserve: DiskReserve?
 
     /// - Parameter formats: whether a directory that was never formatted is formatted now.
     static func open(
@@ -33,14 +35,15 @@ struct BrokerDirectory {
             quarantined: quarantined(backend, limit: config.int("plugin.quarantine.crashes"), world, logger),
             metrics: plugins.metrics)
         let name = isEphemeral ? "memory" : config.text(PluginKind.storage.prefix) ?? PluginKind.storage.rawValue
-        let opened = try open(
-            containment.contained(backend, ofStorage: name), config, formats: formats || isEphemeral, clusterID, world)
+        let storage = containment.contained(backend, ofStorage: name)
+        let reserve = isEphemeral ? nil : DiskReserve(on: storage, for: MetadataLog.directory)
+        let opened = try open(reserve ?? storage, config, formats: formats || isEphemeral, clusterID, world)
         guard let owner = opened.meta, let id = owner.directoryID else {
             opened.directory.abandon()
             throw BrokerStartError("meta.properties of \(path) is missing or damaged.")
         }
         return BrokerDirectory(
-            opened: opened, owner: owner, id: id, isEphemeral: isEphemeral, containment: containment)
+            opened: opened, owner: owner, id: id, isEphemeral: isEphemeral, containment: containment, reserve: reserve)
     }
 
     /// Under the lock: two brokers that start at once would both find the directory empty, and both format it.

@@ -14,6 +14,7 @@ final class BrokerLifecycle: Sendable {
     private let controller: ControllerDriver
     private let partitions: ReplicaManager
     private let metadata: MetadataCache
+    private let reserve: DiskReserve?
     private let registration: Mutex<BrokerRegistrationRequest>
     private let nodeID: NodeID
     private let intervalMilliseconds: Int64
@@ -26,6 +27,8 @@ final class BrokerLifecycle: Sendable {
     /// Of the metadata in which no election was found to wait for this broker.
     private let settledOffset = Atomic<Offset>(-1)
     private let hasLeft = Atomic(false)
+    /// Whether the last heartbeat asked that others lead what this broker leads.
+    private let hasGiven = Atomic(false)
 
     init(_ basis: BrokerBasis, _ data: BrokerData, _ controller: ControllerDriver) {
         let (config, directory) = (basis.config, basis.directory)
@@ -46,6 +49,7 @@ final class BrokerLifecycle: Sendable {
         self.controller = controller
         partitions = data.partitions
         metadata = data.metadata
+        reserve = directory.reserve
         timers = basis.threads.timers
         logger = basis.logger
     }
@@ -160,7 +164,11 @@ final class BrokerLifecycle: Sendable {
     private func beginBeat() {
         if isSuperseded { return }
         tellLogEnds()
-        let gives = partitions.holdsUpOthers
+        // To go and come back writes of every partition, and on a full disk it would never end. One has to stay, to be told to delete.
+        let staysAway =
+            hasGiven.load(ordering: .relaxed) && reserve?.isRunningOut == true && !metadata.image.liveBrokers.isEmpty
+        let gives = staysAway || partitions.holdsUpOthers
+        hasGiven.store(gives, ordering: .relaxed)
         if gives {
             logger.error("a log has failed, has no room, or its disk does not answer; others go on without this broker")
         }

@@ -16,6 +16,8 @@ struct BrokerQuorum: Sendable {
     let log: PartitionLog
     let policyReview: TopicPolicyReview
     let inSync: InSyncReplicas
+    /// Who may log in at the controllers' listener until this node has joined; nil if it takes no such logins.
+    let formerUsers: ScramImage?
     private let peers: NetworkPeers
     private let channel: ControllerChannel
 
@@ -54,7 +56,8 @@ struct BrokerQuorum: Sendable {
                         + "missing. Restore it from a copy; to begin anew, move the partitions' directories away.")
             }
             let bootstrap = try MetadataBootstrap.records(storage: opened.directory.storage)
-            if config.controllersKnowUsers { data.metadata.publish(try log.users(startingWith: bootstrap)) }
+            let users = config.controllersKnowUsers ? try log.users(startingWith: bootstrap) : nil
+            if let users { data.metadata.publish(users) }
             let peers = NetworkPeers(
                 outbound, bootstrap: config.isController ? [] : configured.voters.flatMap(\.endpoints))
             let quorum = try QuorumDriver(
@@ -76,7 +79,7 @@ struct BrokerQuorum: Sendable {
             return BrokerQuorum(
                 controller: controller, log: log.log, policyReview: policyReview,
                 inSync: InSyncReplicas(controller: controller, metadata: data.metadata, nodeID: config.nodeID),
-                peers: peers, channel: channel)
+                formerUsers: users?.scram, peers: peers, channel: channel)
         }.get()
     }
 

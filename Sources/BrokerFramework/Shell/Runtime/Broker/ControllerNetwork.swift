@@ -62,6 +62,8 @@ struct ControllerNetwork: Sendable {
         try await server.listen(on: listeners, protection)
     }
 
+    func disconnectAll() async { await server.drain(grace: .zero) }
+
     func stop() async {
         await server.stopAccepting()
         await server.drain(grace: .milliseconds(500))

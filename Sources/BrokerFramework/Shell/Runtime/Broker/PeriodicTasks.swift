@@ -15,6 +15,7 @@ final class PeriodicTasks: Sendable {
     private let inSync: InSyncReplicas
     private let flusher: Flusher
     private let cleaner: Cleaner
+    private let reserve: DiskReserve?
     private let threads: BrokerThreads
     private let world: World
     private let logger: Logger
@@ -33,6 +34,7 @@ final class PeriodicTasks: Sendable {
         self.inSync = inSync
         flusher = data.flusher
         cleaner = data.cleaner
+        reserve = basis.directory.reserve
     }
 
     func start() {
@@ -86,7 +88,7 @@ final class PeriodicTasks: Sendable {
 
     private func keepReserve() {
         guard storages.choice.isPersistent else { return }
-        storages.main.directory.keepReserve(partitionCount: metadata.image.topics.partitionCount)
+        reserve?.fill(partitionCount: metadata.image.topics.partitionCount)
     }
 
     /// Begins nothing more; a round under way ends soon.

@@ -36,7 +36,7 @@ struct ConsoleDoor: Sendable {
         // Where some clients log in, nobody should get around that here; nor reach a listener that is the nodes' own.
         let usable: [Endpoint] =
             bound.allSatisfy({ kind($0) == .plaintext })
-            ? bound : guarded.filter { bound.count == 1 || $0.name != config.interBrokerListener }
+            ? bound : guarded.filter { bound.count == 1 || $0.name != config.interBrokerListener ?? bound[0].name }
         guard mode != "off", let listener = usable.first else { return nil }
         self.listener = listener
         nodeID = config.nodeID
@@ -58,7 +58,7 @@ struct ConsoleDoor: Sendable {
 
     /// Whether those who use it log in, and gain nothing by coming from the broker's address.
     var isGuardedByLogin: Bool {
-        !mechanisms.isEmpty && !hasOwnRules && metadata.image.acls.all.allSatisfy { $0.host == "*" }
+        !mechanisms.isEmpty && !hasOwnRules && metadata.image.acls.countWithHost == 0
     }
 
     /// What the page must know before it can ask a broker.

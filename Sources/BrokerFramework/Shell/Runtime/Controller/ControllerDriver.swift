@@ -17,6 +17,8 @@ package final class ControllerDriver: Sendable {
     private let eventLoop: any EventLoop
     private let controller: NIOLoopBound<QuorumController>
     private let status: ControllerStatus
+    /// No change is taken that came earlier: its sender may have logged in by a password that was revoked. In monotonic nanoseconds.
+    let trustsLoginsSince = Atomic<Int64>(.min)
     private let channel: ControllerChannel?
     let timers: Timers
     private let settings: Controller.Settings

@@ -198,6 +198,8 @@ final class QuorumController {
             case .snapshot(let name): try metadata.load(name)
             case .committed(let end):
                 try metadata.advance(to: end)
+                // Nothing is answered that this node's own parts have not heard of.
+                if active != nil { joinIfCaughtUp() }
                 active?.committed(below: end)
                 writeSnapshotIfDue()
             case .damaged(let name):
@@ -210,7 +212,12 @@ final class QuorumController {
             }
         }
         status.kraftVersion.store(quorum.kraftVersion, ordering: .relaxed)
-        guard quorum.hasCaughtUp, !hasJoined else { return }
+        joinIfCaughtUp()
+    }
+
+    private func joinIfCaughtUp() {
+        // A new cluster's first records bring the users, without whom nodes could not log in to copy them.
+        guard quorum.hasCaughtUp, !hasJoined, metadata.image.features["metadata.version"] != nil else { return }
         hasJoined = true
         metadata.begin()
         tellJoined(nil)

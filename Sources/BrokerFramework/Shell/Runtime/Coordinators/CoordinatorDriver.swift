@@ -186,6 +186,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         _ refusal: @escaping Refusal
     ) {
         inTurn(of: slot, for: payer) { [self] in
+            if payer?.isAbandoned == true { return refusal(KafkaError(.coordinatorNotAvailable)) }
             do throws(KafkaError) { carryOut(try slot.submit(at: now, answer: answer, request), slot) } catch {
                 refusal(error)
             }
@@ -219,13 +220,13 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
                 step(slot) { slot.committed(below: end, error?.code, at: $0) }
             }
         }
-        guard let deadline = followUp.deadline else { return }
-        // An earlier timer is left alone: it will find nothing to do.
-        _ = timers.schedule(at: deadline.multipliedCapped(by: 1_000_000)) { [weak self, weak slot] in
+        guard let (deadline, number) = followUp.deadline else { return }
+        let timer = timers.schedule(at: deadline.multipliedCapped(by: 1_000_000)) { [weak self, weak slot] in
             guard let self, let slot else { return }
             // Not the time of its turn: signs of life that have come by then wait behind it.
             step(slot) { [now] _ in try slot.tick(deadline, at: now) }
         }
+        slot.keep(timer, number: number)
     }
 
     // MARK: Who leads

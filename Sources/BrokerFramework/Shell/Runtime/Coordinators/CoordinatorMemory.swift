@@ -9,6 +9,8 @@ final class CoordinatorMemory: Sendable {
     private let limit: Int
     private let logger: Logger
     private let total = Atomic(0)
+    /// What was loaded beyond the bound, as when another broker's shards are taken over. It takes no room from those at work.
+    private let excess = Atomic(0)
     private let isTold = Atomic(false)
 
     /// A shard's part of the sum, which goes with the shard.
@@ -18,9 +20,11 @@ final class CoordinatorMemory: Sendable {
 
         init(of memory: CoordinatorMemory) { self.memory = memory }
 
-        deinit { _ = set(0) }
+        deinit { _ = set(0, isLoaded: true) }
 
-        func set(_ new: Int) -> Int { memory.add(new - byteCount.exchange(new, ordering: .relaxed)) }
+        func set(_ new: Int, isLoaded: Bool) -> Int {
+            memory.add(new - byteCount.exchange(new, ordering: .relaxed), isLoaded: isLoaded)
+        }
     }
 
     /// - Parameter kind: what is kept, in the plural.
@@ -31,17 +35,22 @@ final class CoordinatorMemory: Sendable {
     /// For one more shard.
     func makeShare() -> MemoryShare {
         let part = Part(of: self)
-        return MemoryShare(limit: limit) { part.set($0) }
+        return MemoryShare(limit: limit) { part.set($0, isLoaded: $1) }
     }
 
-    private func add(_ more: Int) -> Int {
+    /// How much of the bound all shards keep.
+    var ratio: Double { Double(total.load(ordering: .relaxed)) / Double(max(limit, 1)) }
+
+    private func add(_ more: Int, isLoaded: Bool) -> Int {
         let sum = total.add(more, ordering: .relaxed).newValue
+        let beyond = max(0, sum - limit)
+        if !isLoaded { excess.store(beyond, ordering: .relaxed) }
         if sum < limit / 2 { isTold.store(false, ordering: .relaxed) }
         if sum > limit / 3 * 2, !isTold.exchange(true, ordering: .relaxed) {
             logger.warning(
                 "\(kind) take most of coordinator.memory.max.bytes, and new ones will be refused; raise it, or let them expire sooner",
                 metadata: ["bytes": "\(sum)", "limit": "\(limit)"])
         }
-        return sum
+        return sum - excess.min(beyond, ordering: .relaxed).newValue
     }
 }

@@ -2,6 +2,7 @@ internal import BrokerCommitLog
 internal import BrokerCoordinators
 internal import BrokerModel
 internal import BrokerPrimitives
+internal import BrokerWorld
 internal import NIOCore
 internal import Synchronization
 
@@ -17,8 +18,8 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         var errands: [Shard.Errand] = []
         /// How far the log must be committed, and the slot told with `committed`.
         var awaited: Offset?
-        /// When the shard wants to be told of time, if no timer is set for as early.
-        var deadline: Int64?
+        /// When the shard wants to be told of time, if no timer is set for as early; and which of its timers that is.
+        var deadline: (time: Int64, number: UInt64)?
         /// Whether the log has a part of a write, of which the shard was told that nothing counts.
         var isTorn = false
     }
@@ -37,6 +38,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         var nextCall: UInt64 = 1
         /// The earliest time for which a timer is set.
         var armed: Int64?
+        var timerCount: UInt64 = 0
     }
 
     /// What may be asked without waiting for a step.
@@ -55,6 +57,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     private let life = Mutex(Life())
     /// Held for an append, which no slot makes that is closed.
     private let appending = Mutex(())
+    private let timer = Mutex<(timer: Timers.Timer, number: UInt64)?>(nil)
 
     init(number: PartitionIndex, log: CoordinatorLog<Shard.Record>, lane: SideLane, blank: Shard) {
         self.number = number
@@ -62,6 +65,12 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         self.lane = lane
         self.blank = blank
         state = Mutex(State(shard: blank))
+    }
+
+    /// Cancels all timers but the one that was asked for last: they would pile up until their time.
+    func keep(_ new: Timers.Timer, number: UInt64) {
+        let old = timer.withLock { $0?.number ?? 0 > number ? new : exchange(&$0, with: (new, number))?.timer }
+        old?.cancel()
     }
 
     var topicID: TopicID { log.partition.id }
@@ -225,7 +234,8 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         }
         if let next = state.shard.nextDeadline, state.armed.map({ next < $0 }) ?? true {
             state.armed = next
-            followUp.deadline = next
+            state.timerCount += 1
+            followUp.deadline = (next, state.timerCount)
         }
         return followUp
     }

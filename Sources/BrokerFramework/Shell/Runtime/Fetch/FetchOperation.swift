@@ -179,9 +179,8 @@ final class FetchOperation: Sendable {
         } catch {
             guard error.code == .notLeaderOrFollower, mayReadCopies, let copy = copy(of: key) else {
                 // Who has not the right does not learn which topics there are.
-                guard call.version >= 13 || call.rights.allows(action(on: key.topic)) else {
-                    throw PartitionError(.topicAuthorizationFailed)
-                }
+                let name = call.version >= 13 ? handler.partitions.metadata.image.topics[key.topicID]?.name : key.topic
+                if let name, !call.rights.allows(action(on: name)) { throw PartitionError(.topicAuthorizationFailed) }
                 throw error
             }
             place = copy

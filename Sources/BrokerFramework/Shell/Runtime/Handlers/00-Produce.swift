@@ -167,14 +167,17 @@ struct ProduceHandler: APIHandler {
         _ call: Call<ProduceRequest>
     ) throws(PartitionError) -> PartitionPlace {
         let place: PartitionPlace
-        if call.version >= 13 {
-            place = try partitions.place(of: topic.topicID, index)
-        } else {
-            do throws(PartitionError) { place = try partitions.place(of: topic.name, index) } catch {
-                // Who has not the right does not learn which topics there are.
-                try call.rights.checkTopic(.write, topic.name)
-                throw error
+        do throws(PartitionError) {
+            if call.version >= 13 {
+                place = try partitions.place(of: topic.topicID, index)
+            } else {
+                place = try partitions.place(of: topic.name, index)
             }
+        } catch {
+            // Who has not the right does not learn which topics there are.
+            let name = call.version >= 13 ? partitions.metadata.image.topics[topic.topicID]?.name : topic.name
+            if let name { try call.rights.checkTopic(.write, name) }
+            throw error
         }
         try call.rights.checkTopic(.write, place.topic.topic)
         return place

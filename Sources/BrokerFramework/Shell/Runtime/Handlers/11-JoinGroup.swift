@@ -37,7 +37,7 @@ struct JoinGroupHandler: APIHandler {
                 GroupJoin(
                     request: request, version: call.version, client: client, call: token, newMemberID: newMemberID,
                     topics: SubscribableTopics(metadata.image)), at: now)
-            call.releaseFrame()
+            if !shard.isChanging(request.groupID) { call.releaseFrame() }
         } answer: { reply in
             if case .join(let response) = reply { call.respond(response) }
         } refusal: {

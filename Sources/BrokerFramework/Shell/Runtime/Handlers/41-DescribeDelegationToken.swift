@@ -16,6 +16,8 @@ struct DescribeDelegationTokenHandler: APIHandler {
     let secrets: (any DelegationTokenSecrets)?
     let world: World
 
+    func isLong(_ request: DescribeDelegationTokenRequest) -> Bool { true }
+
     func handle(_ request: DescribeDelegationTokenRequest, _ call: Call<DescribeDelegationTokenRequest>) {
         guard call.peer.hasProof else {
             return call.respond(DescribeDelegationTokenResponse(errorCode: KafkaError.noProof.code))

@@ -4,6 +4,7 @@ import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 import NIOCore
+import Synchronization
 
 /// Takes requests that clients have sent to other brokers to this node's controller, with the clients' own rights (KIP-590).
 struct EnvelopeHandler: APIHandler {
@@ -70,6 +71,9 @@ struct EnvelopeHandler: APIHandler {
     func handle(_ request: EnvelopeRequest, _ call: Call<EnvelopeRequest>) {
         guard call.rights.allows(.cluster(.clusterAction)) else {
             return call.respond(EnvelopeResponse(topLevelError: .clusterAuthorizationFailed))
+        }
+        guard call.receivedAt >= controller.trustsLoginsSince.load(ordering: .relaxed) else {
+            return call.respond(EnvelopeResponse(topLevelError: .notController))
         }
         var body = request.requestData
         guard case .supported(let key, let header)? = try? RequestPreamble.decode(consuming: &body),

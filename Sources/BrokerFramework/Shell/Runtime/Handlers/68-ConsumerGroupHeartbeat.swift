@@ -13,7 +13,8 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
     private let metadata: MetadataCache
     private let config: BrokerConfig
     private let isServed: Bool
-    private let threads: any WorkThreads
+    /// Searches take turns on one thread, and those that turn out costly on another: nobody else waits for them.
+    private let searches: (usual: SideLane, costly: SideLane)
     private let world: World
 
     init(
@@ -23,7 +24,7 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
         self.metadata = metadata
         self.config = config
         isServed = config.list("group.coordinator.rebalance.protocols").contains("consumer")
-        self.threads = threads
+        searches = (SideLane(threads, isWanted: true), SideLane(threads, isWanted: true))
         self.world = world
     }
 
@@ -83,7 +84,7 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
             }
             if let matcher { outdated.append(matcher) }
             guard !outdated.isEmpty else { return submit(heartbeat, call) }
-            threads.runLong { [outdated, now] in
+            search(for: call) { [outdated, now] in
                 let names = image.topics.names.filter { !TopicName.isInternal($0) }
                 let rights = call.rights { names.map { .topic(.describe, $0) } }
                 let visible = names.filter { rights.allows(.topic(.describe, $0)) }
@@ -93,12 +94,22 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
         } catch { call.respond(.failure(error)) }
     }
 
+    private func search(
+        for call: Call<ConsumerGroupHeartbeatRequest>, isCostly: Bool = false, _ work: @escaping @Sendable () -> Void
+    ) {
+        (isCostly ? searches.costly : searches.usual).inTurn {
+            if call.isAbandoned { call.respondNothing() } else { call.pay(for: work) }
+        }
+    }
+
     private func finish(
         _ search: TopicSearch, _ heartbeat: ConsumerHeartbeat, _ call: Call<ConsumerGroupHeartbeatRequest>
     ) {
         var search = search
         // Behind whoever waits by now.
-        guard search.advance() else { return threads.runLong { [search] in finish(search, heartbeat, call) } }
+        guard search.advance() else {
+            return self.search(for: call, isCostly: search.isCostly) { [search] in finish(search, heartbeat, call) }
+        }
         var informed = heartbeat
         informed.matchers = search.matchers
         submit(informed, call)

@@ -4,6 +4,7 @@ import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
+import Synchronization
 
 /// Takes requests that change the metadata to the controller: CreateTopics, AlterConfigs and all the others.
 struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
@@ -22,6 +23,9 @@ struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
     func handle(_ request: Request, _ call: Call<Request>) {
         guard !Request.needsProof || call.peer.hasProof else {
             return call.respond(request.response(to: .noProof, version: call.version))
+        }
+        guard call.receivedAt >= controller.trustsLoginsSince.load(ordering: .relaxed) else {
+            return call.respond(request.response(to: KafkaError(.notController), version: call.version))
         }
         // The right to look is enough neither for the controller's time nor for lines in the log.
         let looks: [AclOperation] = [.describe, .describeConfigs]

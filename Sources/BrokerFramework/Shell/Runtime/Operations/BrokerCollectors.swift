@@ -29,6 +29,8 @@ struct BrokerCollectors: Sendable {
         registry.add { page in collectPlugins(into: &page) }
         registry.add { page in
             page.add(.brokerInfo, of: [cluster.clusterID, "\(cluster.nodeID)"], 1)
+            page.add(.coordinatorMemory, of: ["groups"], data.groupMemory.ratio)
+            page.add(.coordinatorMemory, of: ["transactions"], data.transactionMemory.ratio)
             page.add(.fetchSessions, clients.sessions.count)
             page.add(.parkedFetches, of: ["Fetch"], clients.parked.count)
             page.add(.connectionCount, clients.server.connectionCount)

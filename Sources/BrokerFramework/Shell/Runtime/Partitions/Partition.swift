@@ -321,7 +321,10 @@ package final class Partition: Sendable {
 
     /// Counts or refuses records that stand where the topic's partitioner would not put them.
     private func verify(_ bytes: ByteBuffer, _ placement: PlacementVerifier) throws(PartitionError) {
-        guard let batch = try? RecordBatch(bytes), let payload = decompressed(batch) else { return }
+        guard let batch = try? RecordBatch(bytes), let payload = decompressed(batch) else {
+            if placement.rejects { throw PartitionError(.requestTimedOut, "The batch cannot be read now. Try again.") }
+            return
+        }
         let misplaced = placement.misplaced(batch.records(from: payload), in: topic)
         guard misplaced.count > 0 else { return }
         state.withLock { $0.traffic.misplacedRecords &+= UInt64(misplaced.count) }

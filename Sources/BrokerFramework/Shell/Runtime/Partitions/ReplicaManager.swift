@@ -70,6 +70,8 @@ package final class ReplicaManager: Sendable {
     let isFollowing = Atomic(false)
     /// Whether all of its copies were seen in sync since the start.
     let hasCaughtUp = Atomic(false)
+    /// With the offset of the metadata that it was found in.
+    let lastHealth = Mutex<(offset: Offset, check: HealthCheck)?>(nil)
     let elsewhere: TopicStorages
     /// Held by the router that works on one.
     let largeBatches = Mutex<Void>(())

@@ -13,13 +13,16 @@ struct ContainedCodec: CompressionCodec {
     var levels: CompressionLevels? { codec.levels }
 
     func compress(_ bytes: ByteBuffer, level: Int?, into output: inout ByteBuffer) throws(CodecError) {
-        _ = try call(compressing) { () throws(CodecError) in try codec.compress(bytes, level: level, into: &output) }
+        _ = try call(compressing, for: bytes.readableBytes) { () throws(CodecError) in
+            try codec.compress(bytes, level: level, into: &output)
+        }
     }
 
     func decompress(_ bytes: ByteBuffer, limit: Int, into output: inout ByteBuffer) throws(CodecError) {
         let start = output.readableBytes
         let flaw = try call(
-            decompressing, flaw: { made in made > limit ? "made more bytes than it was allowed to" : nil }
+            decompressing, for: min(limit, bytes.readableBytes << 10),
+            flaw: { made in made > limit ? "made more bytes than it was allowed to" : nil }
         ) {
             () throws(CodecError) in
             try codec.decompress(bytes, limit: limit, into: &output)
@@ -30,9 +33,11 @@ struct ContainedCodec: CompressionCodec {
 
     /// Answers what is wrong with what the codec did.
     private func call<Answer>(
-        _ use: PluginUse, flaw: (Answer) -> String? = { _ in nil }, _ body: () throws(CodecError) -> Answer
+        _ use: PluginUse, for byteCount: Int, flaw: (Answer) -> String? = { _ in nil },
+        _ body: () throws(CodecError) -> Answer
     ) throws(CodecError) -> String? {
         let outcome = use.call(
+            for: byteCount,
             fault: { error in
                 if case .failed(let reason) = error { reason } else { nil }
             }, flaw: flaw, body)

@@ -40,7 +40,7 @@ struct ContainedPartitioner: Sendable {
     /// Where a record belongs and why, in a sentence; nil if the partitioner does not say, or fails.
     func explain(_ record: Record, in place: TopicPartition, of count: PartitionIndex) -> String? {
         guard let partitioner = partitioner as? any ExplainablePartitioner else { return nil }
-        let outcome = use.call(flaw: { _ in nil }) { () throws(Never) in
+        let outcome = use.call(for: ([record] as ArraySlice).weight) { () throws(Never) in
             partitioner.explain(PartitionerContext(record, in: place.topic, partitionCount: count))
         }
         guard case .answer(let route) = outcome else { return nil }
@@ -65,7 +65,7 @@ struct ContainedPartitioner: Sendable {
         // Many records at once would look like a slow partitioner.
         return stride(from: 0, to: records.count, by: 1000).flatMap { start in
             let records = records[start..<min(start + 1000, records.count)]
-            let outcome = use.call(flaw: { Self.flaw($0, of: count) }) { () throws(Never) in
+            let outcome = use.call(for: records.weight, flaw: { Self.flaw($0, of: count) }) { () throws(Never) in
                 choose(for: records, partitioner)
             }
             if case .answer(let partitions) = outcome { return partitions }

@@ -52,7 +52,7 @@ package struct InterceptorChain: Sendable {
         _ records: [Record], by link: Link, in context: RecordInterceptorContext
     ) throws(PartitionError) -> Judgement {
         guard let interceptor = link.interceptor else { throw unavailable(link) }
-        let outcome = link.use.call(fault: \.fault) {
+        let outcome = link.use.call(for: records[...].weight, fault: \.fault) {
             () throws(PluginError) -> Judgement in
             var judgement = Judgement()
             judgement.records.reserveCapacity(records.count)
@@ -92,6 +92,11 @@ package struct InterceptorChain: Sendable {
             .requestTimedOut,
             "The topic's interceptor '\(link.use.monitor.name)' does not work now; see the broker's health. Try again.")
     }
+}
+
+extension ArraySlice<Record> {
+    /// For how many bytes they count in the time that a plug-in gets.
+    var weight: Int { reduce(0) { $0 + $1.byteCountAtLeast + 64 * (1 + $1.headers.count) } }
 }
 
 extension Record {

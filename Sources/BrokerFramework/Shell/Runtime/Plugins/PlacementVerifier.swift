@@ -35,15 +35,13 @@ package final class PlacementVerifier: Sendable {
     func misplaced(_ records: RecordSequence, in place: TopicPartition) -> Misplaced {
         let count = partitionCount()
         var (misplaced, records) = (Misplaced(), records)
-        var (index, isOver) = (0, false)
-        while !isOver {
-            var badAnswer: String?
-            let outcome = use.call(flaw: { _ in badAnswer }) { () throws(Never) in
-                for _ in 0..<Self.recordCountAtOnce {
-                    guard let record = try? records.next() else {
-                        isOver = true
-                        return
-                    }
+        var index = 0
+        while true {
+            var (some, badAnswer): ([Record], String?) = ([], nil)
+            while some.count < Self.recordCountAtOnce, let record = try? records.next() { some.append(record) }
+            guard !some.isEmpty else { return misplaced }
+            let outcome = use.call(for: some[...].weight, flaw: { _ in badAnswer }) { () throws(Never) in
+                for record in some {
                     let route = partitioner.explain(
                         PartitionerContext(record, in: place.topic, partitionCount: count))
                     if route.partitions.isEmpty || route.partitions.lowerBound < 0
@@ -61,7 +59,6 @@ package final class PlacementVerifier: Sendable {
             }
             guard case .answer = outcome else { return Misplaced() }
         }
-        return misplaced
     }
 
     static func message(_ route: PartitionRoute) -> String {

@@ -23,6 +23,8 @@ package final class PluginContainment: Sendable {
         /// What could not be made: by topic, or for the broker as a whole.
         var unmade: [String?: [String]] = [:]
         var watching: Timers.Timer?
+        /// When the watch last came, and when it last came much too late; in monotonic nanoseconds.
+        var looks: (last: Int64, late: Int64)?
         var storageThreads: [String: SideThreads] = [:]
     }
 
@@ -101,8 +103,21 @@ package final class PluginContainment: Sendable {
 
     /// Looks from now on, four times a second, for calls that do not come back.
     package func watch(_ timers: Timers) {
-        let timer = timers.every(milliseconds: 250) { [weak self] in self?.lookForStalls() }
-        state.withLock { $0.watching = timer }
+        let timer = timers.every(milliseconds: 250) { [weak self] in self?.look() }
+        state.withLock { ($0.watching, $0.looks) = (timer, (world.monotonicNanoseconds(), .min)) }
+    }
+
+    private func look() {
+        let now = world.monotonicNanoseconds()
+        let isLate = stoodStill(since: now, at: now)
+        state.withLock { $0.looks = (now, isLate ? now : $0.looks?.late ?? .min) }
+        // What was held up with it is back by the next time.
+        if !isLate { lookForStalls() }
+    }
+
+    /// Whether the whole process was held up, as a machine is that is moved: that is no plug-in's fault.
+    func stoodStill(since begun: Int64, at now: Int64) -> Bool {
+        state.withLock { $0.looks }.map { $0.late > begun || now - $0.last > 750_000_000 } ?? false
     }
 
     /// Looks for nothing any more, and ends the threads.

@@ -32,6 +32,8 @@ package final class PluginMonitor: Sendable {
 
     private struct Call {
         let began: Int64
+        /// How many nanoseconds it may take beyond the budget.
+        let extra: Int64
         let use: PluginUse
         var isReported = false
     }
@@ -43,7 +45,7 @@ package final class PluginMonitor: Sendable {
         mutating func stalled(at now: Int64, limit: Int64) -> [PluginUse] {
             var stalled: [PluginUse] = []
             for index in underWay.indices where !underWay[index].isReported {
-                guard now - underWay[index].began >= limit else { continue }
+                guard now - underWay[index].began - underWay[index].extra >= limit else { continue }
                 underWay[index].isReported = true
                 stalled.append(underWay[index].use)
             }
@@ -86,8 +88,8 @@ package final class PluginMonitor: Sendable {
         }
     }
 
-    func begin(_ use: PluginUse, at now: Int64) {
-        stripe.state.withLock { $0.underWay.append(Call(began: now, use: use)) }
+    func begin(_ use: PluginUse, at now: Int64, extra: Int64) {
+        stripe.state.withLock { $0.underWay.append(Call(began: now, extra: extra, use: use)) }
     }
 
     /// Counts a call. Answers for how many its time is to stand, if it is one of those that are timed.

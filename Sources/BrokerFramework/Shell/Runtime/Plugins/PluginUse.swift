@@ -27,6 +27,8 @@ package final class PluginUse: Sendable {
     /// Whether another has taken its place, and what it does is nobody's trouble any more.
     let isOver = Atomic(false)
 
+    private static let nanosecondsPerByte: Int64 = 20
+
     init(_ monitor: PluginMonitor, topic: String?, containment: PluginContainment) {
         self.monitor = monitor
         self.topic = topic
@@ -37,10 +39,11 @@ package final class PluginUse: Sendable {
     /// Calls the plug-in, if it may be called, and judges how that went.
     ///
     /// - Parameters:
+    ///   - byteCount: how much of clients' it is handed. That gives it more time, or any client could make it look slow.
     ///   - fault: what a thrown error says against the plug-in; nil for one that is its work, such as refusing a record.
     ///   - flaw: what is wrong with an answer, to follow "it"; nil for a sound one.
     package func call<Answer, Failure: Error>(
-        fault: (Failure) -> String? = { "\($0)" }, flaw: (Answer) -> String? = { _ in nil },
+        for byteCount: Int = 0, fault: (Failure) -> String? = { "\($0)" }, flaw: (Answer) -> String? = { _ in nil },
         _ body: () throws(Failure) -> Answer
     ) -> Outcome<Answer, Failure> {
         let begun = monitor.world.monotonicNanoseconds()
@@ -50,7 +53,7 @@ package final class PluginUse: Sendable {
         }
         var badAnswer: String?
         let (result, problem, took) = measure(
-            begun, fault,
+            begun, extra: Int64(byteCount) * Self.nanosecondsPerByte, fault,
             flaw: { answer in
                 badAnswer = flaw(answer)
                 return badAnswer.map { "it \($0)" }
@@ -106,12 +109,13 @@ package final class PluginUse: Sendable {
     }
 
     /// Calls the plug-in and counts what became of it. Answers also what is to be said against it, and how many nanoseconds
-    /// it took.
+    /// it took beyond `extra`.
     private func measure<Answer, Failure: Error>(
-        _ begun: Int64, _ fault: (Failure) -> String?, flaw: (Answer) -> String?, sample: UInt64? = nil,
+        _ begun: Int64, extra: Int64 = 0, _ fault: (Failure) -> String?, flaw: (Answer) -> String?,
+        sample: UInt64? = nil,
         _ body: () throws(Failure) -> Answer
     ) -> (result: Result<Answer, Failure>, problem: String?, took: Int64) {
-        monitor.begin(self, at: begun)
+        monitor.begin(self, at: begun, extra: extra)
         let outer = monitor.trace.enter()
         let result: Result<Answer, Failure>
         var problem: String?
@@ -125,8 +129,10 @@ package final class PluginUse: Sendable {
         }
         monitor.trace.leave(to: outer)
         let end = monitor.world.monotonicNanoseconds()
-        let took = end - begun
-        if problem == nil, took > monitor.budget.limit { problem = "a call took \(took / 1_000_000) ms" }
+        let took = end - begun - extra
+        if problem == nil, took > monitor.budget.limit, !containment.stoodStill(since: begun, at: end) {
+            problem = "a call took \((end - begun) / 1_000_000) ms"
+        }
         monitor.end(self, begun: begun, at: end, hasFailed: problem != nil, sample: sample)
         return (result, problem, took)
     }

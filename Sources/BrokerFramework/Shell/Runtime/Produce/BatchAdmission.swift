@@ -19,7 +19,7 @@ package struct BatchAdmission: Sendable {
     /// The most that one batch may decompress to. Kafka has no such limit, and so no defence.
     package static let decompressedByteCountLimit = 128 << 20
 
-    /// To compress a byte takes as long as to decompress so many.
+    /// To compress a byte takes as long as to decompress so many, at the usual levels.
     private static let costOfCompressing = 32
     private static let lack = PartitionError(
         .requestTimedOut, "The batch is large when it is decompressed.", lacksRoom: true)
@@ -52,7 +52,8 @@ package struct BatchAdmission: Sendable {
         let target = config.compression ?? codecs.customTarget ?? compression
         var payload = try payload(of: batch, compression: compression, room: &room)
         if target != compression, target != .none {
-            room -= min(room, payload.readableBytes * Self.costOfCompressing)
+            let isThorough = config.level(of: target).map { target == .lz4 ? $0 != 9 : $0 > 3 } ?? false
+            room -= min(room, payload.readableBytes * Self.costOfCompressing * (isThorough ? 64 : 1))
             guard room > 0 else { throw Self.lack }
         }
         var summary = try summarize(batch, payload)
@@ -61,6 +62,7 @@ package struct BatchAdmission: Sendable {
             (compression, payload) = (.none, batch.payload)
             summary = try summarize(batch, payload)
         }
+        if config.partitionerMode == .route { try checkRoutable(payload, config) }
         if requiresKeys, summary.firstRecordWithoutKey != nil {
             throw PartitionError(
                 .invalidRecord, "The topic is compacted, so every record must have a key.",
@@ -140,6 +142,16 @@ package struct BatchAdmission: Sendable {
         if compression == .zstd, version < 7 {
             throw PartitionError(.unsupportedCompressionType, "zstd needs Produce version 7 or later")
         }
+    }
+
+    /// A router compresses the parts of a batch anew, perhaps much worse: brokers and consumers must be able to take them.
+    private func checkRoutable(_ payload: ByteBuffer, _ config: TopicConfig) throws(PartitionError) {
+        let limit = max(config.maxMessageBytes, 24 << 20)
+        guard payload.readableBytes > limit else { return }
+        throw PartitionError(
+            .messageTooLarge,
+            "the batch decompresses to \(payload.readableBytes) bytes; with partitioner.mode=route it may have \(limit)"
+        )
     }
 
     private func checkSize(_ header: RecordBatchHeader, _ config: TopicConfig) throws(PartitionError) {

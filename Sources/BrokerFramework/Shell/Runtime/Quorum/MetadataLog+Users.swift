@@ -15,7 +15,7 @@ extension MetadataLog {
         try forEachBatch(from: max(loader.image.offset + 1, log.logStartOffset), to: log.logEndOffset) {
             try loader.apply($0, to: &delta)
         }
-        guard log.logEndOffset == 0 else { return MetadataImage(usersOf: loader.image) }
+        guard loader.image.features["metadata.version"] == nil else { return MetadataImage(usersOf: loader.image) }
         var image = MetadataImage()
         for record in bootstrap { try image.apply(record, to: &delta) }
         return MetadataImage(usersOf: image)

@@ -19,6 +19,7 @@ package final class MetadataLog {
 
     package private(set) var log: PartitionLog
     package let snapshots: MetadataSnapshots
+    private let reserve: DiskReserve?
 
     /// - Parameter hasOthers: whether the configuration names other nodes that have the log.
     package init(
@@ -33,6 +34,7 @@ package final class MetadataLog {
                 configuration: configuration, facts: facts, now: now)
         }
         log = try open(isAlwaysFlushed: true)
+        reserve = storage as? DiskReserve
         snapshots = MetadataSnapshots(storage: storage, directory: Self.directory)
         // Of batches that shared a flush a power cut may leave the later ones alone. The leader has all that count.
         if !facts.wasClean, let gap = log.recovery.firstGap, gap >= facts.recoveryPoint,
@@ -50,6 +52,9 @@ package final class MetadataLog {
         log.highWatermark = facts.recoveryPoint
     }
 
+    private static let costOfGoingBack =
+        "Topics that ever had partitioner.mode=route must be made anew after that: they would take records for repeats."
+
     /// A cluster must not come up with less metadata than it had: topics that are missing would be put aside.
     private func checkWholeness(recoveryPoint: Offset) throws {
         let newest = try snapshots.list().last?.endOffset ?? 0
@@ -59,12 +64,13 @@ package final class MetadataLog {
                 "The metadata log in \(Self.directory) ends at offset \(log.logEndOffset), but this broker has had it up "
                     + "to \(recoveryPoint): it is an older copy, or has lost its end. Restore the newest copy there is. To "
                     + "go on with this one, and without what was changed since, delete the file "
-                    + "recovery-point-offset-checkpoint.")
+                    + "recovery-point-offset-checkpoint. \(Self.costOfGoingBack)")
         }
         if let damage = log.recovery.damage.first {
             throw BrokerStartError(
                 "The metadata log in \(Self.directory) is damaged: \(damage.reason). Restore the directory from a "
-                    + "copy; or, to go on with what comes before the damage, cut the file there.")
+                    + "copy; or, to go on with what comes before the damage, cut the file there. \(Self.costOfGoingBack)"
+            )
         }
         if log.logStartOffset > newest {
             throw BrokerStartError(
@@ -77,6 +83,10 @@ package final class MetadataLog {
     package func append(
         _ records: [MetadataRecord], epoch: LeaderEpoch, metadataVersion: Int16, now: Timestamp
     ) throws -> Offset {
+        // The reserve is for what gets a cluster going again, and new partitions would soon use it up.
+        if records.contains(where: { if case .partition = $0 { true } else { false } }), reserve?.isFull == true {
+            throw LogError.noSpace(StorageError(.noSpace, "the disk is too full for new partitions"))
+        }
         var builder = RecordBatchBuilder()
         var byteCount = 0
         for record in records {

@@ -124,7 +124,9 @@ package final class ClientQuotas: Sendable {
         guard isActive(.connectionCreationRate),
             let limit = metadata.image.quotas.quota(.connectionCreationRate, ip: host)
         else { return nil }
-        return rate(.connectionCreationRate, limit, of: "") { [window] meter, now in
+        // Who has addresses without end has them in one network.
+        let network = host.split { $0 == "." || $0 == ":" }.prefix(2).joined(separator: ".")
+        return rate(.connectionCreationRate, limit, of: network) { [window] meter, now in
             // What is refused is not counted, or a client that tries again and again would never get in.
             let debt = meter.debtMilliseconds(limit: limit.value, at: now, in: window)
             guard debt == 0 else { return min(debt, window.sampleMilliseconds) }

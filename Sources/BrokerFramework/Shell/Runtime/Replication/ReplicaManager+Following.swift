@@ -20,7 +20,18 @@ extension ReplicaManager {
 
     /// Not ready before its copies have caught up once: whoever restarts one node after the other waits for that.
     var health: HealthCheck {
-        let count = metadata.image.topics.all.reduce(0) { count, topic in
+        let image = metadata.image
+        // Strangers may ask, and there may be very many partitions.
+        return lastHealth.withLock { last in
+            if let last, last.offset == image.offset { return last.check }
+            let check = health(in: image)
+            last = (image.offset, check)
+            return check
+        }
+    }
+
+    private func health(in image: MetadataImage) -> HealthCheck {
+        let count = image.topics.all.reduce(0) { count, topic in
             count
                 + topic.partitions.count {
                     isFollowed($0) && !$0.isr.contains(nodeID) && !$0.addingReplicas.contains(nodeID)
@@ -28,7 +39,7 @@ extension ReplicaManager {
         }
         guard count > 0 else {
             // How far it is behind a leader that is away shows when that is back.
-            let isKnown = metadata.image.topics.all.allSatisfy {
+            let isKnown = image.topics.all.allSatisfy {
                 $0.partitions.allSatisfy { $0.leader != -1 || !$0.replicas.contains(nodeID) }
             }
             if isKnown { hasCaughtUp.store(true, ordering: .relaxed) }

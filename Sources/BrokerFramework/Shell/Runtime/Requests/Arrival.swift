@@ -13,9 +13,9 @@ struct Arrival: Sendable {
     let reply: Reply
 
     /// Bytes behind the request are left alone, as Kafka does: librdkafka sends some after Metadata.
-    func decode<Request: WireRequest>(_ body: ByteBuffer) throws(WireError) -> Request {
+    func decode<Request: WireRequest>(_ body: ByteBuffer, isHurried: Bool = false) throws(WireError) -> Request {
         var body = body
-        return try Request.decode(consuming: &body, version: version, isUntrusted: true)
+        return try Request.decode(consuming: &body, version: version, isUntrusted: true, isHurried: isHurried)
     }
 
     var context: RequestContext {

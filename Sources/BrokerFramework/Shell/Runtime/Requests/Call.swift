@@ -61,7 +61,7 @@ package final class Call<Request: WireRequest>: Sender {
     package var isWanted: Bool { reply.isWanted }
 
     /// Whether it need not be begun any more, since the client has left. On any thread.
-    var isAbandoned: Bool { dispatcher.isAbandoned(arrival, Request.apiKey) }
+    package var isAbandoned: Bool { dispatcher.isAbandoned(arrival, Request.apiKey) }
 
     /// Calls `work` on the event loop when that has looked after its other connections. On the event loop.
     package func takeTurn(_ work: @escaping @Sendable () -> Void) { reply.takeTurn(work) }
@@ -184,6 +184,9 @@ package enum CallEnd<Response: WireResponse>: Sendable {
 package protocol Payer: Sendable {
     /// Does `work`, and counts its time against `request_percentage`.
     func pay(for work: () -> Void)
+
+    /// Whether it need not be begun any more, since the client has left.
+    var isAbandoned: Bool { get }
 }
 
 extension Call: Payer {

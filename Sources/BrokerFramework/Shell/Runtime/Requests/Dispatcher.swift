@@ -29,6 +29,8 @@ package final class Dispatcher: FrameHandler {
     private let interceptor: (any RequestInterceptor)?
     private let side: any WorkThreads
     private let inquiries: any WorkThreads
+    /// Small requests that may take seconds get one thread: large ones, which must be decoded, do not wait for them.
+    private let longRequests: SideLane
     /// The connections over which another node has sent a large request: its next ones are told without being decoded.
     private let nodes = Mutex<Set<UInt64>>([])
 
@@ -52,6 +54,7 @@ package final class Dispatcher: FrameHandler {
         self.whenDisconnected = whenDisconnected
         self.interceptor = interceptor
         side = threads
+        longRequests = SideLane(threads, isWanted: true)
         self.inquiries = inquiries
     }
 
@@ -63,9 +66,11 @@ package final class Dispatcher: FrameHandler {
                 guard let route = handlers[key], route.versions.contains(header.version) else {
                     return refuse(key, header.version, header.correlationID, peer, reply)
                 }
+                // A header can be padded without end.
+                let byteCount = max(body.readableBytes, frame.readableBytes &- 1024)
                 let arrival = Arrival(
                     version: header.version, correlationID: header.correlationID, clientID: header.clientID,
-                    byteCount: body.readableBytes, peer: peer, reply: reply)
+                    byteCount: byteCount, peer: peer, reply: reply)
                 try route.take(self, arrival, body)
             case .unsupportedVersion(let key, let version, let correlationID):
                 refuse(key, version, correlationID, peer, reply)
@@ -100,12 +105,20 @@ package final class Dispatcher: FrameHandler {
         return Self.unawaited.contains { $0.rawValue == key }
     }
 
+    /// What is sent to coordinators may wait there, as arrays of small things.
+    package func memoryByteCount(ofLarge frame: ByteBuffer) -> Int {
+        let key = frame.getInteger(at: frame.readerIndex, as: Int16.self).flatMap(APIKey.init)
+        let hasRecords = key == .produce || key == .placeRecords
+        return frame.readableBytes + (hasRecords ? 0 : 7 * max(0, frame.readableBytes - (32 << 10)))
+    }
+
     /// Whether a request has waited so long for its turn that it is dropped, since its client has left. No limit and no quota holds
     /// for connections that are gone: they could leave work for hours.
     func isAbandoned(_ arrival: Arrival, _ key: APIKey) -> Bool {
         let hasLeft = arrival.peer.hasLeft.load(ordering: .relaxed)
-        guard hasLeft, !Self.unawaited.contains(key) else { return false }
-        return world.monotonicNanoseconds() - arrival.reply.receivedAt > 1_000_000_000
+        guard hasLeft, key != .produce else { return false }
+        let patience: Int64 = Self.unawaited.contains(key) ? 5_000_000_000 : 1_000_000_000
+        return world.monotonicNanoseconds() - arrival.reply.receivedAt > patience
     }
 
     package func disconnected(_ peer: Peer) {
@@ -156,7 +169,11 @@ package final class Dispatcher: FrameHandler {
     ) throws(WireError) {
         metrics.received(version: arrival.version, from: arrival.peer)
         guard arrival.byteCount <= Handler.quickByteCount else { return takeLarge(arrival, body, to: handler, metrics) }
-        let request: Handler.Request = try arrival.decode(body)
+        let request: Handler.Request
+        do { request = try arrival.decode(body, isHurried: true) } catch {
+            guard error.reason == .excessiveMemory else { throw error }
+            return takeLarge(arrival, body, to: handler, metrics)
+        }
         if handler.isQuick(request) { return carryOut(request, handler, arrival, metrics) }
         // It holds up nobody but its own connection, which sees its effect with the next request.
         arrival.reply.holdNext()
@@ -166,7 +183,7 @@ package final class Dispatcher: FrameHandler {
             carryOut(request, handler, waiting, metrics)
         }
         let threads = Handler.waitsForShards ? inquiries : side
-        if handler.isLong(request) { return threads.runLong(work) }
+        if handler.isLong(request) { return longRequests.inTurn(work) }
         // A heartbeat that waits behind thousands of clients gets its broker fenced. Who only claims to be a node waits as they do.
         if handler.isFromNode(request), mayBeNode(waiting) { threads.runFirst(work) } else { threads.run(work) }
     }

@@ -66,9 +66,9 @@ final class Router: Sendable {
     private static let pauseMilliseconds: Int64 = 200
     /// For so many milliseconds producers may repeat a batch whose answer was lost. A replica that is made meanwhile learns from the
     /// intake what they have sent.
-    private static let memory: Int64 = 120_000
-    /// An intake of more bytes does not wait for that.
-    private static let memoryByteCount: Int64 = 256 << 20
+    private static let memory: Int64 = 300_000
+    /// An intake of more bytes does not wait for that: whoever leads it next reads all of it.
+    private var memoryByteCount: Int64 { intake.lacksReplicas ? 4 << 30 : 256 << 20 }
     /// For so many milliseconds producers wait for their records to be where they belong.
     private static let patience: Int64 = 1000
 
@@ -439,7 +439,7 @@ final class Router: Sendable {
             for (partition, end) in left { flush(partition, end) }
             return
         }
-        if let release, partitions?.hasCompany == true, intake.log.byteCount < Self.memoryByteCount,
+        if let release, partitions?.hasCompany == true, intake.log.byteCount < memoryByteCount,
             world.monotonicMilliseconds - release.since < Self.memory
         {
             return

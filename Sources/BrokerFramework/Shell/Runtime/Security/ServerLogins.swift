@@ -144,7 +144,9 @@ struct ServerLogins: LoginHandler {
         do throws(PluginError) {
             // The mechanism goes by the time and the credentials of when it began.
             guard world.monotonicMilliseconds <= exchange.deadline else { throw .reject("The login took too long.") }
-            guard !Self.hasEndlessWord(message) else { throw .reject("Authentication failed: a word is too long.") }
+            guard !message.withUnsafeBytes(\.hasEndlessWord) else {
+                throw .reject("Authentication failed: a word is too long.")
+            }
             let reply = try await exchange.server.respond(to: message)
             if case .success(_, _, let expiry?, _) = reply, expiry < world.wallTime() {
                 throw .reject("Authentication failed: the token has expired.")
@@ -170,16 +172,6 @@ struct ServerLogins: LoginHandler {
             await rest()
             return .refusal(answer(.failure(error)))
         }
-    }
-
-    /// Whether there is room for very many combining marks in a row: to compare or hash them takes quadratic time.
-    private static func hasEndlessWord(_ message: [UInt8]) -> Bool {
-        var count = 0
-        for byte in message {
-            count = byte < 0x80 ? 0 : count + 1
-            if count > 1024 { return true }
-        }
-        return false
     }
 
     /// Who guesses passwords is slowed by waiting.

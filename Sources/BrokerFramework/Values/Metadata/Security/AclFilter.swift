@@ -50,15 +50,17 @@ package struct AclFilter: Sendable {
     package func matches(_ entry: AccessControlEntry) -> Bool {
         (resource ?? entry.resource) == entry.resource && (pattern ?? entry.pattern) == entry.pattern
             && (operation ?? entry.operation.code) == entry.operation.code
-            && (permission ?? entry.permission) == entry.permission && (principal ?? entry.principal) == entry.principal
+            && (permission ?? entry.permission) == entry.permission
+            && (principal ?? entry.principal).utf8.elementsEqual(entry.principal.utf8)
             && (host ?? entry.host) == entry.host && matchesName(of: entry)
     }
 
     private func matchesName(of entry: AccessControlEntry) -> Bool {
         guard let name else { return true }
-        guard matchesName else { return name == entry.name }
+        // Byte by byte, as rights are: strings take some spellings for one another.
+        guard matchesName else { return name.utf8.elementsEqual(entry.name.utf8) }
         return switch entry.pattern {
-        case .literal: entry.name == name || entry.name == "*"
+        case .literal: name.utf8.elementsEqual(entry.name.utf8) || entry.name == "*"
         case .prefixed: name.utf8.starts(with: entry.name.utf8)
         }
     }

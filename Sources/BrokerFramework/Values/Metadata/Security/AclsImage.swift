@@ -8,6 +8,8 @@ public struct AclsImage: Sendable {
     private var byID: TreeDictionary<KafkaUUID, AccessControlEntry> = [:]
     /// The records that say the same; one, as a rule.
     private var ids: TreeDictionary<AccessControlEntry, [KafkaUUID]> = [:]
+    /// How many records name the address of a client.
+    package private(set) var countWithHost = 0
 
     init() {}
 
@@ -24,12 +26,14 @@ public struct AclsImage: Sendable {
     mutating func insert(_ entry: AccessControlEntry, id: KafkaUUID) -> Bool {
         guard byID.updateValue(entry, forKey: id) == nil else { return false }
         ids[entry, default: []].append(id)
+        if entry.host != "*" { countWithHost += 1 }
         return ids[entry]?.count == 1
     }
 
     /// Answers the ACL if no other record says the same.
     mutating func remove(_ id: KafkaUUID) -> AccessControlEntry? {
         guard let entry = byID.removeValue(forKey: id) else { return nil }
+        if entry.host != "*" { countWithHost -= 1 }
         let others = ids(of: entry).filter { $0 != id }
         ids[entry] = others.isEmpty ? nil : others
         return others.isEmpty ? entry : nil

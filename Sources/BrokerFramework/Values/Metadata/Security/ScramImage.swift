@@ -20,7 +20,7 @@ public enum ScramHash: Int8, Sendable, CaseIterable, Comparable {
 }
 
 /// The users that log in by SCRAM, with what the cluster keeps of their passwords.
-public struct ScramImage: Sendable {
+public struct ScramImage: Equatable, Sendable {
     private var users: TreeDictionary<String, [ScramHash: ScramCredential]> = [:]
 
     init() {}

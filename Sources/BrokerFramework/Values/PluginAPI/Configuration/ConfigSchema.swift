@@ -127,7 +127,9 @@ extension ConfigDefinition {
     }
 
     static func allItems(of list: String) -> [String] {
-        list.split(separator: ",").map { trimmed(String($0)) }.filter { !$0.isEmpty }
+        list.utf8.split(separator: UInt8(ascii: ",")).map { trimmed(String(decoding: $0, as: UTF8.self)) }.filter {
+            !$0.isEmpty
+        }
     }
 
     /// The parts of `name:count`; nil for anything else.

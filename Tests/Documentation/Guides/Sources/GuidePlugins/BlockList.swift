@@ -20,7 +20,7 @@ public final class BlockList: RecordInterceptor, ContextualPlugin, BackgroundPlu
     private let configuration: Configuration
     private let logger: Logger
     private let refused: Counter
-    private let blocked = Mutex<Set<String>?>(nil)
+    private let blocked = Mutex<Set<ByteBuffer>?>(nil)
 
     public init(_ configuration: Configuration, in context: PluginContext) {
         self.configuration = configuration
@@ -33,7 +33,7 @@ public final class BlockList: RecordInterceptor, ContextualPlugin, BackgroundPlu
         while !Task.isCancelled {
             do {
                 let text = try String(contentsOfFile: configuration.file, encoding: .utf8)
-                blocked.withLock { $0 = Set(text.split(separator: "\n").map(String.init)) }
+                blocked.withLock { $0 = Set(text.split(separator: "\n").map { ByteBuffer(substring: $0) }) }
             } catch { logger.warning("the block list cannot be read", metadata: ["error": "\(error)"]) }
             try? await Task.sleep(for: configuration.interval)
         }
@@ -41,7 +41,7 @@ public final class BlockList: RecordInterceptor, ContextualPlugin, BackgroundPlu
 
     public func intercept(_ record: Record, in context: RecordInterceptorContext) throws(PluginError) -> Record? {
         guard let blocked = blocked.withLock({ $0 }) else { throw .retry("The block list is not there yet.") }
-        guard let key = record.key, blocked.contains(String(buffer: key)) else { return nil }
+        guard let key = record.key, blocked.contains(key) else { return nil }
         refused.increment()
         throw .reject("The customer is blocked.")
     }

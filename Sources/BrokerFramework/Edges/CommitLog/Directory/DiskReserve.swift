@@ -1,0 +1,162 @@
+package import BrokerPluginAPI
+internal import NIOCore
+internal import Synchronization
+
+/// A storage that keeps room for the metadata: without it a node on a full disk would end, would not come back, and could not be told
+/// to delete something.
+///
+/// The room is a file, which shrinks when the metadata find none. From the first write that fails until there is more room than
+/// the reserve ever leaves free, partitions get nothing. All calls may block. Safe on any thread.
+package final class DiskReserve: StorageBackend {
+    static let fileName = "room-for-a-start"
+    /// What is left free beside what is written. XFS makes no file with less than 208 KiB free.
+    private static let slack: Int64 = 384 << 10
+
+    private let storage: any StorageBackend
+    private let metadataPrefix: String
+    private let wasFull = Atomic(false)
+    /// How large the file is to be, and how large it was when last seen.
+    private let sizes = Mutex<(wanted: Int64, kept: Int64)>((0, 0))
+    /// Held while room that was lent is not used yet.
+    private let lending = Mutex(())
+
+    /// - Parameter directory: the metadata log's.
+    package init(on storage: any StorageBackend, for directory: String) {
+        (self.storage, metadataPrefix) = (storage, directory + "/")
+    }
+
+    /// Whether what room there is belongs to the metadata.
+    package var isFull: Bool {
+        lending.withLock { _ in
+            guard let space = try? storage.space() else { return false }
+            let isFull = space.usable < Self.slack + (128 << 10)
+            wasFull.store(isFull, ordering: .relaxed)
+            return isFull
+        }
+    }
+
+    /// Whether the disk is full and a third of the reserve is gone: no change of the metadata should be asked for that can wait. No I/O.
+    package var isRunningOut: Bool {
+        wasFull.load(ordering: .relaxed) && sizes.withLock { 3 * $0.kept < 2 * $0.wanted }
+    }
+
+    /// Frees what recovery and checkpoints need, if the disk lacks it.
+    package func makeRoomForStart() {
+        if isFull { lending.withLock { _ in _ = free(0) } }
+    }
+
+    /// Takes the room again, if it is not taken and there is plenty. Does without, if that fails.
+    package func fill(partitionCount: Int) {
+        // Where nobody writes, nothing else would notice that there is room again.
+        _ = isFull
+        let file = storage.file(Self.fileName)
+        defer { file.close() }
+        // For six crashes, though other programs take what is left free: after each, every partition gets a record.
+        let wanted = 6 * (Self.slack + 64 * Int64(partitionCount))
+        defer { if let kept = try? file.size() { sizes.withLock { $0 = (wanted, kept) } } }
+        guard let size = try? file.size(), size < wanted, let space = try? storage.space(), space.usable > 4 * wanted
+        else { return }
+        do throws(StorageError) {
+            for position in stride(from: size, to: wanted, by: 4 << 20) {
+                try file.write(ByteBuffer(repeating: 0, count: Int(min(wanted - position, 4 << 20))), at: position)
+            }
+        } catch { if size > 0 { try? file.truncate(to: size) } else { try? storage.remove(Self.fileName) } }
+    }
+
+    /// Sees to it that so many bytes are free beside the slack. Answers whether that much was free without it.
+    private func free(_ byteCount: Int64) -> Bool {
+        let file = storage.file(Self.fileName)
+        defer { file.close() }
+        guard let space = try? storage.space(), let size = try? file.size() else { return false }
+        let lacking = byteCount + Self.slack - max(space.usable, 0)
+        // What would not be enough would only go to the partitions.
+        if lacking > 0, size > 0, size >= lacking - Self.slack {
+            try? file.truncate(to: max(size - lacking, 0))
+            sizes.withLock { $0.kept = size - lacking }
+        }
+        return lacking <= 0
+    }
+
+    /// Does what makes a file of the metadata as long as `size`, if need be with room from the reserve.
+    private func grow(
+        _ file: any StorageFile, to size: Int64, _ body: () throws(StorageError) -> Void
+    ) throws(StorageError) {
+        do { return try body() } catch { guard error.code == .noSpace else { throw error } }
+        try lending.withLock { _ throws(StorageError) in
+            wasFull.store(true, ordering: .relaxed)
+            // Then it is an inode that lacks, or a quota is used up.
+            if free(max(0, size - (try file.size()))) { try? storage.remove(Self.fileName) }
+            try body()
+        }
+    }
+
+    package func file(_ path: String) -> any StorageFile {
+        let file = storage.file(path)
+        if path.hasPrefix(metadataPrefix) {
+            // Indexes and snapshots can be made again.
+            let borrows = path.hasSuffix(".log") || path.hasSuffix(QuorumStateFile.fileName + ".tmp")
+            return borrows ? File(file, self, borrows: true) : file
+        }
+        // Checkpoints, and what a recovery rescues, may take what is left free.
+        let isPartitions = path.utf8.contains(UInt8(ascii: "/")) && !path.hasSuffix(".log.tmp")
+        return isPartitions ? File(file, self, borrows: false) : file
+    }
+
+    package func list(_ directory: String) throws(StorageError) -> [StorageEntry] { try storage.list(directory) }
+    package func rename(_ path: String, to new: String) throws(StorageError) { try storage.rename(path, to: new) }
+    package func remove(_ path: String) throws(StorageError) { try storage.remove(path) }
+    package func synchronizeDirectory(_ path: String) throws(StorageError) { try storage.synchronizeDirectory(path) }
+    package var canSynchronizeAll: Bool { storage.canSynchronizeAll }
+    package func synchronizeAll() throws(StorageError) { try storage.synchronizeAll() }
+    package func lock(_ path: String) throws(StorageError) -> any StorageLock { try storage.lock(path) }
+    package func space() throws(StorageError) -> StorageSpace { try storage.space() }
+
+    /// One of the metadata, which `borrows`, or of a partition, which is kept away from what was lent.
+    private final class File: StorageFile {
+        private let file: any StorageFile
+        private let room: DiskReserve
+        private let borrows: Bool
+
+        init(_ file: any StorageFile, _ room: DiskReserve, borrows: Bool) {
+            (self.file, self.room, self.borrows) = (file, room, borrows)
+        }
+
+        func write(_ bytes: ByteBuffer, at offset: Int64) throws(StorageError) {
+            guard !borrows else {
+                return try room.grow(file, to: offset + Int64(bytes.readableBytes)) { () throws(StorageError) in
+                    try file.write(bytes, at: offset)
+                }
+            }
+            try checkRoom()
+            do { try file.write(bytes, at: offset) } catch {
+                if error.code == .noSpace { room.wasFull.store(true, ordering: .relaxed) }
+                throw error
+            }
+        }
+
+        func truncate(to size: Int64) throws(StorageError) {
+            guard borrows else { return try file.truncate(to: size) }
+            try room.grow(file, to: size) { () throws(StorageError) in try file.truncate(to: size) }
+        }
+
+        func reserve(upTo size: Int64) throws(StorageError) {
+            try checkRoom()
+            try file.reserve(upTo: size)
+        }
+
+        private func checkRoom() throws(StorageError) {
+            guard room.wasFull.load(ordering: .relaxed), room.isFull else { return }
+            throw StorageError(.noSpace, "No space left on device, but for the metadata")
+        }
+
+        func size() throws(StorageError) -> Int64 { try file.size() }
+        func read(at offset: Int64, count: Int) throws(StorageError) -> ByteBuffer {
+            try file.read(at: offset, count: count)
+        }
+        func synchronize() throws(StorageError) { try file.synchronize() }
+        func region(at offset: Int64, count: Int) throws(StorageError) -> StorageRegion? {
+            try file.region(at: offset, count: count)
+        }
+        func close() { file.close() }
+    }
+}

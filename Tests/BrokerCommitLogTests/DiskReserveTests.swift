@@ -1,0 +1,51 @@
+import BrokerCommitLog
+import BrokerPluginAPI
+import MemoryStorage
+import NIOCore
+import Testing
+
+struct DiskReserveTests {
+    private let disk = MemoryStorageBackend(capacity: 16 << 20)
+    private let reserve: DiskReserve
+
+    init() {
+        reserve = DiskReserve(on: disk, for: "metadata")
+        reserve.fill(partitionCount: 0)
+    }
+
+    /// Appends pieces until one finds no room, or all are there; answers how many are.
+    private func append(_ count: Int = .max, to path: String, of storage: DiskReserve) -> Int {
+        let (file, piece) = (storage.file(path), ByteBuffer(repeating: 1, count: 4096))
+        return (0..<count).prefix { _ in (try? file.write(piece, at: file.size())) != nil }.count
+    }
+
+    @Test func `on a full disk the metadata get all of the reserve and partitions none, through any number of starts`()
+    {
+        #expect(append(to: "t-0/0.log", of: reserve) > 1_000)
+        for _ in 0..<50 {
+            let reserve = DiskReserve(on: disk, for: "metadata")
+            reserve.makeRoomForStart()
+            #expect(append(to: "t-0/0.log", of: reserve) == 0)
+            #expect(append(4, to: "metadata/0.log", of: reserve) == 4)
+            #expect(append(to: "t-1/partition.metadata.tmp", of: reserve) == 0)
+        }
+    }
+
+    @Test func `partitions go on when something was deleted`() throws {
+        _ = append(to: "t-0/0.log", of: reserve)
+        #expect(append(1, to: "metadata/0.log", of: reserve) == 1 && reserve.isFull)
+        try reserve.remove("t-0")
+        #expect(append(to: "t-1/0.log", of: reserve) > 1_000)
+    }
+
+    @Test func `it tells when a third of it is gone`() {
+        _ = append(to: "t-0/0.log", of: reserve)
+        #expect(append(50, to: "metadata/0.log", of: reserve) == 50 && !reserve.isRunningOut)
+        #expect(append(200, to: "metadata/0.log", of: reserve) == 200 && reserve.isRunningOut)
+    }
+
+    @Test func `what can be made again takes nothing of the reserve`() {
+        _ = append(to: "t-0/0.log", of: reserve)
+        #expect(append(to: "metadata/0.checkpoint.part", of: reserve) == 0)
+    }
+}
