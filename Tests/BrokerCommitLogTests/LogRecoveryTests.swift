@@ -247,7 +247,7 @@ struct LogRecoveryTests {
         #expect(ends.count == 9 && ends.last == LogEnd(epoch: 1, offset: 2))
     }
 
-    @Test func `S: so are changes of the metadata that shared a flush with it`() throws {
+    @Test func `S: changes of the metadata that shared a flush with one that was never written are set aside`() throws {
         let log = try open(storage, LogConfiguration())
         for index in 0..<3 { try log.append(batch(2, value: 1000, tag: UInt64(index))) }
         try storage.file(path(0, .log)).write(ByteBuffer(repeating: 0, count: 512), at: try log.segments()[0].size / 3)

@@ -42,7 +42,7 @@ public struct RecordSequence: Sendable {
     private var index = 0
     private var headersLeft = RecordBatch.maximumItemCount
 
-    /// Off for who has no use for them: their names take a hundred times as long as the rest of a record.
+    /// Off for who has no use for them: a batch may have a million, and each name becomes a string.
     package var readsHeaders = true
 
     init(payload: ByteBuffer, header: RecordBatchHeader) {

@@ -62,6 +62,7 @@ struct ControllerNetwork: Sendable {
         try await server.listen(on: listeners, protection)
     }
 
+    /// All at once, and none is read on: to close an encrypted connection takes as long as its client likes, up to seconds.
     func disconnectAll() async { await server.drain(grace: .zero) }
 
     func stop() async {
