@@ -225,7 +225,7 @@ let testTargets: [Target] = [
         "BrokerNetwork",
         [
             "BrokerPluginAPI", "BrokerPrimitives", "BrokerWire", "BrokerTestKit", "BrokerCLibrary", "BrokerWorld",
-            nioCore, nioPosix, nioTLS,
+            nioCore, nioEmbedded, nioPosix, nioTLS,
         ]),
     tests("BrokerMetrics"),
     tests("BrokerHTTP", ["BrokerTestKit", nioCore]),

@@ -116,6 +116,18 @@ import Testing
         #expect(consumers[1].refusal == .unknownMemberId)
     }
 
+    @Test func `members that fall silent together go together`() throws {
+        let bench = GroupBench()
+        var consumers = (0..<30).map { BenchConsumer(id: "\($0)") }
+        bench.reconcile(&consumers, topics)
+        bench.advance(40_000)
+        bench.heartbeat(&consumers[0], topics)
+        bench.advance(5_050)
+        #expect(group(bench)?.members.count == 1)
+        try bench.crash()
+        #expect(group(bench)?.members.count == 1)
+    }
+
     @Test func `who does not let go in time is put out`() throws {
         let bench = GroupBench()
         var consumers = [BenchConsumer(id: "a")]

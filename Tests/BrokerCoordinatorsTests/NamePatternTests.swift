@@ -85,6 +85,18 @@ import Testing
         #expect(search.matchers.map(\.names.count) == [2_000, 2])
     }
 
+    @Test(arguments: [("orders-.*|billing-[a-z]+", false), ("(?:.?){950}x", true), ("(?:.?){60}x|.*[a-m].{20}", true)])
+    func `a costly search shows by the end of its first turn, and a large pattern before`(
+        pattern: String, isCostly: Bool
+    ) throws {
+        var random = SplitMix(seed: 1)
+        let names = (0..<9_000).map { _ in String((0..<30).map { _ in "abyz"[random.number(0...3)] }) }
+        var search = TopicSearch([try TopicMatcher(pattern)], among: names, version: 7, at: 0)
+        #expect(search.isCostly == pattern.contains("950"))
+        let isDone = search.advance()
+        #expect(!isDone && search.isCostly == isCostly)
+    }
+
     @Test func `patterns that are made to take for ever do not`() throws {
         let name = String(repeating: "a", count: 249)
         for pattern in ["(a+)+$", "(a|a)*b", "(a*)*b", "(a|aa)+b", "(.*a){20}b", "((a{0,9}){0,9}){0,9}b"] {

@@ -15,7 +15,7 @@ import Testing
         return builder.build()
     }
 
-    @Test(arguments: [("x", 100_000, true), ("é", 1_024, true), ("é", 1_025, false), ("é ", 30_000, true)])
+    @Test(arguments: [("x", 100_000, true), ("é", 128, true), ("é", 129, false), ("é ", 30_000, true)])
     func `a header's name has no endless word that is not ASCII`(letter: String, count: Int, isTaken: Bool) throws {
         var builder = RecordBatchBuilder()
         let header = Record.Header(key: String(repeating: letter, count: count), value: nil)

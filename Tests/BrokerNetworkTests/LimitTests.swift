@@ -3,6 +3,7 @@ import BrokerPluginAPI
 import BrokerTestKit
 import Foundation
 import BrokerWire
+import BrokerWorld
 import NIOCore
 import Synchronization
 import Testing
@@ -173,6 +174,41 @@ struct LimitTests {
             let waiting = await handler.requests.first(1)
             waiting.first?.reply.sendNothing()
             #expect(order.withLock { $0 } == ["0123456789", "done", "second"])
+        }
+    }
+
+    @Test func `what a client has left behind gets ten seconds`() async throws {
+        let lost = Atomic<Int64>(0)
+        let handler = TestHandler { frame, _, _ in
+            if String(buffer: frame) == "slow" { lost.add(4_000_000_000, ordering: .relaxed) }
+        }
+        let now: @Sendable () -> Int64 = { World.system.monotonicNanoseconds() + lost.load(ordering: .relaxed) }
+        try await withServer(handler, .test(maximumUnanswered: 1), now: now) { _, port in
+            let connection = try await RawConnection.open(port: port)
+            var frames = framed("first")
+            for _ in 0..<60 { frames.writeImmutableBuffer(framed("slow")) }
+            try await connection.send(frames)
+            _ = await handler.requests.first(1)
+            try await connection.close()
+            _ = await handler.requests.first(1)
+        }
+        #expect(lost.load(ordering: .relaxed) <= 12_000_000_000)
+    }
+
+    @Test func `records are taken when other requests have all the room that they get`() async throws {
+        let handler = TestHandler()
+        let sizes = [900_000, 900_000] + [Int](repeating: 40_000, count: 40)
+        try await withServer(handler, .test(inFlight: 64 * 40_000)) { _, port in
+            var connections: [RawConnection] = []
+            for (number, size) in sizes.enumerated() {
+                connections.append(try await RawConnection.open(port: port))
+                try await connections[number].send(framed(String(repeating: "?", count: size)))
+                if number < 16 { _ = await handler.requests.first(1) }
+            }
+            let producer = try await RawConnection.open(port: port)
+            try await producer.send(framed(String(repeating: "r", count: 40_000)))
+            for await request in handler.requests where request.text.first == "r" { break }
+            for connection in connections { try await connection.close() }
         }
     }
 

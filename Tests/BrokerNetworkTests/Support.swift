@@ -51,6 +51,8 @@ final class TestHandler: FrameHandler {
 
     func hasEffect(_ frame: ByteBuffer) -> Bool { !String(buffer: frame).hasSuffix("?") }
 
+    func hasRecords(_ key: Int16) -> Bool { key != 0x3F3F }
+
     func disconnected(_ peer: Peer) { departed.yield(peer) }
 }
 
@@ -72,12 +74,13 @@ extension NetworkConfig {
 func withServer(
     _ handler: any FrameHandler, _ config: NetworkConfig = .test(),
     refusal: @escaping @Sendable (String) -> Int64? = { _ in nil },
+    now: @escaping @Sendable () -> Int64 = World.system.monotonicNanoseconds,
     _ body: (_ server: NetworkServer, _ port: Int) async throws -> Void
 ) async throws {
     let group = MultiThreadedEventLoopGroup.singleton
     let server = NetworkServer(
         group: group, handler: handler, config: config,
-        timers: .eventLoops(group, now: World.system.monotonicNanoseconds), refusal: refusal)
+        timers: .eventLoops(group, now: now), refusal: refusal)
     let port = try await server.listen(name: "TEST", host: "127.0.0.1", port: 0)
     do { try await body(server, port) } catch {
         await server.stopAccepting()

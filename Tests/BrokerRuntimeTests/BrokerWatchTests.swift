@@ -1,32 +1,36 @@
 import BrokerMetadata
 import BrokerModel
 import BrokerNetwork
+import BrokerTesting
 import BrokerWire
-import BrokerWorld
-import NIOPosix
 import Testing
 
 @testable import BrokerRuntime
 
 /// How the end of another broker is noticed.
 struct BrokerWatchTests {
-    @Test func `a broker is watched where brokers find it, whatever it tells clients first`() async throws {
+    @Test func `a broker is watched where brokers find it, whatever it tells clients first, and missed for a moment`()
+        async throws
+    {
         let broker = try await TestBroker().start()
         var registration = try #require(broker.metadata.image.brokers[1]).record
         registration.endPoints.insert(
             .init(name: "ELSEWHERE", host: "127.0.0.1", port: 1, securityProtocol: 0), at: 0)
         var (image, delta) = (MetadataImage(), MetadataDelta())
         try image.apply(.registerBroker(registration), to: &delta)
-        let world = World.system
+        let clock = VirtualClock(start: nil)
         let watch = BrokerWatch(
             nodeID: 9, listener: "PLAINTEXT",
             configuration: OutboundConfiguration(clientID: "test", softwareName: "test", softwareVersion: "1"),
-            timers: .eventLoops(MultiThreadedEventLoopGroup.singleton, now: world.monotonicNanoseconds))
+            timers: clock.timers)
         watch.metadataChanged(delta, image)
         // A connection that was never there cannot break.
         while broker.parts.clients.server.connectionCount == 0 { await Task.yield() }
         await broker.stop()
         while !watch.isAway(1) { await Task.yield() }
+        // The controller still counts on it, so others reach it.
+        await clock.advance(by: .seconds(4))
+        #expect(!watch.isAway(1))
         watch.stop()
     }
 }

@@ -5,6 +5,7 @@ import BrokerPrimitives
 import BrokerWire
 import BrokerWorld
 import Dispatch
+import Logging
 import NIOCore
 import Synchronization
 import Testing
@@ -188,6 +189,57 @@ struct BusyCoordinatorTests {
         await broker.settle()
         #expect(try await client.call(HeartbeatRequest(groupID: "g"), version: 4).throttleTimeMs == 1000)
         await broker.stop()
+    }
+
+    @Test func `no member joins whose id has marks to be put in order`() async throws {
+        let (broker, client) = try await start()
+        var join = ConsumerGroupHeartbeatRequest(groupID: "g", memberID: "m", subscribedTopicNames: ["t"])
+        for (instance, code) in [("a\u{301}\u{316}", ErrorCode.invalidRequest), ("Köln-東京", .none)] {
+            join.instanceID = instance
+            #expect(try await client.call(join, version: 1).errorCode == code)
+        }
+        var classic = JoinGroupRequest(groupID: "h", sessionTimeoutMs: 10_000, groupInstanceID: "a\u{301}\u{316}")
+        #expect(try await client.call(classic, version: 5).errorCode == .invalidRequest)
+        (classic.groupID, classic.memberID, classic.groupInstanceID) = ("g", "a\u{301}\u{316}", nil)
+        #expect(try await client.call(classic, version: 5).errorCode == .unknownMemberId)
+        await broker.stop()
+    }
+
+    /// Gives the first member everything, and cannot stand one that is called so.
+    private struct Touchy: GroupAssignor {
+        func assign(_ request: GroupAssignmentRequest) throws(PluginError) -> [String: Set<AssignablePartition>] {
+            guard request.members[0].id != "rude" else { throw .fallBack("it is offended") }
+            return [request.members[0].id: Set(request.uniform().values.joined())]
+        }
+    }
+
+    @Test func `an assignor that fails for one group is still asked for the others`() throws {
+        let containment = PluginContainment(world: .system, logger: Logger(label: "") { _ in SwiftLogNoOpLogHandler() })
+        let assignor = ContainedGroupAssignor(assignor: Touchy(), use: containment.use(.groupAssignor, "t", topic: nil))
+        func counts(_ ids: String...) throws -> [Int] {
+            let topic = TopicID(high: 1, low: 1)
+            let members = ids.map { GroupAssignmentMember(id: $0, topics: [topic]) }
+            let answer = try assignor.assign(GroupAssignmentRequest(members: members, partitionCounts: [topic: 4]))
+            return ids.map { answer[$0]?.count ?? 0 }
+        }
+        for _ in 0..<20 { #expect(try counts("rude", "z") == [2, 2]) }
+        #expect(try counts("a", "z") == [4, 0])
+    }
+
+    @Test func `each name has one turn at a time, which ends when it is let go`() {
+        let turns = TurnsByName()
+        let held = Mutex<[String: TurnsByName.Turn]>([:])
+        for who in ["a1", "a2", "b1", "a3"] {
+            _ = turns.wait(for: String(who.prefix(1))) { turn in held.withLock { $0[who] = turn } }
+        }
+        for (ending, left) in [("", ["a1", "b1"]), ("a1", ["a2", "b1"]), ("b1", ["a2"]), ("a2", ["a3"]), ("a3", [])] {
+            _ = held.withLock { $0.removeValue(forKey: ending) }
+            #expect(held.withLock { $0.keys.sorted() } == left)
+        }
+        let taken = (0..<1_500).count { number in
+            turns.wait(for: "a") { turn in held.withLock { $0["\(number)"] = turn } }
+        }
+        #expect(taken == 1_001 && held.withLock { $0.count } == 1)
     }
 
     @Test func `thousands of groups are deleted some at a time`() async throws {

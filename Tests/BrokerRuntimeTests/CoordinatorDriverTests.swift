@@ -19,23 +19,97 @@ import Testing
 @Suite(.timeLimit(.minutes(2)))
 struct CoordinatorDriverTests {
     private let clock = VirtualClock(start: 1_700_000_000_000)
+    private let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
     private func load(
-        _ broker: Broker, perform: @escaping @Sendable (CoordinatorErrand<TransactionShard>) -> Void = { _ in }
+        _ broker: Broker, timers: Timers? = nil, memory: CoordinatorMemory? = nil,
+        perform: @escaping @Sendable (CoordinatorErrand<TransactionShard>) -> Void = { _ in }
     ) -> TransactionCoordinator {
-        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         let coordinator = TransactionCoordinator(
             topic: "t", metadata: broker.metadata, nodeID: broker.nodeID, partitions: broker.partitions,
             threads: Workers(execute: { $0() }), workers: Workers(execute: { $0() }), world: clock.world,
-            timers: clock.timers, logger: logger,
-            perform: perform, makeShard: { TransactionShard(settings: .init()) })
+            timers: timers ?? clock.timers, logger: logger,
+            perform: perform,
+            makeShard: { TransactionShard(settings: .init(), memory: memory?.makeShare() ?? MemoryShare()) })
         coordinator.start()
         return coordinator
     }
 
-    private func begin(_ id: String, at coordinator: TransactionCoordinator) throws {
-        let request = InitProducerIdRequest(transactionalID: id, transactionTimeoutMs: 60_000)
+    private func start() async throws -> Broker {
+        let broker = try await TestBroker().start(world: clock.world, timers: clock.timers)
+        try await TestClient(broker).create("t")
+        await broker.settle()
+        return broker
+    }
+
+    private func begin(_ id: String, timeout: Int32 = 60_000, at coordinator: TransactionCoordinator) throws {
+        let request = InitProducerIdRequest(transactionalID: id, transactionTimeoutMs: timeout)
         try coordinator.ask(id) { shard, now in shard.begin(request, fresh: 7, CallToken(0), at: now) }
+    }
+
+    private func openTransaction(_ id: String, at coordinator: TransactionCoordinator) throws {
+        let change = TransactionChange(
+            transactionalID: id, producerID: 7, epoch: 0, partitions: [TopicPartition(topic: "u", partition: 0)],
+            version: 0)
+        try coordinator.ask(id) { shard, now in shard.add(change, CallToken(0), at: now) }
+    }
+
+    private struct Gone: Payer {
+        let isAbandoned = true
+        func pay(for work: () -> Void) { work() }
+    }
+
+    @Test func `the step of a client that has left is not taken`() async throws {
+        let broker = try await start()
+        let coordinator = load(broker)
+        await confirmation { refused in
+            coordinator.submit("x", for: Gone()) { _, _, _ in
+                Issue.record("it is taken")
+            } answer: { _ in
+            } refusal: { _ in
+                refused()
+            }
+        }
+        coordinator.stop()
+        await broker.stop()
+    }
+
+    @Test func `ever earlier deadlines leave one timer`() async throws {
+        let broker = try await start()
+        let set = Atomic(0)
+        let cancelled = Atomic(0)
+        let timers = Timers(now: clock.timers.now) { _, _ in
+            set.add(1, ordering: .relaxed)
+            return Timers.Timer { cancelled.add(1, ordering: .relaxed) }
+        }
+        let coordinator = load(broker, timers: timers)
+        for number in Int32(0)..<20 {
+            try begin("\(number)", timeout: 60_000 - number, at: coordinator)
+            try openTransaction("\(number)", at: coordinator)
+        }
+        let counts = (set.load(ordering: .relaxed), cancelled.load(ordering: .relaxed))
+        #expect(counts.0 >= 20 && counts.0 - counts.1 == 1)
+        coordinator.stop()
+        await broker.stop()
+    }
+
+    @Test func `who takes over more than its bound lets transactions begin, and no new producer`() async throws {
+        let broker = try await start()
+        let former = load(broker)
+        for number in 0..<400 { try begin("\(number)", at: former) }
+        former.stop()
+        let config = try BrokerConfig(layers: [["coordinator.memory.max.bytes": "20000"]])
+        let memory = CoordinatorMemory(of: "ids", config, logger: logger)
+        let coordinator = load(broker, memory: memory)
+        #expect(memory.ratio > 2)
+        let log = try broker.partitions.leading("t", 0).log
+        let end = log.logEndOffset
+        try begin("new", at: coordinator)
+        #expect(log.logEndOffset == end)
+        try openTransaction("0", at: coordinator)
+        #expect(log.logEndOffset == end + 1)
+        coordinator.stop()
+        await broker.stop()
     }
 
     @Test func `who loads a decision sends no markers before it is committed`() async throws {
@@ -67,16 +141,11 @@ struct CoordinatorDriverTests {
     }
 
     @Test func `markers that are sent again have the epoch that their shard has come to`() async throws {
-        let broker = try await TestBroker().start(world: clock.world, timers: clock.timers)
-        try await TestClient(broker).create("t")
-        await broker.settle()
+        let broker = try await start()
         let sent = Mutex<CoordinatorErrand<TransactionShard>?>(nil)
         let coordinator = load(broker) { errand in sent.withLock { $0 = errand } }
         try begin("x", at: coordinator)
-        let change = TransactionChange(
-            transactionalID: "x", producerID: 7, epoch: 0, partitions: [TopicPartition(topic: "u", partition: 0)],
-            version: 0)
-        try coordinator.ask("x") { shard, now in shard.add(change, CallToken(0), at: now) }
+        try openTransaction("x", at: coordinator)
         let commit = EndTxnRequest(transactionalID: "x", producerID: 7, producerEpoch: 0, committed: true)
         try coordinator.ask("x") { shard, now in shard.end(commit, version: 3, fresh: 8, CallToken(0), at: now) }
         let first = sent.withLock { $0 }

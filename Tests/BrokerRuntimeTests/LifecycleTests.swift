@@ -104,6 +104,23 @@ struct LifecycleTests {
         await broker.stop()
     }
 
+    @Test func `nor does it go with an old one behind it`() async throws {
+        let time = TestWorld()
+        let broker = try await brokers.start(world: time.world)
+        let client = try await TestClient(broker)
+        try await client.create("t", configs: [("retention.ms", "10000000"), ("segment.ms", "1000")])
+        for timestamp in [-1, time.world.wallTime() - 20_000_000, time.world.wallTime()] as [Timestamp] {
+            var builder = RecordBatchBuilder()
+            builder.append(timestamp: timestamp, key: nil, value: nil)
+            #expect(try await client.produce(builder.build(), to: "t").errorCode == .none)
+            time.advance(2000)
+        }
+        await broker.applyRetention()
+        let log = try broker.partitions.leading("t", 0).log
+        #expect(try log.segments().count == 3 && log.logStartOffset == 0)
+        await broker.stop()
+    }
+
     @Test func `a start that fails does not make the crash before it pass for a stop in order`() async throws {
         let other = try await TestBroker().start(isEphemeral: true)
         await (try await brokers.start()).stop()

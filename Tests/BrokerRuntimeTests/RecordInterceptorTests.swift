@@ -106,7 +106,7 @@ import Testing
         for topic in ["t", "u"] { try await client.create(topic, configs: [("interceptor", "bomb")]) }
         #expect(try await produce(client, values(["a"]).build()).errorCode == .messageTooLarge)
         let answer = try await produce(client, values(["a", "b", "c"]).build(), to: "u")
-        #expect(answer.errorCode == .requestTimedOut)
+        #expect(answer.errorCode == .messageTooLarge)
         #expect(answer.errorMessage?.contains("more than 134217728 bytes") == true)
         await broker.stop()
     }

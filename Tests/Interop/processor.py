@@ -31,8 +31,10 @@ class Processor(threading.Thread):
 
     def live(self):
         self.begun += 1
+        # Once it has begun anew at the bootstrap servers, librdkafka waits for ever for its group's coordinator (its issue 5511).
         producer = confluent_kafka.Producer({
-            **self.settings, "transactional.id": self.identity, "transaction.timeout.ms": 20_000, "linger.ms": 0})
+            **self.settings, "transactional.id": self.identity, "transaction.timeout.ms": 20_000, "linger.ms": 0,
+            "metadata.recovery.strategy": "none"})
         reader = confluent_kafka.Consumer({
             **self.settings, "group.id": self.group, "enable.auto.commit": False, "auto.offset.reset": "earliest",
             "isolation.level": "read_committed", "session.timeout.ms": 6000, "heartbeat.interval.ms": 500})

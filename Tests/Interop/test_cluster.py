@@ -1,4 +1,5 @@
 """Three nodes, set up as Kafka's documentation does it: what a majority has acknowledged survives the loss of one."""
+import shutil
 import subprocess
 import time
 
@@ -241,3 +242,20 @@ def test_a_topic_that_is_made_by_asking_has_the_defaults_of_the_broker_that_was_
     finally:
         for node in nodes:
             node.discard()
+
+
+def test_two_that_begin_anew_on_empty_directories_do_not_empty_the_third(executable, cluster):
+    with cluster[1].connect() as wire:
+        assert wire.call(CREATE_TOPICS, 5, topics=[{"name": "precious", "partitions": 200, "replication": 3}]).topics[0].error == 0
+    until_known(cluster.values(), "precious")
+    kept, emptied = cluster[3], [cluster[1], cluster[2]]
+    kept.stop()
+    for node in emptied:
+        node.kill()
+        shutil.rmtree(node.data)
+        subprocess.run([executable, "format", node.properties, "--cluster-id", "three"], check=True, capture_output=True)
+    start_together(emptied)
+    kept.launch()
+    # Whoever leads then, the others have committed something else.
+    until(lambda: not all(node.alive() for node in cluster.values()), 30, what="a node to give up")
+    assert any(b"precious" in file.read_bytes() for file in kept.data.glob("__cluster_metadata-0/*.log"))

@@ -404,3 +404,11 @@ def test_it_does_not_lead_to_the_listener_of_the_nodes(start_broker):
                    security_inter_broker_protocol="SASL_PLAINTEXT", sasl_mechanism_inter_broker_protocol="PLAIN",
                    sasl_jaas_config='PlainLoginModule required username="n" password="p" user_n="p";')
     assert status(f"{broker.console}/console/kafka", **UPGRADE) != 101
+
+
+def test_nor_to_the_first_of_several_where_none_is_named_for_them(start_broker):
+    broker = start(start_broker, listeners="NODES://127.0.0.1:0,OTHERS://127.0.0.1:0", sasl_enabled_mechanisms="PLAIN",
+                   listener_security_protocol_map="NODES:SASL_PLAINTEXT,OTHERS:PLAINTEXT",
+                   sasl_mechanism_inter_broker_protocol="PLAIN",
+                   sasl_jaas_config='PlainLoginModule required username="n" password="p" user_n="p";')
+    assert status(f"{broker.console}/console/kafka", **UPGRADE) != 101

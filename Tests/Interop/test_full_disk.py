@@ -1,24 +1,29 @@
 """A full disk refuses writes with an error that clients repeat, and everything else goes on."""
 import contextlib
+import itertools
 import os
 import pathlib
 import shutil
 import subprocess
 import tempfile
+import time
 
 import pytest
 
-from broker import until
+from broker import free_port, until
 from bystander import MIB
 from conftest import create_topic
-from messages import CREATE_TOPICS, DELETE_TOPICS
+from messages import CREATE_TOPICS, DELETE_TOPICS, DESCRIBE_CLUSTER
 from records import Record, batch
-from test_cluster import Everyone, assert_is_there, nodes_of, start_together, until_known
+from test_admin_operations import alter
+from test_cluster import PROPERTIES, Everyone, Node, assert_is_there, nodes_of, start_together, until_known
 from test_restart import Flow
 from talk import end_offset, fetch, list_offset, produce, values
+from wire import Closed
 
 # Errors after which a client tries again by itself.
 RETRIABLE = {5, 6, 7, 9, 13, 19, 20, 56}
+TOPIC = 2
 
 
 @pytest.fixture
@@ -33,33 +38,93 @@ def small_disk():
     os.rmdir(directory)
 
 
-@pytest.mark.parametrize("leads", [True, False], ids=["leader", "follower"])
-def test_a_full_disk_stops_one_node_and_not_the_cluster(executable, small_disk, leads):
+@pytest.fixture
+def nodes(executable, small_disk):
+    """Three that run; the first is on the small disk."""
     nodes = nodes_of(executable)
-    node = nodes[1]
     data = pathlib.Path(small_disk, "data")
-    shutil.move(node.data, data)
-    node.data.symlink_to(data)
+    shutil.move(nodes[1].data, data)
+    nodes[1].data.symlink_to(data)
     try:
         start_together(nodes.values())
-        with node.connect() as wire:
-            assert wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "assignments": [
-                {"index": 0, "brokers": [1, 2, 3] if leads else [2, 3, 1]}]}]).topics[0].error == 0
-        until_known(nodes.values(), "t")
-        flow = Flow(Everyone(nodes), "t")
-        flow.start()
-        until(lambda: len(flow.acknowledged) > 200, 30, what="records")
-        with open(os.path.join(small_disk, "ballast"), "wb", 0) as file, contextlib.suppress(OSError):
-            while True:
-                file.write(bytes(512))
-        before = len(flow.acknowledged)
-        # Without it, all would wait half a minute for the follower.
-        until(lambda: len(flow.acknowledged) > before + 1000, 20, what="records without the node that has no room")
-        flow.finish()
-        assert_is_there({id: other for id, other in nodes.items() if id != 1}, flow)
+        yield nodes
     finally:
         for node in nodes.values():
             node.discard()
+
+
+def flow_to(nodes, replicas):
+    with nodes[1].connect() as wire:
+        assert wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "assignments": [
+            {"index": 0, "brokers": replicas}]}]).topics[0].error == 0
+    until_known(nodes.values(), "t")
+    flow = Flow(Everyone(nodes), "t")
+    flow.start()
+    until(lambda: len(flow.acknowledged) > 200, 30, what="records")
+    return flow
+
+
+@pytest.mark.parametrize("replicas", [[1, 2, 3], [2, 3, 1]], ids=["leader", "follower"])
+def test_a_full_disk_stops_one_node_and_not_the_cluster(nodes, small_disk, replicas):
+    flow = flow_to(nodes, replicas)
+    fill(os.path.join(small_disk, "ballast"))
+    before = len(flow.acknowledged)
+    # Without it, all would wait half a minute for the follower.
+    until(lambda: len(flow.acknowledged) > before + 1000, 20, what="records without the node that has no room")
+    flow.finish()
+    assert_is_there({id: other for id, other in nodes.items() if id != 1}, flow)
+
+
+def test_a_node_whose_reserve_runs_out_stays_away_until_there_is_room(nodes, small_disk):
+    reserve, ballast = os.path.join(small_disk, "data", "room-for-a-start"), os.path.join(small_disk, "ballast")
+    until(lambda: os.path.exists(reserve) and os.path.getsize(reserve) > 2 * MIB, 70, 0.1, "the reserve")
+    flow = flow_to(nodes, [1, 2, 3])
+    changes, active = itertools.count(10 ** 9), [time.monotonic()]
+    with nodes[2].connect() as wire:
+        def runs_out():
+            # Another program takes what is lent to the metadata.
+            fill(ballast)
+            alter(wire, TOPIC, "t", "retention.ms", str(next(changes)))
+            return os.path.getsize(reserve) < 1.4 * MIB
+
+        def seconds_away():
+            if 1 in [row.id for row in wire.call(DESCRIBE_CLUSTER, 0).brokers]:
+                active.append(time.monotonic())
+            return time.monotonic() - active[-1]
+
+        until(runs_out, 60, what="a third of the reserve to go")
+        until(lambda: seconds_away() > 12, 45, what="the node to stay away")
+        flow.finish()
+        os.remove(ballast)
+        until(lambda: seconds_away() < 1, 70, what="the node to come back")
+    assert_is_there(nodes, flow)
+
+
+def test_the_only_broker_ends_when_it_cannot_follow_the_metadata_any_more(executable, small_disk):
+    """It would go by rights that were revoked."""
+    address = f"127.0.0.1:{free_port()}"
+    common = PROPERTIES.replace("{voters}", f"2@{address}")
+    roles = {1: common.replace(",controller\n", "\n").replace(",CONTROLLER://{controller}", ""),
+             2: common.replace("=broker,", "=").replace("PLAINTEXT://{host}:{port},", "").replace("advertised.listeners", "#")}
+    broker, controller = [Node(executable, id, {id: address}, template=template) for id, template in roles.items()]
+    shutil.move(broker.data, small_disk)
+    broker.data.symlink_to(pathlib.Path(small_disk, broker.data.name))
+    changes = itertools.count()
+
+    def has_ended():
+        fill(os.path.join(small_disk, "ballast"))
+        with contextlib.suppress(Closed, OSError), broker.connect() as wire:
+            alter(wire, TOPIC, name, "leader.replication.throttled.replicas", ",".join([f"0:{next(changes)}"] * 2000))
+        return not broker.alive()
+
+    try:
+        start_together([broker, controller])
+        name = create_topic(broker)
+        until(has_ended, 60, what="the broker to end")
+        assert "goes on without it" in broker.log()
+    finally:
+        broker.discard()
+        controller.discard()
 
 
 def test_a_full_disk_refuses_writes_serves_reads_and_heals_by_itself(start_broker, small_disk):

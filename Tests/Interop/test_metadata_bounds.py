@@ -52,6 +52,15 @@ def test_a_request_that_names_more_than_ten_thousand_topics_is_refused_as_a_whol
     assert {answer.error for answer in answers} == {POLICY_VIOLATION}
 
 
+def test_a_registration_may_have_more_elements_than_a_client_s_request(start_broker):
+    """After a crash it has some for each log."""
+    port = free_port()
+    start_broker({"listeners": f"PLAINTEXT://127.0.0.1:{free_port()},CONTROLLER://127.0.0.1:{port}",
+                  "controller.listener.names": "CONTROLLER"})
+    with External(f"127.0.0.1:{port}").connect(60) as wire:
+        assert wire.call(REGISTRATION, 3, broker=77, cluster="another", directories=[bytes(16)] * 510_000).error == 104
+
+
 @pytest.mark.parametrize("more", [[{"name": "x" * 30_000}], [{"name": f"{number:x}"} for number in range(20_000)]],
                          ids=["a long name", "many small things"])
 def test_a_registration_that_is_taken_can_be_read_again(start_broker, more):

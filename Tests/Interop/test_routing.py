@@ -11,8 +11,9 @@ from clients import ALL, CODECS, Confluent, KafkaPython, Message, named
 from command_line import CommandLine
 from conftest import REPORT, create_topic
 from java_client import kind, producer, record
-from records import Record, batch
-from talk import fetch, produce, producer_id, values
+from messages import PRODUCE
+from records import ZSTD, Record, batch, compress, varint
+from talk import end_offset, fetch, produce, producer_id, values
 
 PARTITIONS, KILLS = 4, 20
 KEYS = ["acme", "globex", "initech", "umbrella", "hooli", "stark", "wayne", "wonka"]
@@ -225,3 +226,17 @@ def test_twenty_kills_neither_lose_nor_double_nor_misplace_a_record(executable, 
     assert_placed_once(broker, name, expected, loads)
     counts = ", ".join(f"{len(load.acknowledged)} of {load.next} by {load.name}" for load in loads)
     request.config.stash[REPORT].append(f"{KILLS} kills of a broker that routes; acknowledged: {counts}")
+
+
+def test_routers_that_wait_do_not_all_keep_their_records_in_memory(start_broker):
+    """Each of these batches has 300 bytes, and takes 20 MB as a record."""
+    broker = start_broker()
+    name = create_topic(broker, partitions=40, partitioner="round-robin", partitioner_mode="route", flush_messages=1)
+    body = bytes(3) + varint(-1) * 2 + varint(500_000) + (varint(0) + varint(-1)) * 500_000
+    records = batch(codec=ZSTD, payload=compress(ZSTD, varint(len(body)) + body))
+    with broker.connect(timeout=120) as wire:
+        answer = wire.call(PRODUCE, 9, timeout=100_000, topics=[{
+            "name": name, "partitions": [{"index": index, "records": records} for index in range(40)]}])
+        assert {row.error for row in answer.topics[0].partitions} == {0}
+        until(lambda: sum(end_offset(wire, name, index) for index in range(40)) == 40, 120, what="all to arrive")
+    assert broker.peak_rss() < 450 << 20

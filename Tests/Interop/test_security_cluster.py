@@ -2,7 +2,9 @@
 import base64
 import hashlib
 import hmac
+import select
 import shutil
+import socket
 import ssl
 import time
 
@@ -15,8 +17,12 @@ from command_line import CommandLine
 from messages import API_VERSIONS, CREATE_TOPICS, METADATA
 from test_cluster import Everyone, Node, start_together
 from test_security_hostile import AUTHENTICATE, HANDSHAKE
-from wire import Closed, Connection
+from wire import Api, Closed, Connection
 
+BEGIN_QUORUM_EPOCH = Api(
+    "BeginQuorumEpoch", 53, 1,
+    """cluster:string? voter:i32=-1 topics:[name:string partitions:[index:i32 directory:uuid leader:i32 epoch:i32]]
+    endpoints:[name:string host:string port:u16]""", "error:i16 topics:[name:string partitions:[index:i32 error:i16 leader:i32 epoch:i32]]")
 LOGIN = ("org.apache.kafka.common.security.plain.PlainLoginModule required username=\"node\" password=\"between us\" "
          "user_node=\"between us\" user_alice=\"secret\";")
 PROPERTIES = """
@@ -110,6 +116,10 @@ def test_a_login_by_a_password_that_was_revoked_ends_when_the_node_hears_of_that
 
     with until(early, 30, what="the controllers' listener") as wire:
         assert wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "partitions": 1, "replication": 1}]).topics[0].error == 41
+        with socket.create_server(("127.0.0.1", 0)) as own, log_in_by_scram(ports[3], authority, "node", "between us") as mighty:
+            mighty.call(BEGIN_QUORUM_EPOCH, 1, topics=[{"name": "__cluster_metadata", "partitions": [{"leader": 99, "epoch": 50}]}],
+                        endpoints=[{"name": "CONTROLLER", "host": "127.0.0.1", "port": own.getsockname()[1]}])
+            assert not select.select([own], [], [], 1)[0], "the node would log in there"
         start_together(others)
         late.ready_line(time.monotonic() + 30)
         with pytest.raises((Closed, OSError)):

@@ -355,10 +355,12 @@ def test_names_with_marks_that_have_one_spelling_can_have_rights(secure):
             allow(admin, user, TOPIC, "t")
 
 
-def test_a_first_password_is_not_cut_at_a_comma(secure, tmp_path):
-    done = subprocess.run([secure().executable, "format", "--data", tmp_path / "new", "--add-scram",
-                           "SCRAM-SHA-256=[name=a,password=x,rest]"], capture_output=True, text=True)
-    assert done.returncode != 0 and "in quotes" in done.stderr
+@pytest.mark.parametrize("user, advice", [("name=a,password=x,rest", "in quotes"), ("name=e\u0301,password=x", "composed"),
+                                          ("name=a,password=", "empty")], ids=["cut at a comma", "spelled in two ways", "empty"])
+def test_no_first_user_is_made_of_what_may_be_a_mistake(executable, tmp_path, user, advice):
+    done = subprocess.run([executable, "format", "--data", tmp_path / "new", "--add-scram", f"SCRAM-SHA-256=[{user}]"],
+                          capture_output=True, text=True)
+    assert done.returncode != 0 and advice in done.stderr
 
 
 def test_a_header_name_of_endless_marks_is_refused(secure):

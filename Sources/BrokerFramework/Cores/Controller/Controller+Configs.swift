@@ -136,7 +136,7 @@ extension Controller {
                 throw KafkaError(.invalidRequest, "Configs of this kind belong to a name; it must not be empty.")
             }
             // Every node would normalize it again and again, for good.
-            guard resource.name.utf8.count <= 512 || resource.name.utf8.allSatisfy({ $0 < 0x80 }) else {
+            guard !resource.name.isSlowToHash else {
                 throw KafkaError(.invalidRequest, "A name that is not ASCII may have 512 bytes.")
             }
         case .brokerLogger:

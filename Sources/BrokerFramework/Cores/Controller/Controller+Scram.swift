@@ -37,8 +37,10 @@ extension Controller {
             throw KafkaError(.unsupportedVersion, "SCRAM needs metadata.version 3.5-IV2 or later.")
         }
         guard !user.isEmpty else { throw KafkaError(.unacceptableCredential, "Username must not be empty.") }
-        // It would be taken for another user, whose name is spelled in the other way.
-        guard (deletions.map(\.name) + upsertions.map(\.name)).allSatisfy(\.isComposed) else {
+        // It would be taken for another user, whose name is spelled in the other way. One that Kafka has made may go.
+        guard upsertions.allSatisfy(\.name.isComposed),
+            deletions.allSatisfy({ $0.name.isComposed || image.scram.isSpelled($0.name) })
+        else {
             throw KafkaError(.unacceptableCredential, "The name must be written in composed letters (NFC).")
         }
         guard Set(deletions.map(\.mechanism) + upsertions.map(\.mechanism)).count == deletions.count + upsertions.count

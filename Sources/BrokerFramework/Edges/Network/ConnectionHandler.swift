@@ -49,6 +49,8 @@ final class ConnectionHandler: ChannelInboundHandler {
     private var isWaitingForTurn = false
     /// The event loop, while frames of a client that has left are still to be carried out.
     private var restLoop: (any EventLoop)?
+    /// When they are given up, in the timers' nanoseconds.
+    private var restEnd: Int64 = 0
     private let writer: ReplyWriter
     let timers: Timers
     private var pause: ConnectionPause
@@ -94,6 +96,8 @@ final class ConnectionHandler: ChannelInboundHandler {
         halfRead = HalfReadFrame(budget: login == nil ? halfReadBudget : strangerBudget, now: lastRead)
     }
 
+    deinit { halfRead.end() }
+
     func handlerAdded(context: ChannelHandlerContext) {
         (self.context, writer.context) = (context, context)
         bound = NIOLoopBound(self, eventLoop: context.eventLoop)
@@ -116,6 +120,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         let peer = Peer(id: id, principal: principal, session.facts, loginEnd: session.end)
         if let guest = login?.guest { peer.software.withLock { $0 = guest.software.withLock { $0 } } }
         self.peer = peer
+        writer.owner = "\(principal) \(peer.host)"
         accumulator.maximumFrameByteCount = limits.maximumFrameByteCount
         if login != nil { halfRead.move(to: halfReadBudget) }
         arrivalCheck?.cancel()
@@ -157,31 +162,38 @@ final class ConnectionHandler: ChannelInboundHandler {
     func channelInactive(context: ChannelHandlerContext) {
         // Who was sent away has nothing more to say.
         restLoop = isClosing ? nil : context.eventLoop
+        restEnd = timers.deadline(afterMilliseconds: 10_000)
         isClosing = true
         idleCheck?.cancel()
         arrivalCheck?.cancel()
         pause.cancel()
         replies.discardAnswers()
-        halfRead.end()
-        guard let peer else { return }
-        handler.disconnected(peer)
+        if let peer { handler.disconnected(peer) }
         handleRest()
     }
 
-    /// What the client had sent when it left is carried out all the same, if it has an effect that nobody waits for.
+    /// What the client had sent when it left is carried out all the same, if it has an effect that nobody waits for. No limit holds
+    /// for connections that are gone, so they get little time and room.
     private func handleRest() {
-        guard let restLoop, let peer, !isTurnedAway, !isLoginOver else { return }
+        let begun = timers.now()
+        guard let restLoop, let peer, !isTurnedAway, !isLoginOver, begun < restEnd else { return endRest() }
         let bound = NIOLoopBound(self, eventLoop: restLoop)
-        for _ in 0..<64 {
-            guard heldFor == nil else { return }
-            guard case .frame(let frame) = accumulator.next(), !belongsToLogin(frame) else {
-                return self.restLoop = nil
-            }
+        while heldFor == nil, timers.now() - begun < Self.turn {
+            guard case .frame(let frame) = accumulator.next(), !belongsToLogin(frame) else { return endRest() }
             guard handler.hasEffect(frame) else { continue }
             handler.received(
                 frame, from: peer, reply: Reply(connection: bound, number: open(frame), receivedAt: lastRead))
         }
-        turns.wait { bound.value.handleRest() }
+        halfRead.note(accumulator.heldByteCount)
+        turns.note(timers.now() - begun)
+        if halfReadBudget.isExhausted { return endRest() }
+        if heldFor == nil { turns.wait { bound.value.handleRest() } }
+    }
+
+    private func endRest() {
+        restLoop = nil
+        accumulator = FrameAccumulator(maximumFrameByteCount: 0)
+        halfRead.end()
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
@@ -229,7 +241,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     private var mayHandle: Bool {
         !isClosing && !isTurnedAway && !isDraining && heldFor == nil && !isWaitingForTurn
             && replies.heldByteCount < Self.maximumHeldByteCount && replies.count < limits.maximumUnansweredRequests
-            && !pause.isOn && isWritable && (!budget.isExhausted || isModest)
+            && !pause.isOn && isWritable && (!budget.isExhausted || isModest())
             && (replies.count == 0 || mayOverlap)
     }
 
@@ -239,8 +251,12 @@ final class ConnectionHandler: ChannelInboundHandler {
     }
 
     /// Whether it asks for so little that it is served whatever others have in hand: their requests may wait for days.
-    private var isModest: Bool {
-        let most = budget.isExhaustedTwice ? Self.smallByteCount : 1 << 20
+    ///
+    /// The last of the room for that is for records: producers go on whatever else is asked.
+    @inline(never)
+    private func isModest() -> Bool {
+        let halves = accumulator.nextKey.map(handler.hasRecords) == false ? 3 : 4
+        let most = budget.isUsed(halves: halves) ? Self.smallByteCount : 1 << 20
         return replies.count == 0 && accumulator.nextByteCount <= min(most, budget.limit / 64)
     }
 
@@ -290,10 +306,21 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     /// Counts a request as being in hand; answers its number.
     private func open(_ frame: ByteBuffer) -> UInt64 {
-        let isLarge = frame.readableBytes > Self.smallByteCount
-        let byteCount = isLarge ? handler.memoryByteCount(ofLarge: frame) : frame.readableBytes
+        let byteCount = frame.readableBytes > Self.lightByteCount ? weight(ofLarge: frame) : frame.readableBytes
         budget.take(byteCount)
         return replies.open(byteCount: byteCount)
+    }
+
+    private static let lightByteCount = 32 << 10
+
+    /// How much memory it may come to take when it is decoded; but no one request takes the room that is kept for records.
+    @inline(never)
+    private func weight(ofLarge frame: ByteBuffer) -> Int {
+        let byteCount = frame.readableBytes
+        guard let key: Int16 = frame.getInteger(at: frame.readerIndex), !handler.hasRecords(key) else {
+            return byteCount
+        }
+        return max(byteCount, min(byteCount + 7 * (byteCount - Self.lightByteCount), budget.limit / 2))
     }
 
     /// Other nodes ask for the versions to see whether this one still runs, and give it up when that takes seconds.

@@ -45,7 +45,8 @@ final class InFlightBudget: Sendable {
     init(limit: Int) { self.limit = limit }
 
     var isExhausted: Bool { taken.load(ordering: .relaxed) >= limit }
-    var isExhaustedTwice: Bool { taken.load(ordering: .relaxed) / 2 >= limit }
+    /// Whether so many halves of it are taken.
+    func isUsed(halves: Int) -> Bool { taken.load(ordering: .relaxed) / halves >= limit / 2 }
     func take(_ byteCount: Int) { taken.wrappingAdd(byteCount, ordering: .relaxed) }
     func release(_ byteCount: Int) { taken.wrappingSubtract(byteCount, ordering: .relaxed) }
 }

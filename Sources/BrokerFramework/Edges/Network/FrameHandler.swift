@@ -17,8 +17,8 @@ package protocol FrameHandler: AnyObject, Sendable {
     /// Whether a frame of a client that has left still has to be carried out: with acks 0 nobody waits for answers.
     func hasEffect(_ frame: ByteBuffer) -> Bool
 
-    /// How much memory a large frame may come to take when it is decoded.
-    func memoryByteCount(ofLarge frame: ByteBuffer) -> Int
+    /// Whether requests of this API stay as they came. Others may become arrays of small things, and wait so.
+    func hasRecords(_ key: Int16) -> Bool
 
     /// The connection has gone: no answer reaches the client, but what it had sent before may still come. Called on its
     /// event loop.
@@ -28,7 +28,7 @@ package protocol FrameHandler: AnyObject, Sendable {
 extension FrameHandler {
     package func waitsForEarlier(_ key: Int16) -> Bool { false }
 
-    package func memoryByteCount(ofLarge frame: ByteBuffer) -> Int { frame.readableBytes }
+    package func hasRecords(_ key: Int16) -> Bool { true }
 }
 
 /// The two ends of a connection that is served.

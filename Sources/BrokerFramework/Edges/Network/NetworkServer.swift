@@ -40,7 +40,7 @@ package final class NetworkServer: Sendable {
     /// For what clients send that have not logged in.
     private let strangerBudget: InFlightBudget
     private let untakenBudget: InFlightBudget
-    private let idleReaders = IdleReaders()
+    private let largeReaders = LargeReaders()
     /// For answers that wait for earlier ones.
     private let heldBudget: InFlightBudget
     private let refusal: @Sendable (_ host: String) -> Int64?
@@ -172,7 +172,7 @@ package final class NetworkServer: Sendable {
                     id: id, session: Session(facts), security: security, encryption: encryption, handshake: handshake,
                     writer: ReplyWriter(
                         socket: encryption == nil && config.opened == nil ? PlainSocket(channel) : nil,
-                        untakenBudget: untakenBudget, idleReaders: idleReaders, timers: timers), identify: identify,
+                        untakenBudget: untakenBudget, largeReaders: largeReaders, timers: timers), identify: identify,
                     handler: handler, limits: config.limits,
                     budget: budget, heldBudget: heldBudget,
                     halfReadBudget: halfReadBudget, strangerBudget: strangerBudget,

@@ -7,6 +7,8 @@ import NIOCore
 final class ReplyWriter {
     /// The connection's handler's, while that is in its pipeline.
     var context: ChannelHandlerContext?
+    /// Who the client is, and where.
+    var owner = ""
     let socket: PlainSocket?
     private let timers: Timers
     /// How many writes wait in the channel, as far as they are watched: all of them where there is a `socket`.
@@ -21,11 +23,11 @@ final class ReplyWriter {
     /// A buffer of up to so many bytes stays for the next answers.
     private static let keptByteCount = 1 << 10
     private var untaken: UntakenAnswers
-    private let idleReaders: IdleReaders
+    private let largeReaders: LargeReaders
 
     /// - Parameter socket: nil where something stands between the handler and the socket.
-    init(socket: PlainSocket?, untakenBudget: InFlightBudget, idleReaders: IdleReaders, timers: Timers) {
-        self.idleReaders = idleReaders
+    init(socket: PlainSocket?, untakenBudget: InFlightBudget, largeReaders: LargeReaders, timers: Timers) {
+        self.largeReaders = largeReaders
         self.socket = socket
         self.timers = timers
         untaken = UntakenAnswers(budget: untakenBudget)
@@ -85,10 +87,11 @@ final class ReplyWriter {
         let held = bytes.readableBytes > UntakenAnswers.small ? bytes.readableBytes : 0
         if held > 0 {
             if !untaken.mayAdd(held) {
-                guard untaken.mayTakeOthersRoom, let idle = idleReaders.evict(held, at: timers.now()) else {
+                guard untaken.mayTakeOthersRoom, let others = largeReaders.evict(held, for: owner, at: timers.now())
+                else {
                     return close()
                 }
-                for channel in idle { channel.close(promise: nil) }
+                for channel in others { channel.close(promise: nil) }
                 guard self.context != nil else { return }
             }
             if untaken.add(held) { later { $0.judgeUntaken() } }
@@ -100,13 +103,12 @@ final class ReplyWriter {
         queue(.byteBuffer(rest)) { [self, channel = context.channel] in
             guard held > 0 else { return }
             untaken.remove(held)
-            idleReaders.forget(channel)
+            largeReaders.forget(channel)
         }
     }
 
     private func noteProgress(of channel: any Channel) {
-        if untaken.isReading { return idleReaders.forget(channel) }
-        idleReaders.note(channel, holding: untaken.held, at: timers.now())
+        largeReaders.note(channel, of: owner, holding: untaken.held, idleAt: untaken.isReading ? nil : timers.now())
     }
 
     /// By sendfile, unless the bytes are encrypted on their way: see `RegionReader`.

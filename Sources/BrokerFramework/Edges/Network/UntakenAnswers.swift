@@ -10,7 +10,7 @@ struct UntakenAnswers {
     static let watchMilliseconds: Int64 = 1000
     /// A smaller one is no burden.
     static let small = 64 << 10
-    /// A larger one is not handed over while there is no room.
+    /// A connection is handed no more while there is no room.
     static let large = 1 << 20
     /// How often in a row too little may have been taken.
     private static let patience = 2
@@ -28,10 +28,10 @@ struct UntakenAnswers {
     private(set) var isReading = false
 
     /// Whether there is room for an answer of so many bytes.
-    func mayAdd(_ byteCount: Int) -> Bool { byteCount <= Self.large || !budget.isExhausted }
+    func mayAdd(_ byteCount: Int) -> Bool { held + byteCount <= Self.large || !budget.isExhausted }
 
     /// Whether those who were closed to make room have let go of it, more or less: an encrypted connection takes seconds for that.
-    var mayTakeOthersRoom: Bool { !budget.isExhaustedTwice }
+    var mayTakeOthersRoom: Bool { !budget.isUsed(halves: 4) }
 
     /// An answer of so many bytes waits for the client now. Answers whether to look at it in a while.
     mutating func add(_ byteCount: Int) -> Bool {
@@ -62,34 +62,42 @@ struct UntakenAnswers {
     enum Verdict { case isDone, isWatched, isGivenUp }
 }
 
-/// The clients of a server that have large answers and were not seen to take them: they make room for new ones. Safe on any thread.
-final class IdleReaders: Sendable {
+/// The connections of a server that have large answers to take, some of which make room for new ones. Safe on any thread.
+final class LargeReaders: Sendable {
     private struct Reader {
         let channel: any Channel
-        /// In nanoseconds.
-        let since: Int64
-        var byteCount: Int
+        let owner: String
+        var byteCount = 0
+        /// In nanoseconds; nil while it is seen to read.
+        var idleSince: Int64?
     }
 
     /// Who reads at once has its answer by then.
     private static let grace: Int64 = 250_000_000
     private let readers = Mutex<[ObjectIdentifier: Reader]>([:])
 
-    func note(_ channel: any Channel, holding byteCount: Int, at now: Int64) {
-        readers.withLock {
-            $0[ObjectIdentifier(channel), default: Reader(channel: channel, since: now, byteCount: 0)].byteCount =
-                byteCount
+    /// - Parameter now: nil if it is seen to read.
+    func note(_ channel: any Channel, of owner: String, holding byteCount: Int, idleAt now: Int64?) {
+        readers.withLock { readers in
+            var reader = readers[ObjectIdentifier(channel)] ?? Reader(channel: channel, owner: owner)
+            (reader.byteCount, reader.idleSince) = (byteCount, now.map { reader.idleSince ?? $0 })
+            readers[ObjectIdentifier(channel)] = reader
         }
     }
 
     func forget(_ channel: any Channel) { readers.withLock { $0[ObjectIdentifier(channel)] = nil } }
 
-    /// Takes out those who have been idle for longest and hold so many bytes together; nil if all do not.
-    func evict(_ byteCount: Int, at now: Int64) -> [any Channel]? {
+    /// Takes out some that hold so many bytes together: those that have been idle for longest, and then those of whoever has far more
+    /// than `owner` would. Nil if all these do not.
+    func evict(_ byteCount: Int, for owner: String, at now: Int64) -> [any Channel]? {
         readers.withLock { readers in
+            let shares = Dictionary(readers.values.map { ($0.owner, $0.byteCount) }, uniquingKeysWith: +)
+            let fair = 2 * (shares[owner, default: 0] + byteCount)
+            let candidates = readers.values.filter {
+                now - ($0.idleSince ?? now) > Self.grace || shares[$0.owner, default: 0] > fair
+            }
             var (chosen, freed) = ([any Channel](), 0)
-            for reader in readers.values.filter({ now - $0.since > Self.grace }).sorted(by: { $0.since < $1.since })
-            where freed < byteCount {
+            for reader in candidates.sorted(by: { $0.idleSince ?? now < $1.idleSince ?? now }) where freed < byteCount {
                 chosen.append(reader.channel)
                 freed += reader.byteCount
             }

@@ -46,7 +46,7 @@ extension RecordBatch {
             while headers > 0 {
                 let name = try parser.headerKey()
                 // Plug-ins compare names.
-                if name.count > 128, UnsafeRawBufferPointer(rebasing: bytes[name]).hasEndlessWord {
+                if name.count > 256, UnsafeRawBufferPointer(rebasing: bytes[name]).hasWord(longerThan: 256) {
                     throw .badRecord(index: Int(index), reason: .header)
                 }
                 _ = try parser.field(.header)

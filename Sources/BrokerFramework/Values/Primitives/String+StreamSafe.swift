@@ -1,4 +1,10 @@
 extension String {
+    /// Other text is normalized each time that it is hashed or compared.
+    package var isASCII: Bool { utf8.allSatisfy { $0 < 0x80 } }
+
+    /// Whether it is too slow for a name that is looked up with every request.
+    package var isSlowToHash: Bool { utf8.count > 512 && !isASCII }
+
     /// Whether at most 30 marks stand in a row (UAX #15). To hash or compare a string sorts each such row, in quadratic time.
     package var isStreamSafe: Bool {
         var count = 0
@@ -12,13 +18,13 @@ extension String {
 }
 
 extension UnsafeRawBufferPointer {
-    /// Whether text has room for a thousand marks in a row: a cheaper question than `isStreamSafe`, for text of any length.
+    /// Whether more than so many bytes in a row are not ASCII, and may be marks: a cheaper question than `isStreamSafe`.
     @inline(never)
-    package var hasEndlessWord: Bool {
+    package func hasWord(longerThan limit: Int) -> Bool {
         var count = 0
         for byte in self {
             count = byte < 0x80 ? 0 : count &+ 1
-            if count > 2048 { return true }
+            if count > limit { return true }
         }
         return false
     }

@@ -10,11 +10,10 @@ public struct RangeGroupAssignor: GroupAssignor, Plugin {
 
     public func assign(_ request: GroupAssignmentRequest) -> [String: Set<AssignablePartition>] {
         var assignment: [String: Set<AssignablePartition>] = [:]
+        // By what static members keep through restarts, so that they keep their partitions, too.
+        let members = request.members.sorted { ($0.instanceID ?? "", $0.id) < ($1.instanceID ?? "", $1.id) }
         for (topic, count) in request.partitionCounts {
-            // By what static members keep through restarts, so that they keep their partitions, too.
-            let readers = request.members.filter { $0.topics.contains(topic) }.sorted {
-                ($0.instanceID ?? "", $0.id) < ($1.instanceID ?? "", $1.id)
-            }
+            let readers = members.filter { $0.topics.contains(topic) }
             guard !readers.isEmpty else { continue }
             let (share, rest) = count.quotientAndRemainder(dividingBy: readers.count)
             var next = 0

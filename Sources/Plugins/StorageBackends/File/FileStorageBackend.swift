@@ -141,8 +141,9 @@ public final class FileStorageBackend: StorageBackend {
         var information = statvfs()
         guard retrying({ statvfs(root, &information) }) == 0 else { throw storageError("statvfs", root) }
         let block = Int64(information.f_frsize)
-        return StorageSpace(
-            total: Int64(information.f_blocks) * block, usable: Int64(information.f_bavail) * block)
+        // A full XFS says for moments that less than nothing is free.
+        let usable = max(0, Int64(truncatingIfNeeded: information.f_bavail))
+        return StorageSpace(total: Int64(clamping: information.f_blocks) &* block, usable: usable &* block)
     }
 
     /// Java's file locks are record locks: taken too, so that Kafka and this broker keep each other out.

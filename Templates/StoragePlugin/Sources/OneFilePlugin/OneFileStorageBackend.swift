@@ -119,7 +119,9 @@ final class OneFileStorageBackend: StorageBackend {
             throw StorageError(.failed, "no answer of statvfs \(directory)")
         }
         let block = Int64(information.f_frsize)
-        return StorageSpace(total: Int64(information.f_blocks) * block, usable: Int64(information.f_bavail) * block)
+        // A full XFS says for moments that less than nothing is free.
+        let usable = max(0, Int64(truncatingIfNeeded: information.f_bavail))
+        return StorageSpace(total: Int64(clamping: information.f_blocks) &* block, usable: usable &* block)
     }
 
     private static func closeFile(_ number: Int32) -> Int32 { close(number) }

@@ -8,7 +8,7 @@ package struct BeginQuorumEpochRequest: Hashable, Sendable {
     package let voterDirectoryID: KafkaUUID
     package let leaderID: Int32
     package let leaderEpoch: Int32
-    package let leaderEndpoints: [Endpoint]
+    package var leaderEndpoints: [Endpoint]
 
     package init(
         clusterID: String?, voterID: Int32?, voterDirectoryID: KafkaUUID, leaderID: Int32, leaderEpoch: Int32,
@@ -36,7 +36,7 @@ package struct EndQuorumEpochRequest: Hashable, Sendable {
     package let leaderEpoch: Int32
     /// Voters by descending log end (`PreferredCandidates`; in version 0 `PreferredSuccessors`, without directory ids).
     package let preferredCandidates: [ReplicaKey]
-    package let leaderEndpoints: [Endpoint]
+    package var leaderEndpoints: [Endpoint]
 
     package init(
         clusterID: String?, leaderID: Int32, leaderEpoch: Int32, preferredCandidates: [ReplicaKey],

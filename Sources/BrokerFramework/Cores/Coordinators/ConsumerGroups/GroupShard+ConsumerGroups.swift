@@ -117,13 +117,18 @@ extension GroupShard {
         }
     }
 
-    /// A member has not shown itself, or has not let go of partitions that others wait for.
-    mutating func missed(_ member: String, of id: String, _ purpose: GroupContext.TimerKey.Purpose) {
-        guard let group = consumerGroups[id], group.members[member] != nil else { return }
+    /// A member has not shown itself, or has not let go of partitions that others wait for. Answers whether it is still there.
+    mutating func missed(_ member: String, of id: String, _ purpose: GroupContext.TimerKey.Purpose) -> Bool {
+        guard consumerGroups[id]?.members[member] != nil else { return false }
         // Until it is written down that the member is gone, that is still to be done.
         context.set(purpose, of: id, in: Self.shortWait)
-        guard !context.isChanging(id) else { return }
-        context.change(id, by: turnedBack(group, by: group.removal(of: [member])), for: nil, nil, nil)
+        return true
+    }
+
+    /// Takes out, in one change, those who are missed.
+    mutating func dismiss(_ members: [String], of id: String) {
+        guard let group = consumerGroups[id], !context.isChanging(id) else { return }
+        context.change(id, by: turnedBack(group, by: group.removal(of: members)), for: nil, nil, nil)
     }
 
     private static let shortWait: Int64 = 100

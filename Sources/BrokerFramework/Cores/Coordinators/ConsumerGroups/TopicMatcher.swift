@@ -26,6 +26,9 @@ package struct TopicMatcher: Sendable {
         (self.names, self.version, updatedAt) = (names, version, now)
     }
 
+    /// Whether one name can take milliseconds.
+    fileprivate var isLarge: Bool { compiled.steps.count > 200 }
+
     fileprivate var search: NameMatcher { NameMatcher(compiled) }
 }
 
@@ -34,8 +37,10 @@ package struct TopicMatcher: Sendable {
 package struct TopicSearch: Sendable {
     /// Those whose topics are found, and those that are still to be looked at.
     package private(set) var matchers: [TopicMatcher]
-    /// Whether the last turn got through few names: usual patterns take about a step for a letter.
-    package private(set) var isCostly = false
+    /// Whether the last turn got through few names, or the first may: usual patterns take about a step for a letter.
+    package private(set) var isCostly: Bool
+    /// In steps of patterns that are followed. The first is short: it is taken before anything is known of the cost.
+    private var turn = 3_000
     private let names: [String]
     private let version: Int64
     private let now: Int64
@@ -47,11 +52,12 @@ package struct TopicSearch: Sendable {
     /// - Parameter now: on the monotonic clock, in milliseconds.
     package init(_ matchers: [TopicMatcher], among names: [String], version: Int64, at now: Int64) {
         (self.matchers, self.names, self.version, self.now) = (matchers, names, version, now)
+        isCostly = matchers.contains(where: \.isLarge)
     }
 
     /// Goes on for some milliseconds at most; answers whether everything is found.
     package mutating func advance() -> Bool {
-        var budget = Self.turn
+        var budget = exchange(&turn, with: 100_000)
         while matcher < matchers.count {
             var search = search ?? matchers[matcher].search
             let (begun, first) = (search.cost, position)
@@ -71,7 +77,4 @@ package struct TopicSearch: Sendable {
         }
         return true
     }
-
-    /// In steps of patterns that are followed.
-    private static let turn = 100_000
 }

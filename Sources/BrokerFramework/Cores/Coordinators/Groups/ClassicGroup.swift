@@ -188,7 +188,7 @@ package struct ClassicGroup: Sendable {
                 return subscribedTopics = nil
             }
             // No topic has another name, and it would be slow to hash.
-            topics.formUnion(subscription.topics.lazy.filter { $0.utf8.allSatisfy { $0 < 0x80 } })
+            topics.formUnion(subscription.topics.lazy.filter(\.isASCII))
         }
         subscribedTopics = topics
     }

@@ -30,7 +30,9 @@ extension GroupShard {
         if let code = self.refusal(of: records, for: request.groupID, isTransactional: transaction != nil) {
             return context.reply(call, GroupReply.offsetCommit(response).failed(code))
         }
-        with(request.groupID) { $0.committed(request.memberID, &$1) }
+        if let index = groups.index(forKey: request.groupID) {
+            groups.values[index].committed(request.memberID, &context)
+        }
         if let transaction {
             return context.write(
                 records, in: transaction,
@@ -50,10 +52,9 @@ extension GroupShard {
         _ request: OffsetCommitRequest, _ version: Int16, _ topics: [CommitTopic], isTransactional: Bool
     ) -> ErrorCode? {
         let count = request.topics.reduce(0) { $0 + $1.partitions.count }
-        // A name that is not ASCII is normalized each time that it is hashed or compared.
+        guard !request.groupID.isSlowToHash else { return .invalidGroupId }
         let name = request.groupID.utf8
-        let weight = name.count > 64 && name.contains { $0 >= 0x80 } ? 16 : 1
-        guard weight == 1 || name.count <= 512 else { return .invalidGroupId }
+        let weight = name.count > 64 && !request.groupID.isASCII ? 16 : 1
         guard count * name.count * weight <= GroupSettings.maximumRepeatedNameByteCount else {
             return .invalidCommitOffsetSize
         }

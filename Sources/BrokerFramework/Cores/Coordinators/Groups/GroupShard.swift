@@ -202,6 +202,7 @@ package struct GroupShard: CoordinatorShard {
 
     package mutating func passed(to now: CoordinatorTime) {
         context.now = now
+        var missing: OrderedDictionary<String, OrderedSet<String>> = [:]
         while let key = context.timers.popDue(now.monotonic) {
             switch key.purpose {
             case .join: with(key.group) { $0.joinTimeIsOver(&$1) }
@@ -209,12 +210,14 @@ package struct GroupShard: CoordinatorShard {
             case .member(let id):
                 with(key.group) { $0.sessionEnded(id, &$1) }
                 forgetIfTrivial(key.group)
-            case .consumer(let id), .revocation(let id): missed(id, of: key.group, key.purpose)
+            case .consumer(let id), .revocation(let id):
+                if missed(id, of: key.group, key.purpose) { missing[key.group, default: []].append(id) }
             case .retention:
                 forgetExpiredOffsets()
                 context.set(.retention, of: "", in: context.settings.retentionCheckInterval)
             }
         }
+        for (group, members) in missing { dismiss(members.elements, of: group) }
     }
 
     package mutating func written(_ token: WriteToken, _ failure: ErrorCode?, at now: CoordinatorTime) {

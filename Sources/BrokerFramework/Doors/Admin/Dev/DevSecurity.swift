@@ -2,6 +2,7 @@ internal import BrokerCLibrary
 internal import BrokerClient
 internal import BrokerMetadata
 internal import BrokerWorld
+internal import NIOCore
 
 /// What `broker dev --secure` protects itself with: an authority, a certificate and two users, in a folder that goes with the broker.
 struct DevSecurity: Sendable {
@@ -39,9 +40,10 @@ struct DevSecurity: Sendable {
     }
 
     private func makeCertificates(_ host: String) throws(CommandFailure) {
+        let isAddress = (try? SocketAddress(ipAddress: host, port: 0)) != nil
         let names =
-            "subjectAltName=DNS:localhost,IP:127.0.0.1,IP:::1"
-            + (host.contains(where: \.isLetter) ? ",DNS:\(host)" : "")
+            "subjectAltName=DNS:localhost,IP:127.0.0.1,IP:::1,DNS:\(Machine.hostName)"
+            + (host.isEmpty ? "" : ",\(isAddress ? "IP" : "DNS"):\(host)")
         let curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
         try openSSL(
             ["req", "-x509"] + curve + [
@@ -96,18 +98,19 @@ struct DevSecurity: Sendable {
         try ClientSecurity(Properties.parse(client(user)), tls: AdminPlugins.tls, mechanisms: AdminPlugins.mechanisms)
     }
 
-    /// A node's settings with the protection; its controller's listener is of this machine alone.
+    /// A node's settings with the protection.
     func protecting(_ settings: [String: String]) -> [String: String] {
         let users = passwords.sorted { $0.key < $1.key }.map { #"user_\#($0.key)="\#($0.value)""# }
         let login =
             #"\#(Self.module) username="admin" password="\#(passwords["admin"] ?? "")" \#(users.joined(separator: " "));"#
         return settings.merging([
             "listeners": (settings["listeners"] ?? "").replacing("PLAINTEXT://", with: "SASL_SSL://"),
-            "listener.security.protocol.map": "SASL_SSL:SASL_SSL,CONTROLLER:PLAINTEXT",
+            "listener.security.protocol.map": "SASL_SSL:SASL_SSL,CONTROLLER:SASL_SSL",
             "inter.broker.listener.name": "SASL_SSL", "sasl.enabled.mechanisms": "PLAIN",
-            "sasl.mechanism.inter.broker.protocol": "PLAIN",
+            "sasl.mechanism.inter.broker.protocol": "PLAIN", "sasl.mechanism.controller.protocol": "PLAIN",
+            "listener.name.controller.plain.sasl.jaas.config": login,
             "listener.name.sasl_ssl.plain.sasl.jaas.config": login, "ssl.keystore.location": "\(directory)/broker.pem",
-            "ssl.truststore.location": authority, "authorizer": "acl", "super.users": "User:admin;User:ANONYMOUS",
+            "ssl.truststore.location": authority, "authorizer": "acl", "super.users": "User:admin",
         ]) { $1 }
     }
 

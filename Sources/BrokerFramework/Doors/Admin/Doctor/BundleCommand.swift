@@ -37,10 +37,12 @@ struct BundleCommand: AsyncParsableCommand {
     ]
 
     func run() async throws {
-        let token = JoinedConfig(
+        let values = JoinedConfig(
             try ServerConfiguration.layers(file: properties, data: nil, port: nil, http: nil, overrides: []),
             schema: AdminPlugins.schemas.broker
-        ).values["http.token"]
+        ).values
+        // It would go out in the clear.
+        let token = values["http.listener"]?.hasPrefix("https://") == true ? nil : values["http.token"]
         for question in Self.questions + details() {
             var said: [String] = []
             let code = ChildProcess.run([CommandLine.arguments[0]] + question + options(for: question[0])) {

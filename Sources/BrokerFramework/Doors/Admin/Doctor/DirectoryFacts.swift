@@ -41,7 +41,7 @@ struct DirectoryFacts: Hashable, Sendable {
         var room = statvfs()
         if statvfs(existing, &room) == 0 {
             let block = Int64(room.f_frsize)
-            facts.usableByteCount = Int64(clamping: room.f_bavail).multipliedReportingOverflow(by: block).partialValue
+            facts.usableByteCount = max(0, Int64(truncatingIfNeeded: room.f_bavail)) &* block
             facts.totalByteCount = Int64(clamping: room.f_blocks).multipliedReportingOverflow(by: block).partialValue
             facts.freeFileCount = room.f_files == 0 ? .max : Int64(clamping: room.f_favail)
         }

@@ -13,7 +13,8 @@ struct DoctorCommand: AsyncParsableCommand {
             broker is running, what it tells its clients. Nothing is changed or locked; the broker may run or not. \
             Give it the same file and flags as 'broker start'; those about logs and formatting make no difference, and \
             with --ephemeral no directory is looked at. BROKER_BOOTSTRAP names the running broker where neither a file \
-            nor --port, --http or --bootstrap-server does.
+            nor --port, --http or --bootstrap-server does. Without --command-config it logs in as the file says nodes do: \
+            name no address that you do not trust.
 
             Each check is ok, warn or fail, with what to do. The exit code is 1 if any check fails.
 
@@ -167,7 +168,8 @@ struct DoctorCommand: AsyncParsableCommand {
     }
 
     private func healthFindings(_ config: BrokerConfig, _ clusterID: String?) -> [Finding] {
-        guard server == nil, let endpoint = try? HTTPListenerPlan(config).endpoints.first, endpoint.port != 0,
+        guard server == nil, let plan = try? HTTPListenerPlan(config), !plan.isEncrypted,
+            let endpoint = plan.endpoints.first, endpoint.port != 0,
             let metrics = HTTPProbe.get(
                 host: endpoint.host, port: endpoint.port, path: "/metrics", token: config.text("http.token")),
             let readiness = HTTPProbe.get(

@@ -19,6 +19,8 @@ struct FirstUser {
         else { throw Self.failure("names no mechanism that this program has") }
         let fields = try Self.fields(parts[1].dropFirst().dropLast())
         guard let name = fields["name"], !name.isEmpty else { throw Self.failure("has no name") }
+        guard name.isComposed else { throw Self.failure("has a name that is not written in composed letters (NFC)") }
+        guard fields["password"] != "" else { throw Self.failure("has an empty password") }
         guard let iterations = Int(fields["iterations"] ?? "8192"), (4096...16_384).contains(iterations) else {
             throw Self.failure("must have iterations from 4096 to 16384")
         }

@@ -11,6 +11,8 @@ package struct SegmentDescription: Hashable, Sendable {
     package var size: Int64
     /// −1 if no record has a timestamp.
     package var largestTimestamp: Timestamp
+    /// By the broker's clock, not before the segment was begun: after a start, when its file was last written.
+    package var created: Timestamp
     package var isActive: Bool
 }
 
@@ -35,7 +37,7 @@ extension PartitionLog {
             (state.sealed + [state.active]).map { segment in
                 SegmentDescription(
                     baseOffset: segment.baseOffset, nextOffset: segment.nextOffset, size: Int64(segment.size),
-                    largestTimestamp: segment.largestTimestamp ?? -1,
+                    largestTimestamp: segment.largestTimestamp ?? -1, created: segment.created,
                     isActive: segment.baseOffset == state.active.baseOffset)
             }
         }

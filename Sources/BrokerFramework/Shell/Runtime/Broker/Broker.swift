@@ -120,7 +120,9 @@ public final class Broker: Sendable {
             return
                 "Another process has taken over node.id=\(nodeID) in this cluster. Give each its own id, and an empty directory."
         }
-        guard parts.controller.standing == .failed, parts.data.metadata.image.brokers.count > 1 else { return nil }
+        // It would go by rights and passwords that others revoke.
+        let hasCompany = parts.data.metadata.image.brokers.keys.contains { $0 != nodeID }
+        guard parts.controller.isLeftBehind || parts.controller.standing == .failed && hasCompany else { return nil }
         return
             "The metadata log of this node has failed, and the cluster goes on without it. See to its disk, and start it again."
     }

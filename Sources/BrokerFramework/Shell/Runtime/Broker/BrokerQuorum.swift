@@ -45,7 +45,7 @@ struct BrokerQuorum: Sendable {
             config, requestTimeout: raft.requestTimeoutMilliseconds, to: \.controllers)
         return try await loop.submit {
             let log = try MetadataLog(
-                storage: opened.directory.storage, configuration: configuration,
+                storage: opened.directory.storage, reserve: basis.directory.reserve, configuration: configuration,
                 facts: opened.facts(for: MetadataLog.partition),
                 hasOthers: !config.isController || configured.voters.count > 1, now: world.wallTime())
             let isEmpty = try log.log.logEndOffset == 0 && log.snapshots.list().allSatisfy { $0.endOffset == 0 }

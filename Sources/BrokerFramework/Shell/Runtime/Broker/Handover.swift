@@ -29,7 +29,7 @@ package final class Handover: Sendable {
         held.withLock { $0 = [] }
         isHolding.store(true, ordering: .sequentiallyConsistent)
         let patience = timers.schedule(afterMilliseconds: Self.longestHold) { [self] in letGo() }
-        // What was on its way into a log is in it when each loop has come round.
+        // What was on its way into a log is in it, or in its lane, when each loop has come round.
         for loop in loops.makeIterator() { try? await loop.submit {}.get() }
         await partitions.wait(while: \.awaitsFollowers, atMost: Self.longestHold / 2)
         await leave()
@@ -69,9 +69,9 @@ extension ReplicaManager {
 }
 
 extension Partition {
-    /// Whether others that are in sync do not have all that this leader has.
+    /// Whether others that are in sync do not have all that this leader has taken.
     fileprivate var awaitsFollowers: Bool {
-        state.withLock { $0.replica.role == .leader && $0.replica.highWatermark < $0.replica.logEnd }
+        lane.isRunning || state.withLock { $0.replica.role == .leader && $0.replica.highWatermark < $0.replica.logEnd }
     }
 
     /// Whether this broker leads it, and another could.

@@ -52,9 +52,7 @@ final class PeriodicTasks: Sendable {
         }
         every(1000, "replicas") { tasks in
             for partition in tasks.partitions.all {
-
                 if let proposal = partition.passed() { tasks.inSync.propose(proposal, for: partition) }
-
             }
         }
         every(10_000, "following") { $0.partitions.retryFollowing() }

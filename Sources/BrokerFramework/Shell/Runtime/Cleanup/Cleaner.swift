@@ -90,11 +90,11 @@ package struct Cleaner: Sendable {
                 baseOffset: segment.baseOffset, nextOffset: segment.nextOffset, byteCount: segment.size,
                 largestTimestamp: segment.largestTimestamp)
         }
-        // Records without timestamps are at least as old as what came after them.
-        var later = world.wallTime() - log.activeAge(at: world.wallTime())
-        for index in segments.indices.reversed() where !segments[index].isActive && segments[index].size > 0 {
-            if segments[index].largestTimestamp < 0 { segments[index].largestTimestamp = later }
-            later = segments[index].largestTimestamp
+        // Records without timestamps are at least as old as the next segment. The times of its records are their producers'.
+        for index in segments.indices where !segments[index].isActive && segments[index].size > 0 {
+            guard segments[index].largestTimestamp < 0 else { continue }
+            segments[index].largestTimestamp =
+                index + 1 < segments.count ? segments[index + 1].created : world.wallTime()
         }
         return CleanupLog(
             topic: partition.topic.topic, partition: partition.topic.partition,

@@ -52,6 +52,13 @@ package final class ControllerDriver: Sendable {
 
     /// How the controller stands. From any thread, without waiting for the controller's.
     package var standing: ControllerStatus.Standing { status.standing }
+
+    func trusts(_ call: Call<some WireRequest>) -> Bool {
+        call.receivedAt >= trustsLoginsSince.load(ordering: .relaxed)
+    }
+
+    /// Whether the log of this node has failed, and others can decide without it.
+    var isLeftBehind: Bool { standing == .failed && status.hasSurvivors.load(ordering: .sequentiallyConsistent) }
     /// Who leads the quorum, as far as this node knows; −1 if nobody.
     package var leader: NodeID { status.leader.load(ordering: .relaxed) }
 

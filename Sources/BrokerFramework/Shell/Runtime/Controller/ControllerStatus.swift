@@ -14,6 +14,8 @@ package final class ControllerStatus: Sendable {
     private let value = Atomic<UInt8>(Standing.inactive.rawValue)
     /// Who leads the quorum, as far as this node knows; −1 if nobody.
     let leader = Atomic<Int32>(-1)
+    /// Whether other voters went on when this node failed.
+    let hasSurvivors = Atomic(false)
     let kraftVersion = Atomic<Int16>(0)
     /// How often a leader was elected that may lack records.
     let uncleanElectionCount = Atomic<Int>(0)

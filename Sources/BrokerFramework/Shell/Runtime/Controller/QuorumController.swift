@@ -234,6 +234,7 @@ final class QuorumController {
         logger.critical("the metadata log failed; nothing more is decided", metadata: ["error": "\(error)"])
         isStopped = true
         timer?.cancel()
+        status.hasSurvivors.store(!isAlone, ordering: .sequentiallyConsistent)
         status.set(.failed)
         let error = KafkaError(.kafkaStorageError, "The metadata log failed: \(error)")
         resign(error)

@@ -98,6 +98,11 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         inTurn(of: slot, for: payer, work)
     }
 
+    /// The same for a request that `work` answers, unless its client has left by then.
+    func inTurn(of key: String, answering call: Call<some WireRequest>, _ work: @escaping @Sendable () -> Void) {
+        inTurn(of: key, for: call, call.unlessAbandoned(work))
+    }
+
     private func inTurn(of slot: Slot, for payer: (any Payer)?, _ work: @escaping @Sendable () -> Void) {
         slot.lane.inTurn { if let payer { payer.pay(for: work) } else { work() } }
     }

@@ -69,7 +69,8 @@ final class FetchOperation: Sendable {
         if isHuge, !call.eventLoop.inEventLoop { return read() }
         if requests.count > Self.quickPartitionCount {
             let isOfFollower = replica.id >= 0 && call.rights.allows(.cluster(.clusterAction))
-            return isOfFollower ? handler.threads.runFirst { self.read() } : handler.threads.run { self.read() }
+            return isOfFollower
+                ? handler.threads.runFirst { self.read() } : handler.threads.run(call.unlessAbandoned { self.read() })
         }
         guard call.eventLoop.inEventLoop else { return call.eventLoop.execute { self.attempt() } }
         inTurn { self.call.isWanted ? self.read() : self.judge(Results()) }

@@ -61,7 +61,7 @@ package final class FetchSessions: Sendable {
         // Sessions are bounded by their partitions, so they keep no names that are longer than any topic's, or slower to hash.
         var mayBeKept: Bool {
             usesTopicIDs
-                || requests.lazy.map(\.key.topic.utf8).allSatisfy { $0.count <= 255 && $0.allSatisfy { $0 < 0x80 } }
+                || requests.lazy.map(\.key.topic).allSatisfy { $0.utf8.count <= 255 && $0.isASCII }
         }
         if epoch <= 0 {
             end(sessionID)

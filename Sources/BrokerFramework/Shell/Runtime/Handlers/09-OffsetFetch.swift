@@ -39,7 +39,7 @@ struct OffsetFetchHandler: APIHandler {
         let wanted = call.version >= 8 ? request.groups.once(by: \.groupID) : [request.single]
         guard wanted.count == 1 else { return respond(to: request, wanted, call) }
         groups.pace(call, at: wanted[0].groupID)
-        groups.inTurn(of: wanted[0].groupID, for: call) { respond(to: request, wanted, call) }
+        groups.inTurn(of: wanted[0].groupID, answering: call) { respond(to: request, wanted, call) }
     }
 
     private func respond(

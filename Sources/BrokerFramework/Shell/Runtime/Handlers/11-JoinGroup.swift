@@ -26,11 +26,15 @@ struct JoinGroupHandler: APIHandler {
         let names = [request.groupID, request.groupInstanceID ?? client.id] + request.protocols.map(\.name)
         // An id that was given out here is one of those names, a hyphen and a UUID.
         let stem = String(request.memberID.unicodeScalars.dropLast(37))
-        guard !names.areSlowToHash, ![stem].areSlowToHash else { return refuse(.invalidRequest) }
+        // Members are sorted by their ids, which takes a thousand times as long where marks have to be put in order.
+        guard !names.areSlowToHash, !stem.isSlowToHash, request.groupInstanceID?.isComposed ?? true else {
+            return refuse(.invalidRequest)
+        }
+        guard request.memberID.isComposed else { return refuse(.unknownMemberId) }
         var generator = world.generator
         // It has to fit into a string of the protocol.
         let prefix = String((request.groupInstanceID ?? client.id).unicodeScalars.prefix(1024))
-        let newMemberID = "\(prefix)-\(KafkaUUID.random(using: &generator).hyphenated)"
+        let newMemberID = "\(prefix.isComposed ? prefix : "member")-\(KafkaUUID.random(using: &generator).hyphenated)"
         groups.pace(call, at: request.groupID)
         groups.submit(request.groupID, for: call) { shard, token, now in
             shard.join(
@@ -49,5 +53,5 @@ struct JoinGroupHandler: APIHandler {
 extension [String] {
     /// Whether names that are not ASCII are too long for a coordinator to keep. They are normalized each time that they are hashed
     /// or compared, while their shard is locked.
-    var areSlowToHash: Bool { lazy.map(\.utf8).filter { $0.contains { $0 >= 0x80 } }.reduce(0) { $0 + $1.count } > 512 }
+    var areSlowToHash: Bool { reduce(0) { $0 + ($1.isASCII ? 0 : $1.utf8.count) } > 512 }
 }

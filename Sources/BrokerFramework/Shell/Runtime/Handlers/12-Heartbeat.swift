@@ -26,7 +26,7 @@ struct HeartbeatHandler: APIHandler {
     @inline(never)
     private func handleInTurn(_ request: HeartbeatRequest, _ call: Call<HeartbeatRequest>) {
         groups.pace(call, at: request.groupID)
-        groups.inTurn(of: request.groupID, for: call) {
+        groups.inTurn(of: request.groupID, answering: call) {
             do throws(KafkaError) {
                 respond(try groups.ask(request.groupID) { shard, now in shard.heartbeat(request, at: now) }, call)
             } catch { respond(error.code, call) }

@@ -46,7 +46,7 @@ struct InitProducerIdHandler: APIHandler {
             return .transactionalIdAuthorizationFailed
         }
         if id.isEmpty || (request.producerID >= 0) != (request.producerEpoch >= 0) { return .invalidRequest }
-        if [id].areSlowToHash { return .invalidRequest }
+        if id.isSlowToHash { return .invalidRequest }
         return request.keepPreparedTxn ? .unsupportedVersion : nil
     }
 }

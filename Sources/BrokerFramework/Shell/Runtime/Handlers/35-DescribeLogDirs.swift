@@ -21,7 +21,7 @@ struct DescribeLogDirsHandler: APIHandler {
             return call.respond(DescribeLogDirsResponse(errorCode: .clusterAuthorizationFailed))
         }
         // Logs that are not open are measured by their files. Whoever asks waits for every storage, and nobody else.
-        let work: @Sendable () -> Void = { [self] in
+        let work = call.unlessAbandoned { [self] in
             call.respond(DescribeLogDirsResponse(results: describe(request.topics)))
         }
         if let threads = storages.open.lazy.compactMap(\.threads).first {

@@ -72,7 +72,7 @@ struct EnvelopeHandler: APIHandler {
         guard call.rights.allows(.cluster(.clusterAction)) else {
             return call.respond(EnvelopeResponse(topLevelError: .clusterAuthorizationFailed))
         }
-        guard call.receivedAt >= controller.trustsLoginsSince.load(ordering: .relaxed) else {
+        guard controller.trusts(call) else {
             return call.respond(EnvelopeResponse(topLevelError: .notController))
         }
         var body = request.requestData

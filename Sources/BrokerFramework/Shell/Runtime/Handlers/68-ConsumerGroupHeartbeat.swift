@@ -15,6 +15,8 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
     private let isServed: Bool
     /// Searches take turns on one thread, and those that turn out costly on another: nobody else waits for them.
     private let searches: (usual: SideLane, costly: SideLane)
+    /// What one heartbeat finds for its group's patterns serves all that wait behind it.
+    private let refreshing = TurnsByName()
     private let world: World
 
     init(
@@ -64,55 +66,62 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
                 heartbeat.request.topicPartitions = []
                 if request.rebalanceTimeoutMs == -1 { heartbeat.request.rebalanceTimeoutMs = 300_000 }
             }
-            let matcher = try Self.matcher(for: request.subscribedTopicRegex)
+            // Not kept while it waits: it can take a thousand times the room of its text.
+            _ = try Self.matcher(for: request.subscribedTopicRegex)
             // Each may begin a search, which keeps the names of all topics.
             if call.eventLoop.inEventLoop { call.holdNext() }
-            groups.inTurn(of: request.groupID, for: call) { [heartbeat] in
-                findTopics(for: heartbeat, matcher, image, call)
-            }
+            findTopics(for: heartbeat, image, call)
         } catch { call.respond(.failure(error)) }
     }
 
     /// Finds what the group's patterns and a new one stand for, where that is not known, and goes on.
     private func findTopics(
-        for heartbeat: ConsumerHeartbeat, _ matcher: TopicMatcher?, _ image: MetadataImage,
-        _ call: Call<ConsumerGroupHeartbeatRequest>
+        for heartbeat: ConsumerHeartbeat, _ image: MetadataImage,
+        _ call: Call<ConsumerGroupHeartbeatRequest>, in turn: TurnsByName.Turn? = nil
     ) {
-        do throws(KafkaError) {
-            var (outdated, now) = try groups.ask(heartbeat.request.groupID) { shard, now in
-                (shard.outdatedPatterns(of: heartbeat.request.groupID, heartbeat.topics, at: now), now.monotonic)
-            }
-            if let matcher { outdated.append(matcher) }
-            guard !outdated.isEmpty else { return submit(heartbeat, call) }
-            search(for: call) { [outdated, now] in
-                let names = image.topics.names.filter { !TopicName.isInternal($0) }
-                let rights = call.rights { names.map { .topic(.describe, $0) } }
-                let visible = names.filter { rights.allows(.topic(.describe, $0)) }
-                finish(
-                    TopicSearch(outdated, among: visible, version: heartbeat.topics.version, at: now), heartbeat, call)
-            }
-        } catch { call.respond(.failure(error)) }
-    }
-
-    private func search(
-        for call: Call<ConsumerGroupHeartbeatRequest>, isCostly: Bool = false, _ work: @escaping @Sendable () -> Void
-    ) {
-        (isCostly ? searches.costly : searches.usual).inTurn {
-            if call.isAbandoned { call.respondNothing() } else { call.pay(for: work) }
+        let group = heartbeat.request.groupID
+        groups.inTurn(of: group, answering: call) {
+            do throws(KafkaError) {
+                let (outdated, now) = try groups.ask(group) { shard, now in
+                    (shard.outdatedPatterns(of: group, heartbeat.topics, at: now), now.monotonic)
+                }
+                guard outdated.isEmpty || turn != nil else {
+                    if refreshing.wait(for: group, { findTopics(for: heartbeat, image, call, in: $0) }) { return }
+                    throw KafkaError(.coordinatorLoadInProgress, "The group's patterns are being looked up; try again.")
+                }
+                let pattern = heartbeat.request.subscribedTopicRegex ?? ""
+                guard !outdated.isEmpty || !pattern.isEmpty else { return submit(heartbeat, call) }
+                inTurn(of: searches.usual, for: call) { [turn = outdated.isEmpty ? nil : turn] in
+                    let names = image.topics.names.filter { !TopicName.isInternal($0) }
+                    let rights = call.rights { names.map { .topic(.describe, $0) } }
+                    let visible = names.filter { rights.allows(.topic(.describe, $0)) }
+                    let matchers = outdated + [try? Self.matcher(for: pattern)].compactMap(\.self)
+                    let search = TopicSearch(matchers, among: visible, version: heartbeat.topics.version, at: now)
+                    goOn(with: search, for: call) { found in
+                        var informed = heartbeat
+                        informed.matchers = found
+                        withExtendedLifetime(turn) { submit(informed, call) }
+                    }
+                }
+            } catch { call.respond(.failure(error)) }
         }
     }
 
-    private func finish(
-        _ search: TopicSearch, _ heartbeat: ConsumerHeartbeat, _ call: Call<ConsumerGroupHeartbeatRequest>
+    private func inTurn(
+        of lane: SideLane, for call: Call<ConsumerGroupHeartbeatRequest>, _ work: @escaping @Sendable () -> Void
     ) {
-        var search = search
-        // Behind whoever waits by now.
-        guard search.advance() else {
-            return self.search(for: call, isCostly: search.isCostly) { [search] in finish(search, heartbeat, call) }
+        lane.inTurn(call.unlessAbandoned { call.pay(for: work) })
+    }
+
+    /// Behind whoever waits by now.
+    private func goOn(
+        with search: TopicSearch, for call: Call<ConsumerGroupHeartbeatRequest>,
+        then: @escaping @Sendable ([TopicMatcher]) -> Void
+    ) {
+        inTurn(of: search.isCostly ? searches.costly : searches.usual, for: call) {
+            var search = search
+            if search.advance() { then(search.matchers) } else { goOn(with: search, for: call, then: then) }
         }
-        var informed = heartbeat
-        informed.matchers = search.matchers
-        submit(informed, call)
     }
 
     private func submit(_ heartbeat: ConsumerHeartbeat, _ call: Call<ConsumerGroupHeartbeatRequest>) {
@@ -156,9 +165,13 @@ extension ConsumerGroupHeartbeatRequest {
         if memberID.isEmpty, version >= 1 || memberEpoch != 0 { return "MemberId can't be empty." }
         if memberEpoch < -2 { return "MemberEpoch is invalid." }
         if memberEpoch == -2, instanceID == nil { return "InstanceId can't be null." }
-        if [subscribedTopicRegex ?? ""].areSlowToHash { return "A pattern that is not ASCII must be shorter." }
+        if subscribedTopicRegex?.isSlowToHash == true { return "A pattern that is not ASCII must be shorter." }
         guard memberEpoch == 0 else { return nil }
         if [groupID, memberID, instanceID ?? ""].areSlowToHash { return "Names that are not ASCII must be shorter." }
+        // As for JoinGroup.
+        guard memberID.isComposed, instanceID?.isComposed ?? true else {
+            return "Ids must be in composed letters (NFC)."
+        }
         if topicPartitions?.isEmpty == false { return "TopicPartitions must be empty when (re-)joining." }
         return subscribedTopicNames == nil && subscribedTopicRegex == nil
             ? "Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining." : nil

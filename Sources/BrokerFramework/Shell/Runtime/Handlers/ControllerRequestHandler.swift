@@ -24,7 +24,7 @@ struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
         guard !Request.needsProof || call.peer.hasProof else {
             return call.respond(request.response(to: .noProof, version: call.version))
         }
-        guard call.receivedAt >= controller.trustsLoginsSince.load(ordering: .relaxed) else {
+        guard controller.trusts(call) else {
             return call.respond(request.response(to: KafkaError(.notController), version: call.version))
         }
         // The right to look is enough neither for the controller's time nor for lines in the log.

@@ -1,3 +1,4 @@
+import BrokerConsensus
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
@@ -16,9 +17,26 @@ struct QuorumRequestHandler<Request: QuorumRequest>: APIHandler {
         guard call.rights.allows(.cluster(.clusterAction)) else {
             return call.respond(.init(topLevelError: .clusterAuthorizationFailed))
         }
-        guard let message = request.message(version: call.version) else {
+        guard var message = request.message(version: call.version) else {
             return call.respond(.init(topLevelError: .invalidRequest))
         }
+        // This node would log in there.
+        if !controller.trusts(call) { message.forgetEndpoints() }
         controller.received(message) { reply in call.respond(Request.response(reply, version: call.version)) }
+    }
+}
+
+extension RaftRequest {
+    /// Leaves a leader to be found where the voters are known to be.
+    fileprivate mutating func forgetEndpoints() {
+        switch self {
+        case .beginQuorumEpoch(var request):
+            request.leaderEndpoints = []
+            self = .beginQuorumEpoch(request)
+        case .endQuorumEpoch(var request):
+            request.leaderEndpoints = []
+            self = .endQuorumEpoch(request)
+        case .vote, .fetch, .fetchSnapshot: break
+        }
     }
 }

@@ -22,8 +22,8 @@ package final class BrokerWatch: Sendable {
         var watched: [Life: Endpoint] = [:]
         var connections: [Life: OutboundConnection] = [:]
         var pulses: [Life: AnswerPulse] = [:]
-        /// Those that closed their connection, and have not taken another.
-        var away: Set<Life> = []
+        /// Those that closed their connection and have not taken another, and since when, in nanoseconds.
+        var away: [Life: Int64] = [:]
         /// Those whose processes have ended.
         var gone: Set<Life> = []
         /// Those that have not taken any connection yet, and since when that is tried, in nanoseconds. Kafka's brokers register first
@@ -66,10 +66,14 @@ package final class BrokerWatch: Sendable {
     /// Whether any broker has closed its connection.
     package var isAnyoneAway: Bool { isAnyAway.load(ordering: .relaxed) }
 
-    /// Whether a broker has closed its connection: clients need not be sent there before it takes another.
+    /// Whether a broker has just closed its connection: clients need not be sent there before it takes another.
     package func isAway(_ broker: NodeID) -> Bool {
-        isAnyAway.load(ordering: .relaxed) && state.withLock { $0.away.contains { $0.broker == broker } }
+        guard isAnyoneAway else { return false }
+        return state.withLock { $0.away.contains { $0.broker == broker && timers.now() - $1 < Self.longestDoubt } }
     }
+
+    /// In nanoseconds. If the controller counts on a broker for longer than that, it may be this node alone that cannot reach it.
+    private static let longestDoubt: Int64 = 3_000_000_000
 
     /// Whether a broker was counted on until a moment ago. librdkafka is still told of it: when it has to forget a broker, it forgets
     /// for a second who leads that broker's partitions now.
@@ -105,7 +109,7 @@ package final class BrokerWatch: Sendable {
             state.connections = state.connections.filter { watched[$0.key] != nil }
             state.pulses = state.pulses.filter { watched[$0.key] != nil }
             state.gone = state.gone.filter { watched[$0] != nil }
-            state.away = state.away.filter { watched[$0] != nil }
+            state.away = state.away.filter { watched[$0.key] != nil }
             state.expected = state.expected.filter { watched[$0.key] != nil }
             for life in new { state.expected[life] = timers.now() }
             isAnyAway.store(!state.away.isEmpty, ordering: .relaxed)
@@ -154,7 +158,7 @@ package final class BrokerWatch: Sendable {
             state.pulses[life]?.answered(at: now)
             // It was only slow.
             state.gone.remove(life)
-            state.away.remove(life)
+            state.away[life] = nil
         }
     }
 
@@ -171,7 +175,7 @@ package final class BrokerWatch: Sendable {
             case .success(let connection):
                 note(life) { state in
                     state.connections[life] = connection
-                    state.away.remove(life)
+                    state.away[life] = nil
                     state.gone.remove(life)
                     state.expected[life] = nil
                 }
@@ -201,7 +205,7 @@ package final class BrokerWatch: Sendable {
             return true
         }
         guard isCurrent else { return }
-        note(life) { $0.away.insert(life) }
+        note(life) { $0.away[life] = $0.away[life] ?? timers.now() }
         connect(to: life)
     }
 
@@ -219,7 +223,7 @@ package final class BrokerWatch: Sendable {
     private func noteGone(_ life: Life) {
         let tell = note(life) { state in
             state.gone.insert(life)
-            state.away.insert(life)
+            state.away[life] = state.away[life] ?? timers.now()
         }
         tell?(life)
     }

@@ -75,6 +75,8 @@ package final class ReplicaManager: Sendable {
     let elsewhere: TopicStorages
     /// Held by the router that works on one.
     let largeBatches = Mutex<Void>(())
+    /// How much memory routers hold while they wait.
+    let routedByteCount = Atomic(0)
     /// Whether routers may work.
     let isRouting = Atomic(false)
 

@@ -69,15 +69,19 @@ package struct InterceptorChain: Sendable {
                     judgement.problems.append(.init(index: index, message: error.message))
                 }
                 judgement.byteCount += kept.byteCountAtLeast
-                guard judgement.byteCount <= Self.byteCountLimit else {
-                    throw .fallBack("it makes batches of more than \(Self.byteCountLimit) bytes")
-                }
+                guard judgement.byteCount <= Self.byteCountLimit else { break }
                 judgement.records.append(kept)
             }
             return judgement
         }
         switch outcome {
-        case .answer(let judgement): return judgement
+        case .answer(let judgement):
+            // No fault of the plug-in: a client can choose all but a few of the bytes.
+            guard judgement.byteCount > Self.byteCountLimit else { return judgement }
+            throw PartitionError(
+                .messageTooLarge,
+                "The topic's interceptor '\(link.use.monitor.name)' makes more than \(Self.byteCountLimit) bytes of the batch."
+            )
         case .failure(let error):
             throw PartitionError(
                 .requestTimedOut,
@@ -96,7 +100,13 @@ package struct InterceptorChain: Sendable {
 
 extension ArraySlice<Record> {
     /// For how many bytes they count in the time that a plug-in gets.
-    var weight: Int { reduce(0) { $0 + $1.byteCountAtLeast + 64 * (1 + $1.headers.count) } }
+    var weight: Int {
+        reduce(0) { weight, record in
+            record.headers.reduce(weight + record.byteCountAtLeast + 64) {
+                $0 + 64 + ($1.key.isASCII ? 0 : 16 * $1.key.utf8.count)
+            }
+        }
+    }
 }
 
 extension Record {

@@ -23,7 +23,7 @@ package struct PluginBudget: Hashable, Sendable {
         isLeftAlone
             ? "a plug-in failed and is left alone for a while: \(fallback). It is tried again by itself; mend it, or "
                 + "configure another"
-            : "a plug-in fails, or does not answer: \(fallback) until the broker starts again"
+            : "a plug-in fails, or does not answer: \(fallback)"
     }
 
     /// The budget of a kind's calls, in milliseconds. A call here is what the broker asks at once: about one batch, request or log.
@@ -41,13 +41,18 @@ package struct PluginBudget: Hashable, Sendable {
         case .topicPolicy: Self(5_000, 10_000, "changes of topics that it would judge are refused")
         case .replicaPlacer: Self(100, 1_000, "new replicas are striped over the racks")
         case .replicaSelector: Self(20, 1_000, "consumers read from the leaders")
-        case .groupAssignor: Self(500, 5_000, "partitions are shared out evenly among a group's members")
+        case .groupAssignor:
+            Self(
+                500, 5_000,
+                "its groups wait for it, and one that gets no sound answer has its partitions shared out evenly",
+                isLeftAlone: false)
         case .quotaPolicy: Self(20, 1_000, "quotas are found in Kafka's order")
         case .saslMechanism: Self(100, 1_000, "nobody can log in by it")
         case .tlsProvider: Self(1_000, 5_000, "connections are closed")
         case .storage:
             Self(
-                5_000, 10_000, "its topics wait for it, and logs that could not be written are offline",
+                5_000, 10_000,
+                "its topics wait for it, and logs that could not be written are offline until the next start",
                 isLeftAlone: false)
         }
     }

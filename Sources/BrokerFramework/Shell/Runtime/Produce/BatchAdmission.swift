@@ -146,7 +146,7 @@ package struct BatchAdmission: Sendable {
 
     /// A router compresses the parts of a batch anew, perhaps much worse: brokers and consumers must be able to take them.
     private func checkRoutable(_ payload: ByteBuffer, _ config: TopicConfig) throws(PartitionError) {
-        let limit = max(config.maxMessageBytes, 24 << 20)
+        let limit = min(max(config.maxMessageBytes, 24 << 20), 90 << 20)
         guard payload.readableBytes > limit else { return }
         throw PartitionError(
             .messageTooLarge,

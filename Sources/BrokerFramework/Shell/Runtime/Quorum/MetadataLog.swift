@@ -21,10 +21,12 @@ package final class MetadataLog {
     package let snapshots: MetadataSnapshots
     private let reserve: DiskReserve?
 
-    /// - Parameter hasOthers: whether the configuration names other nodes that have the log.
+    /// - Parameters:
+    ///   - reserve: the room that `storage` keeps for this log, if it does.
+    ///   - hasOthers: whether the configuration names other nodes that have the log.
     package init(
-        storage: any StorageBackend, configuration: LogConfiguration, facts: LogRecoveryFacts, hasOthers: Bool = false,
-        now: Timestamp
+        storage: any StorageBackend, reserve: DiskReserve? = nil, configuration: LogConfiguration,
+        facts: LogRecoveryFacts, hasOthers: Bool = false, now: Timestamp
     ) throws {
         func open(isAlwaysFlushed: Bool) throws -> PartitionLog {
             var facts = facts
@@ -34,7 +36,7 @@ package final class MetadataLog {
                 configuration: configuration, facts: facts, now: now)
         }
         log = try open(isAlwaysFlushed: true)
-        reserve = storage as? DiskReserve
+        self.reserve = reserve
         snapshots = MetadataSnapshots(storage: storage, directory: Self.directory)
         // Of batches that shared a flush a power cut may leave the later ones alone. The leader has all that count.
         if !facts.wasClean, let gap = log.recovery.firstGap, gap >= facts.recoveryPoint,
@@ -52,7 +54,7 @@ package final class MetadataLog {
         log.highWatermark = facts.recoveryPoint
     }
 
-    private static let costOfGoingBack =
+    static let costOfGoingBack =
         "Topics that ever had partitioner.mode=route must be made anew after that: they would take records for repeats."
 
     /// A cluster must not come up with less metadata than it had: topics that are missing would be put aside.

@@ -262,7 +262,10 @@ package final class QuorumDriver {
             try metadataLog.appendFetched(arrived, now: now)
             snapshotter.appended(log.byteCount - byteCount)
         case .flushLog(let token): unflushed = token
-        case .truncateLog(let offset): _ = try log.truncate(to: offset, now: now)
+        case .truncateLog(let offset):
+            // The core does not know what was committed before the start.
+            guard offset >= log.highWatermark else { throw Self.contradiction(at: offset) }
+            _ = try log.truncate(to: offset, now: now)
         case .resetLog(let id):
             try log.truncateFullyAndStart(at: id.offset, now: now)
             for older in try metadataLog.snapshots.list() where older.endOffset < id.offset {
@@ -300,9 +303,19 @@ package final class QuorumDriver {
         case .leadershipEstablished(let epoch, _):
             leaderEpoch = epoch
             news.append(.leading(epoch))
+        case .halted(.truncationBelowHighWatermark(let offset, _)): throw Self.contradiction(at: offset)
         case .halted(let fault): throw MetadataLoadError(endOffset, "the quorum halted: \(fault)")
         case .shutdownCompleted: isDone = true
         }
+    }
+
+    private static func contradiction(at offset: Offset) -> MetadataLoadError {
+        MetadataLoadError(
+            offset,
+            "the quorum's leader lacks what was committed here. If voters have started without their directories, give those "
+                + "back. To go on without what was changed since, delete the file recovery-point-offset-checkpoint, and on a "
+                + "node that does not vote also the folder \(MetadataLog.directory); keep all else. \(MetadataLog.costOfGoingBack)"
+        )
     }
 }
 

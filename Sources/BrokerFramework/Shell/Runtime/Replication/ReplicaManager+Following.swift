@@ -53,10 +53,12 @@ extension ReplicaManager {
     /// Whether others wait for a log here that has failed, has no room or hangs, though they can do without it.
     var holdsUpOthers: Bool {
         let (now, image) = (world.wallTime(), metadata.image)
+        // A flush of thousands of segments takes long on a disk that answers, and any client can bring that about.
+        let isDiskSilent = containment.isWaitingForStorage
         // A log in a storage of the topic's choice is held while it is written to, which may take forever.
         let failed = all.filter {
             $0.logs.threads == nil
-                && ($0.flusher.hangs($0, for: Self.longestFlush)
+                && (isDiskSilent && $0.flusher.hangs($0, for: Self.longestFlush)
                     || $0.log.hasFailed(within: Self.memoryOfFailures, at: now))
         }
         let unopenable = state.withLock { $0.unopenable }.filter {

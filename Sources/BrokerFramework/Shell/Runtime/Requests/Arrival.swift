@@ -13,9 +13,11 @@ struct Arrival: Sendable {
     let reply: Reply
 
     /// Bytes behind the request are left alone, as Kafka does: librdkafka sends some after Metadata.
-    func decode<Request: WireRequest>(_ body: ByteBuffer, isHurried: Bool = false) throws(WireError) -> Request {
+    func decode<Request: WireRequest>(_ body: ByteBuffer, isTrusted: Bool = false, isHurried: Bool = false)
+        throws(WireError) -> Request
+    {
         var body = body
-        return try Request.decode(consuming: &body, version: version, isUntrusted: true, isHurried: isHurried)
+        return try Request.decode(consuming: &body, version: version, isUntrusted: !isTrusted, isHurried: isHurried)
     }
 
     var context: RequestContext {

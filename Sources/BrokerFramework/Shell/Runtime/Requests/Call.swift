@@ -63,6 +63,11 @@ package final class Call<Request: WireRequest>: Sender {
     /// Whether it need not be begun any more, since the client has left. On any thread.
     package var isAbandoned: Bool { dispatcher.isAbandoned(arrival, Request.apiKey) }
 
+    /// What to hand to a queue in place of `work`, so that clients who come and go cannot fill it for hours.
+    func unlessAbandoned(_ work: @escaping @Sendable () -> Void) -> @Sendable () -> Void {
+        { [self] in if isAbandoned { respondNothing() } else { work() } }
+    }
+
     /// Calls `work` on the event loop when that has looked after its other connections. On the event loop.
     package func takeTurn(_ work: @escaping @Sendable () -> Void) { reply.takeTurn(work) }
 

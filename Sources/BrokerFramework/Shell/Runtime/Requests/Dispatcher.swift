@@ -105,11 +105,8 @@ package final class Dispatcher: FrameHandler {
         return Self.unawaited.contains { $0.rawValue == key }
     }
 
-    /// What is sent to coordinators may wait there, as arrays of small things.
-    package func memoryByteCount(ofLarge frame: ByteBuffer) -> Int {
-        let key = frame.getInteger(at: frame.readerIndex, as: Int16.self).flatMap(APIKey.init)
-        let hasRecords = key == .produce || key == .placeRecords
-        return frame.readableBytes + (hasRecords ? 0 : 7 * max(0, frame.readableBytes - (32 << 10)))
+    package func hasRecords(_ key: Int16) -> Bool {
+        key == APIKey.produce.rawValue || key == APIKey.placeRecords.rawValue
     }
 
     /// Whether a request has waited so long for its turn that it is dropped, since its client has left. No limit and no quota holds
@@ -203,7 +200,9 @@ package final class Dispatcher: FrameHandler {
         let work: @Sendable () -> Void = { [self] in
             if isAbandoned(arrival, Handler.Request.apiKey) { return arrival.reply.sendNothing() }
             do throws(WireError) {
-                let request: Handler.Request = try arrival.decode(body)
+                // After a crash it tells of every log, and a broker that cannot register does not start.
+                let isTrusted = Handler.Request.apiKey == .brokerRegistration && mayBeNode(arrival)
+                let request: Handler.Request = try arrival.decode(body, isTrusted: isTrusted)
                 if !isKnown, handler.isFromNode(request), mayBeNode(arrival) {
                     nodes.withLock { _ = $0.insert(arrival.peer.id) }
                 }

@@ -15,6 +15,13 @@ struct RoutedRecords: Sendable {
     /// Of the records, decompressed.
     var byteCount = 0
 
+    /// About how much memory they take: a header of two bytes becomes forty.
+    var memoryByteCount: Int {
+        records.reduce(byteCount) {
+            $0 + MemoryLayout<Record>.stride + $1.headers.count * MemoryLayout<Record.Header>.stride
+        }
+    }
+
     /// One batch for each partition that gets some of them.
     ///
     /// - Parameter source: the partition that they were sent to.

@@ -63,6 +63,8 @@ final class Router: Sendable {
     private static let readByteCount = 128 << 10
     /// What decompresses to more is brought on its way by one router after the other, so that little of it is in memory.
     private static let quickByteCount = 4 << 20
+    /// While all routers together hold so many bytes, none reads on. Those who wait for their intakes keep half of it at most.
+    private static let mostHeld = 128 << 20
     private static let pauseMilliseconds: Int64 = 200
     /// For so many milliseconds producers may repeat a batch whose answer was lost. A replica that is made meanwhile learns from the
     /// intake what they have sent.
@@ -179,13 +181,17 @@ final class Router: Sendable {
     /// - Parameter room: how much may be decompressed at once.
     private func run(room: Int = quickByteCount) {
         guard !isOver else { return }
+        guard heldByAll < Self.mostHeld else { return runLater() }
         do throws(PartitionError) {
             guard let work = try next(room) else { return }
             // What its leader alone has may be lost with that, and decided in another way then.
             if intake.isAcknowledged(below: work.end) { return try bring(work) }
-            let kept = room > Self.quickByteCount ? nil : work
+            let byteCount = work.records.memoryByteCount
+            let (kept, held) = heldByAll + byteCount < Self.mostHeld / 2 ? (work, byteCount) : (nil, 0)
+            hold(held)
             intake.whenAcknowledged(below: work.end, by: .all, within: .max) { [self] error in
                 threads.run { [self] in
+                    hold(-held)
                     do throws(PartitionError) {
                         if let error { throw error }
                         if let kept { try bring(kept) } else { run() }
@@ -197,6 +203,10 @@ final class Router: Sendable {
             pause(because: error)
         }
     }
+
+    private var heldByAll: Int { partitions?.routedByteCount.load(ordering: .relaxed) ?? 0 }
+
+    private func hold(_ byteCount: Int) { partitions?.routedByteCount.add(byteCount, ordering: .relaxed) }
 
     /// Goes on with what is large when it is decompressed, while no other router does.
     private func runAlone() {
@@ -314,8 +324,11 @@ final class Router: Sendable {
             by: work.decision, from: source.partition, partitions.settings(of: topic))
         // All of them, and that all were begun.
         let gathering = Gathering(PartitionError?.none, left: batches.count + 1)
+        let held = batches.reduce(0) { $0 + $1.bytes.readableBytes }
+        hold(held)
         let settle: @Sendable (PartitionError?) -> Void = { [self] error in
             guard let problem = gathering.settle({ $0 = error ?? $0 }) else { return }
+            hold(-held)
             if let problem { return pause(because: problem) }
             carriedOut()
             threads.run { self.run() }
@@ -349,6 +362,10 @@ final class Router: Sendable {
                 "records wait to be brought to their partitions",
                 metadata: ["sentTo": "\(source)", "reason": "\(problem.message ?? "\(problem.code)")"])
         }
+        runLater()
+    }
+
+    private func runLater() {
         _ = timers.schedule(afterMilliseconds: Self.pauseMilliseconds) { [weak self] in
             guard let self else { return }
             threads.run { self.run() }

@@ -23,6 +23,7 @@ struct BrokerThreads: Sendable {
 
     /// Whether the event loops go on without this broker.
     let areShared: Bool
+    private let end = Timers.End()
     private let opened: ChannelHook?
     private let security: NodeSecurity
 
@@ -32,7 +33,7 @@ struct BrokerThreads: Sendable {
         network =
             hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: min(count, Workers.maximumCount))
         controller = hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        timers = hooks.timers ?? .eventLoops(network, now: world.monotonicNanoseconds)
+        timers = hooks.timers ?? .eventLoops(network, now: world.monotonicNanoseconds, until: end)
         workers =
             hooks.eventLoop.map { loops in Workers { work in hooks.beforeWork { loops.next().execute(work) } } }
             ?? Workers(count: config.int("background.threads"))
@@ -91,6 +92,7 @@ struct BrokerThreads: Sendable {
         guard !areShared else { return }
         // A step that is under way answers by an event loop.
         for threads in [transactions, groups] { await threads.idle() }
+        end.come()
         try? await controller.shutdownGracefully()
         try? await network.shutdownGracefully()
     }

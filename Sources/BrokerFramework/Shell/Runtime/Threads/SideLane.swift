@@ -30,6 +30,9 @@ package final class SideLane: Sendable {
     /// Whether appends must come here, or they would overtake others.
     var isInUse: Bool { inUse.load(ordering: .relaxed) }
 
+    /// Whether anything has its turn, or waits for it.
+    var isRunning: Bool { state.withLock { $0.isRunning } }
+
     /// How much waits for its turn.
     var waitingCount: Int { state.withLock { $0.waiting.count } }
 

@@ -32,6 +32,11 @@ public struct ScramImage: Equatable, Sendable {
         (users[user] ?? [:]).sorted { $0.key < $1.key }.map { ($0.key, $0.value.iterations) }
     }
 
+    /// Whether there is a user of these very bytes.
+    package func isSpelled(_ name: String) -> Bool {
+        users.index(forKey: name).map { users[$0].key.utf8.elementsEqual(name.utf8) } ?? false
+    }
+
     /// Sorted.
     public var names: [String] { users.keys.sorted() }
 

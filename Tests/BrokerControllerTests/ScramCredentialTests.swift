@@ -1,0 +1,19 @@
+import BrokerController
+import BrokerMetadata
+import BrokerPrimitives
+import BrokerWire
+import Testing
+
+struct ScramCredentialTests {
+    @Test(arguments: [("e\u{301}", ErrorCode.none), ("\u{E9}", .unacceptableCredential)])
+    func `a name that is not composed removes the user that is spelled so, and no other`(user: String, code: ErrorCode)
+        throws
+    {
+        var cluster = try Cluster()
+        try cluster.commit([.userScramCredential(.init(name: user, mechanism: 1, iterations: 4096))])
+        let request = AlterUserScramCredentialsRequest(deletions: [.init(name: "e\u{301}", mechanism: 1)])
+        let response = try cluster.decide { controller, _ in controller.alterScramCredentials(request) }
+        #expect(response.results.map(\.errorCode) == [code])
+        #expect(cluster.controller.image.scram.names.isEmpty == (code == .none))
+    }
+}
