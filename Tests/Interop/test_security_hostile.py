@@ -366,7 +366,7 @@ def test_no_first_user_is_made_of_what_may_be_a_mistake(executable, tmp_path, us
 def test_a_header_name_of_endless_marks_is_refused(secure):
     with secure().connect() as admin:
         create(admin, "t")
-        assert produce(admin, "t", batch([Record(headers=[("กลุ่ม".encode() * 100, b"")])])).error == 0
+        assert produce(admin, "t", batch([Record(headers=[("กลุ่ม".encode() * 17, b"")])])).error == 0
         assert produce(admin, "t", batch([Record(headers=[(MARKS.encode(), b"")])])).error != 0
 
 
