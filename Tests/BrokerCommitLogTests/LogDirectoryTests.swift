@@ -18,6 +18,27 @@ struct LogDirectoryTests {
         for seed in 0..<20 { #expect(try !LogDirectory.open(storage.crash(seed: UInt64(seed))).wasClean) }
     }
 
+    @Test func `the mark of a clean stop does not vouch for a backup that is put beside it`() throws {
+        let (storage, partition) = (CrashStorage(), TopicPartition(topic: "t", partition: 0))
+        let directory = try LogDirectory.open(storage).directory
+        try directory.write(.recoveryPoint, [partition: 20])
+        try directory.closeCleanly(brokerEpoch: 12)
+        try directory.write(.recoveryPoint, [partition: 10])
+        let again = try LogDirectory.open(storage)
+        #expect(!again.wasClean && again.wasRestored && again.previousBrokerEpoch == -1)
+    }
+
+    @Test(arguments: [LogDirectory.Checkpoint.cleaner("compact"), .highWatermark])
+    func `without its recovery point a log counts as flushed as far as it may be cleaned`(
+        other: LogDirectory.Checkpoint
+    ) throws {
+        let (storage, partition) = (CrashStorage(), TopicPartition(topic: "t", partition: 0))
+        let directory = try LogDirectory.open(storage).directory
+        try directory.write(other, [partition: 20])
+        directory.abandon()
+        #expect(try LogDirectory.open(storage).facts(for: partition).recoveryPoint == 20)
+    }
+
     @Test func `a topic that is named like a checkpoint is none`() throws {
         let storage = CrashStorage()
         try storage.file("cleaner-offset-checkpoint-0/partition.metadata").write(ByteBuffer(string: "x"), at: 0)

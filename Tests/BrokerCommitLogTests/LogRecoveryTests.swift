@@ -198,8 +198,8 @@ struct LogRecoveryTests {
         #expect((10..<18).map { again.epoch(for: $0) } == [1, 1, 1, 1, 1, 1, 2, 2])
     }
 
-    @Test(arguments: [(1, 0, [0]), (1, 0xAB, [0, 4]), (2, 0, [0, 4])] as [(Int64, UInt8, [Offset])])
-    func `S: what waited for a flush behind a batch that was never written is set aside`(
+    @Test(arguments: [(1, 0, [0]), (1, 0xAB, [0, 4]), (2, 0, [0]), (2, 0xAB, [0, 4])] as [(Int64, UInt8, [Offset])])
+    func `S: what lies behind a header that was never written is set aside`(
         flushMessages: Int64, byte: UInt8, kept: [Offset]
     ) throws {
         let log = try open(storage, LogConfiguration())
@@ -212,6 +212,19 @@ struct LogRecoveryTests {
         let again = try open(disk, configuration)
         #expect(try offsets(again) == kept)
         #expect(try disk.file(path(4, .log, ".stray")).size() == (kept == [0] ? size : 0))
+    }
+
+    @Test(arguments: [(1, [0]), (2, [0, 4])] as [(Int64, [Offset])])
+    func `S: what a header leads to behind records that were never written stays, unless it waited for their flush`(
+        flushMessages: Int64, kept: [Offset]
+    ) throws {
+        let log = try open(storage, LogConfiguration())
+        for index in 0..<3 { try log.append(batch(2, value: 1000, tag: UInt64(index))) }
+        let size = try log.segments()[0].size / 3
+        try storage.file(path(0, .log)).write(ByteBuffer(repeating: 0, count: 512), at: (size / 512 + 2) * 512)
+        var configuration = LogConfiguration()
+        configuration.flushMessages = flushMessages
+        #expect(try offsets(try open(storage.reopened(), configuration)) == kept)
     }
 
     @Test

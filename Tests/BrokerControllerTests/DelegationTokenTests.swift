@@ -72,6 +72,10 @@ struct DelegationTokenTests {
         let many = CreateDelegationTokenRequest(
             renewers: (0..<1000).map { .init(principalType: "User", principalName: "\($0)") })
         #expect(try tokens.ask(many, as: "alice").errorCode == .invalidRequest)
+        let name = String(repeating: "ж", count: 100)
+        let slow = CreateDelegationTokenRequest(
+            renewers: (0..<3).map { .init(principalType: "User", principalName: "\(name)\($0)") })
+        #expect(try tokens.ask(slow, as: "alice").errorCode == .invalidRequest)
     }
 
     @Test func `a token ends when its owner says so, at once or later`() throws {

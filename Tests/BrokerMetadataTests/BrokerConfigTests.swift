@@ -1,4 +1,5 @@
 import BrokerMetadata
+import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 import Testing
@@ -119,6 +120,18 @@ struct BrokerConfigTests {
         let sane = config.changed(by: image)
         #expect(
             sane.int("max.connections") == 6 && sane.int("num.partitions") == 2 && sane.values["no.such.key"] == nil)
+    }
+
+    @Test func `only what cannot be changed here, and differs from the file, counts as overridden protection`() throws {
+        let config = try BrokerConfig(layers: [["node.id": "1", "ssl.truststore.location": "/a"]])
+        var (image, delta) = (MetadataImage(), MetadataDelta())
+        func set(_ name: String, _ value: String) throws {
+            try image.apply(.config(.setting(name, to: value, of: ConfigResource(.broker, "1"))), to: &delta)
+        }
+        for key in config.schemas.broker.definitions where !key.isReadOnly { try set(key.name, " 1 ") }
+        try set("listener.name.same.ssl.truststore.location", "/a ")
+        try set("listener.name.other.ssl.truststore.location", "/b")
+        #expect(config.protectionOverridden(in: image) == ["listener.name.other.ssl.truststore.location"])
     }
 
     @Test func `the old name of the node's id is understood`() throws {

@@ -16,6 +16,7 @@ from messages import (ALTER_CLIENT_QUOTAS, ALTER_PARTITION_REASSIGNMENTS, CREATE
 from records import ZSTD, Record, batch
 from talk import OFFSET_OUT_OF_RANGE, fetch, list_offset, place, produce, values
 from test_cluster import PROPERTIES, Node, cluster, leader, nodes_of, start_together, until_known  # noqa: F401
+from wire import framed, request_bytes
 
 
 def create(cluster, replicas, configs):
@@ -421,3 +422,14 @@ def test_a_leader_that_does_not_know_what_is_committed_says_so_in_a_way_that_the
     with cluster[1].restart().connect() as wire:
         until(lambda: list_offset(wire, topic, -1, version=5).error == 78, 40, what="OFFSET_NOT_AVAILABLE")
         assert list_offset(wire, topic, -1, version=4).error == 5, "LEADER_NOT_AVAILABLE"
+
+
+def test_what_a_client_asks_about_moves_cannot_end_the_line_to_the_controller(cluster):
+    # Without the padding it is too much for its size.
+    padded = request_bytes(
+        LIST_PARTITION_REASSIGNMENTS, 0, 1, {"topics": [{"name": "x" * 300, "partitions": list(range(400))}]}) + bytes(4000)
+    for node in cluster.values():
+        with node.connect() as wire:
+            wire.write(framed(padded))
+            assert wire.receive(LIST_PARTITION_REASSIGNMENTS, 0)[1].error == 0
+    assert not [node.node for node in cluster.values() if "cannot be read" in node.log(100)]

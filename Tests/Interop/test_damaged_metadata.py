@@ -1,12 +1,17 @@
 """What is wrong with the metadata is told, never acted on: partitions are not put aside because topics seem to be gone."""
 import os
 import shutil
+import struct
+import subprocess
 
 import pytest
 
 import records
+from broker import free_port
 from conftest import create_topic
 from messages import METADATA
+from talk import produce
+from test_cluster import Node
 from test_kafka_directory import OVERRIDES, unpack
 
 
@@ -89,3 +94,36 @@ def test_a_torn_end_of_the_metadata_log_is_cut_and_a_broken_middle_is_refused(st
         broker.start()
     assert partition_folders(broker.data) == before
     assert log.read_bytes() == bytes(content), "what can still be repaired by hand is left"
+
+
+def test_a_directory_with_partitions_is_not_taken_by_a_mere_controller(executable):
+    node = Node(executable, 1, {1: f"127.0.0.1:{free_port()}"})
+    try:
+        with node.start().connect() as wire:
+            assert produce(wire, create_topic(node)).error == 0
+        node.kill()
+        lines = node.properties.read_text().replace("broker,controller", "controller").splitlines()
+        node.properties.write_text("\n".join(line for line in lines if "advertised" not in line and "inter.broker" not in line)
+                                   .replace(f"PLAINTEXT://{node.address},", ""))
+        with pytest.raises(AssertionError, match="process.roles lacks 'broker'"):
+            node.start()
+    finally:
+        node.discard()
+
+
+def test_whom_kafka_was_told_to_shut_out_while_it_ran_is_not_let_in_again(start_broker):
+    name, value = "listener.name.plaintext.plain.sasl.jaas.config", 'Module required user_alice="hidden";'
+    broker = start_broker()
+    broker.kill()
+    log = metadata_files(broker.data, "log")[-1]
+    last = records.read_batches(log.read_bytes())[-1]
+    config = b"\1\4\0\4" + b"".join(bytes([len(text) + 1]) + text.encode() for text in ("1", name, value)) + b"\0"
+    added = records.batch([records.Record(config)], base_offset=last.offsets[-1] + 1)
+    with open(log, "ab") as file:
+        file.write(added[:12] + struct.pack(">i", last.leader_epoch) + added[16:])
+    with pytest.raises(AssertionError, match=f"{name}: changed for this broker while Kafka ran"):
+        broker.start()
+    dumped = subprocess.run([broker.executable, "dump-log", log, "--records"], capture_output=True, text=True).stdout
+    assert name in dumped and "hidden" not in dumped
+    broker.overrides[name] = value
+    broker.start()

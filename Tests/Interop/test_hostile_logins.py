@@ -19,6 +19,7 @@ from certificates import Authority, Issuer, encode
 from command_line import CommandLine
 from conftest import create_topic
 from messages import METADATA
+from test_hostile_leftovers import ticks
 from test_security import MECHANISMS, PLAIN
 from test_security_hostile import AUTHENTICATE, HANDSHAKE
 from wire import Closed, Connection, framed, request_bytes
@@ -149,6 +150,23 @@ CASES = {
 @pytest.mark.parametrize("case", CASES)
 def test_logins_that_are_none(watched, case):
     assert everybody(lambda: CASES[case](watched)) == {"refused"}
+
+
+MARKS = ["\u0301" * 500 + "\u0316" * 500 + str(number) for number in range(7)]
+
+
+@pytest.mark.parametrize("mechanism, costly, usual", [
+    ("SCRAM-SHA-256", f"n,,n={''.join(MARKS)},r=nonce".encode(), b"n,,n=nobody,r=nonce"),
+    ("OAUTHBEARER", token(b'{"alg":"RS256","kid":"one"}', json.dumps({"\u0344" * 950 + "\u0316" * 950: 1}).encode()),
+     token(b'{"alg":"RS256","kid":"one"}', b"{}" + b" " * 10_000)),
+], ids=["a name of marks", "claims of marks"])
+def test_a_stranger_cannot_make_a_login_much_dearer(secure, mechanism, costly, usual):
+    def cost(message):
+        before = ticks(secure)
+        assert everybody(lambda: by(mechanism, message)(secure)) == {"refused"}
+        return ticks(secure) - before
+
+    assert cost(costly) < 3 * cost(usual) + 20
 
 
 def test_no_altered_token_lets_anybody_in(secure):

@@ -16,9 +16,9 @@ struct MetadataSnapshotsTests {
     private var snapshots: MetadataSnapshots { MetadataSnapshots(storage: storage, directory: "m-0") }
 
     private func write(_ name: MetadataSnapshotName, _ records: [MetadataRecord]) throws {
-        _ = try snapshots.write(
-            "\(name)", epoch: name.epoch, records: records, control: [], metadataVersion: 30,
-            lastContainedTimestamp: 77, now: 99)
+        let bytes = try MetadataSnapshots.encode(
+            epoch: name.epoch, records: records, control: [], metadataVersion: 30, lastContainedTimestamp: 77, now: 99)
+        try snapshots.write(bytes, as: "\(name)")
     }
 
     private func records(topics: Int) -> [MetadataRecord] {
@@ -107,9 +107,9 @@ struct MetadataSnapshotsTests {
         let log = try open(had: 0)
         _ = try log.append(records(topics: 1), epoch: 1, metadataVersion: 30, now: 0)
         #expect(throws: BrokerStartError.self) { _ = try open(had: 20) }
-        _ = try log.snapshots.write(
-            "\(MetadataSnapshotName(endOffset: 20, epoch: 2))", epoch: 2, records: [], control: [], metadataVersion: 30,
-            lastContainedTimestamp: 0, now: 0)
+        let bytes = try MetadataSnapshots.encode(
+            epoch: 2, records: [], control: [], metadataVersion: 30, lastContainedTimestamp: 0, now: 0)
+        try log.snapshots.write(bytes, as: "\(MetadataSnapshotName(endOffset: 20, epoch: 2))")
         _ = try open(had: 20)
     }
 

@@ -35,6 +35,9 @@ extension Controller {
             throw KafkaError(
                 .invalidRequest, "There can be 16 renewers, of 4096 bytes with the owner: every node keeps them.")
         }
+        guard !renewers.joined().isSlowToHash else {
+            throw KafkaError(.invalidRequest, "Renewers that are not ASCII can have 512 bytes together.")
+        }
         for principal in renewers + [owner] {
             guard PrincipalName.parts(of: principal).type == "User", PrincipalName.problem(with: principal) == nil
             else {

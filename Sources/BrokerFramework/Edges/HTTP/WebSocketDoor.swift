@@ -65,7 +65,8 @@ private final class WebSocketMessages: ChannelDuplexHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let frame = unwrapInboundIn(data)
         switch frame.opcode {
-        case .binary: context.fireChannelRead(wrapInboundOut(frame.unmaskedData))
+        // One without bytes would take room in queues that count only those.
+        case .binary: if frame.length > 0 { context.fireChannelRead(wrapInboundOut(frame.unmaskedData)) }
         case .ping:
             // Who does not take the answers gets no more of them.
             guard context.channel.isWritable else { return context.close(promise: nil) }

@@ -46,9 +46,10 @@ extension ConnectionHandler {
         let number = replies.open(byteCount: 0)
         hold(until: number)
         let (facts, handler, progress) = (session.facts, login.handler, login.progress)
-        asynchronously {
+        asynchronously { [channel = context.channel] in
             var progress = progress
-            let step = await handler.answer(frame, from: facts, &progress)
+            // No limit holds for connections that are gone.
+            let step = channel.isActive ? await handler.answer(frame, from: facts, &progress) : .refusal(nil)
             bound.eventLoop.execute { [progress] in bound.value.loginAnswered(number, step, progress) }
         }
         return true

@@ -241,7 +241,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     private var mayHandle: Bool {
         !isClosing && !isTurnedAway && !isDraining && heldFor == nil && !isWaitingForTurn
             && replies.heldByteCount < Self.maximumHeldByteCount && replies.count < limits.maximumUnansweredRequests
-            && !pause.isOn && isWritable && (!budget.isExhausted || isModest())
+            && !pause.isOn && isWritable && !writer.isBackedUp && (!budget.isExhausted || isModest())
             && (replies.count == 0 || mayOverlap)
     }
 

@@ -11,8 +11,10 @@ final class ReplyWriter {
     var owner = ""
     let socket: PlainSocket?
     private let timers: Timers
-    /// How many writes wait in the channel, as far as they are watched: all of them where there is a `socket`.
+    /// How many writes wait in the channel.
     private var queuedCount = 0
+    /// Each takes up to kilobytes, however short it is, and the channel counts only their bytes.
+    private static let mostQueued = 64
     /// The ranges of files among them.
     private var regions: CircularBuffer<StorageRegion> = []
     private var areRegionsWatched = false
@@ -32,6 +34,9 @@ final class ReplyWriter {
         self.timers = timers
         untaken = UntakenAnswers(budget: untakenBudget)
     }
+
+    /// Whether no more answers should be made. When that is over the pipeline hears that its writability has changed.
+    var isBackedUp: Bool { queuedCount >= Self.mostQueued }
 
     /// Takes an answer, if it is short enough to go out with others.
     func gather(_ bytes: UnsafeRawBufferPointer) -> Bool {
@@ -96,9 +101,6 @@ final class ReplyWriter {
             }
             if untaken.add(held) { later { $0.judgeUntaken() } }
             noteProgress(of: context.channel)
-        } else if socket == nil {
-            needsFlush = true
-            return context.write(NIOAny(IOData.byteBuffer(rest)), promise: nil)
         }
         queue(.byteBuffer(rest)) { [self, channel = context.channel] in
             guard held > 0 else { return }
@@ -135,6 +137,8 @@ final class ReplyWriter {
         context.write(NIOAny(data)).assumeIsolated().whenComplete { [self] _ in
             queuedCount -= 1
             done()
+            guard queuedCount == Self.mostQueued - 1, let context = self.context else { return }
+            context.eventLoop.execute { [pipeline = context.pipeline] in pipeline.fireChannelWritabilityChanged() }
         }
     }
 

@@ -41,8 +41,15 @@ actor ProviderKeys {
         let keys: [Key]
     }
 
-    /// Gives JWTKit no more of a header than is needed. It reads the other fields before it has seen the signature, traps on large
-    /// numbers in them, and takes seconds for nested ones.
+    /// A token's claims as they came: nobody reads them before the signature is known to be good.
+    private struct Unread: JWTPayload {
+        var text: Data
+
+        func verify(using algorithm: some JWTAlgorithm) {}
+    }
+
+    /// Gives JWTKit no more of a token than is needed. It reads all of it before it has seen the signature, traps on large
+    /// numbers in a header, and takes seconds for nested ones.
     private struct WaryDecoder: JWTJSONDecoder {
         private struct Header: Decodable {
             var alg: String
@@ -51,13 +58,13 @@ actor ProviderKeys {
         }
 
         func decode<Value: Decodable>(_ type: Value.Type, from text: Data) throws -> Value {
-            // To hash combining marks in a row takes quadratic time. Zeros are of UTF-16, which would hide them.
+            if let claims = Unread(text: text) as? Value { return claims }
+            // To hash combining marks in a row takes quadratic time. They may be escaped; zeros are of UTF-16, which would hide them.
             let bytes = [UInt8](text)
-            let words: [ArraySlice<UInt8>] = bytes.split { $0 < 0x80 }
-            guard !bytes.contains(0), words.allSatisfy({ $0.count <= 1024 }) else {
-                throw TokenClaims.refusal("it cannot be read")
-            }
-            guard type == JWTHeader.self else { return try DefaultJWTParser().jsonDecoder.decode(type, from: text) }
+            let (escape, u) = (UInt8(ascii: "\\"), UInt8(ascii: "u"))
+            let unusualCount = zip(bytes, bytes.dropFirst()).count { $0 >= 0x80 || $0 == escape && $1 == u }
+            guard !bytes.contains(0), unusualCount <= 128 else { throw TokenClaims.refusal("it cannot be read") }
+            guard type == JWTHeader.self else { return try JSONDecoder().decode(type, from: text) }
             let found = try JSONDecoder().decode(Header.self, from: text)
             var header = JWTHeader()
             (header.alg, header.kid) = (found.alg, found.kid)
@@ -83,7 +90,7 @@ actor ProviderKeys {
 
     /// What a token says, if the provider has signed it. Its key may be so new that it has to be asked for.
     func claims(of token: String, at time: Timestamp) async throws(PluginError) -> TokenClaims {
-        guard let header = try? parser.parse(Array(token.utf8), as: TokenClaims.self).header,
+        guard let header = try? parser.parse(Array(token.utf8), as: Unread.self).header,
             let algorithm = header.alg.flatMap(JWK.Algorithm.init(rawValue:))
         else { throw TokenClaims.refusal("it cannot be read") }
         if let id = header.kid, keys?.contains(where: { $0.keyIdentifier?.string == id }) == false {
@@ -95,11 +102,12 @@ actor ProviderKeys {
             guard key.algorithm ?? algorithm == algorithm else { continue }
             key.algorithm = algorithm
             key.keyIdentifier = key.keyIdentifier ?? "1"
-            if let claims = try? await JWTKeyCollection(defaultJWTParser: parser).add(jwk: key).verify(
-                token, as: TokenClaims.self)
-            {
-                return claims
+            let collection = try? await JWTKeyCollection(defaultJWTParser: parser).add(jwk: key)
+            guard let signed = try? await collection?.verify(token, as: Unread.self) else { continue }
+            guard let claims = try? JSONDecoder().decode(TokenClaims.self, from: signed.text) else {
+                throw TokenClaims.refusal("it cannot be read")
             }
+            return claims
         }
         throw TokenClaims.refusal("nobody who is trusted has signed it")
     }

@@ -1,9 +1,8 @@
 import BrokerModel
 import BrokerPluginAPI
-import JWTKit
 
 /// What a token says of its bearer: the claims that count, whatever they are called.
-struct TokenClaims: JWTPayload {
+struct TokenClaims: Decodable {
     private struct Key: CodingKey {
         let stringValue: String
         var intValue: Int? { nil }
@@ -28,15 +27,6 @@ struct TokenClaims: JWTPayload {
         // One or several (RFC 7519, 4.1.3).
         audiences = (try? claims.decode([String].self, forKey: Key("aud"))) ?? texts["aud"].map { [$0] } ?? []
     }
-
-    func encode(to encoder: any Encoder) throws {
-        var claims = encoder.container(keyedBy: Key.self)
-        for (name, text) in texts { try claims.encode(text, forKey: Key(name)) }
-        for (name, number) in numbers { try claims.encode(number, forKey: Key(name)) }
-    }
-
-    /// The signature is all that is checked with the key; the rest wants the time.
-    func verify(using algorithm: some JWTAlgorithm) {}
 
     /// Who is let in, and until when.
     func login(_ wanted: OAuthBearer.Configuration, at time: Timestamp) throws(PluginError) -> SASLReply {

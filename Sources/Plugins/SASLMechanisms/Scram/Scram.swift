@@ -8,6 +8,7 @@ public struct ScramSHA256: Scram, Plugin {
     public static let summary = "Users whom the cluster keeps, with SCRAM and SHA-256."
     public init(_ configuration: NoConfiguration = NoConfiguration()) {}
     var hash: ScramFunctions { .sha256 }
+    let tokens = TokenCredentials()
 }
 
 /// The same with SHA-512.
@@ -16,16 +17,18 @@ public struct ScramSHA512: Scram, Plugin {
     public static let summary = "Users whom the cluster keeps, with SCRAM and SHA-512."
     public init(_ configuration: NoConfiguration = NoConfiguration()) {}
     var hash: ScramFunctions { .sha512 }
+    let tokens = TokenCredentials()
 }
 
 /// What both have in common.
 protocol Scram: ScramMechanism {
     var hash: ScramFunctions { get }
+    var tokens: TokenCredentials { get }
 }
 
 extension Scram {
     public func server(for context: SASLContext) -> any SASLServer {
-        ScramServer(hash: hash, context)
+        ScramServer(hash: hash, tokens: tokens, context)
     }
 
     public func client(_ options: [String: String]) throws(PluginError) -> any SASLClient {

@@ -22,19 +22,19 @@ struct ScramServer: SASLServer {
     }
 
     private let hash: ScramFunctions
+    private let tokens: TokenCredentials
     private let context: SASLContext
     private var stage = Stage.first
 
-    init(hash: ScramFunctions, _ context: SASLContext) {
+    init(hash: ScramFunctions, tokens: TokenCredentials, _ context: SASLContext) {
         self.hash = hash
+        self.tokens = tokens
         self.context = context
     }
 
-    /// Names and nonces are far shorter. To read much is work that strangers would give.
-    private static let maximumByteCount = 16 << 10
-
-    /// Clients take no fewer.
-    private static let tokenIterations = 4096
+    /// Names and nonces are shorter. To read much is work that strangers would give, above all if it is not ASCII: a name of 512 bytes
+    /// may be said twice.
+    private static let (maximumByteCount, mostNotASCII) = (4 << 10, 1 << 10)
 
     private var refusal: PluginError {
         .reject(
@@ -43,7 +43,9 @@ struct ScramServer: SASLServer {
     }
 
     mutating func respond(to message: [UInt8]) async throws(PluginError) -> SASLReply {
-        guard message.count <= Self.maximumByteCount, let text = String(validating: message, as: UTF8.self) else {
+        guard message.count <= Self.maximumByteCount, message.count(where: { $0 >= 0x80 }) <= Self.mostNotASCII,
+            let text = String(validating: message, as: UTF8.self)
+        else {
             throw refusal
         }
         switch stage {
@@ -75,11 +77,7 @@ struct ScramServer: SASLServer {
     private func login(_ user: String, isToken: Bool) -> Login? {
         guard isToken else { return context.credential(user).map { Login(user: user, credential: $0) } }
         return context.token(user).map { token in
-            let salt = Array(ScramMessage.nonce().utf8)
-            let salted = hash.saltedPassword(ScramMessage.base64(token.secret), salt, Self.tokenIterations)
-            return Login(
-                user: token.owner, credential: hash.credential(salted, salt, Self.tokenIterations),
-                expiry: token.expiry)
+            Login(user: token.owner, credential: tokens.credential(of: token.secret, hash), expiry: token.expiry)
         }
     }
 

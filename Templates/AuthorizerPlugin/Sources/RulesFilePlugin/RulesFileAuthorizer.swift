@@ -98,13 +98,12 @@ struct Rule: Sendable {
     let allows: Bool
     private let principal: Pattern
     private let operations: Set<AclOperation>
-    /// Nil for resources of all types.
-    private let resource: ResourceType?
+    private let resources: Set<ResourceType>
     private let name: Pattern
     private let host: Pattern
 
     func matches(_ action: AuthorizableAction, _ context: RequestContext) -> Bool {
-        operations.contains(action.operation) && (resource == nil || resource == action.resource)
+        operations.contains(action.operation) && resources.contains(action.resource)
             && name.matches(action.name) && principal.matches(context.principal) && host.matches(context.host)
     }
 
@@ -132,12 +131,13 @@ struct Rule: Sendable {
         operations = try Self.operations(words[2], implied: allows)
         let parts = words[3].split(separator: ":", maxSplits: 1).map(String.init)
         if words[3] == "*" {
-            resource = nil
+            // Who may describe a delegation token gets its secret, and can log in as its owner.
+            resources = Set(ResourceType.allCases).subtracting(allows && words[2] != "*" ? [.delegationToken] : [])
             name = Pattern("*")
         } else if let type = ResourceType.allCases.first(where: { "\($0)" == parts[0] }),
             type == .cluster || parts.count == 2
         {
-            resource = type
+            resources = [type]
             name = Pattern(parts.count == 2 ? parts[1] : "*")
         } else {
             let types = ResourceType.allCases.map { "\($0)" }.joined(separator: ", ")

@@ -67,6 +67,14 @@ private final class Fixture: Sendable {
         #expect(error?.message.contains("Line 4") == true, "\(error?.message ?? "none")")
     }
 
+    @Test(arguments: [("read *", false), ("* *", true), ("describe delegationToken:*", true)])
+    func `who may read everything does not get the secrets of tokens`(rule: String, isAllowed: Bool) throws {
+        let context = RequestContext(principal: "User:bob", host: "10.0.0.7", listener: "PLAINTEXT", clientID: nil)
+        let action = AuthorizableAction(.describe, on: .delegationToken, named: "one")
+        let answers = try Fixture("allow User:bob \(rule)").authorizer().authorize([action], for: context)
+        #expect(answers == [isAllowed ? .allowed : .denied])
+    }
+
     @Test func `a prefix ends in the middle of what Swift calls a letter`() throws {
         let authorizer = try Fixture("allow User:* * group:*\ndeny User:* * group:admin*").authorizer()
         #expect(allows(authorizer, .read, group: "readers"))

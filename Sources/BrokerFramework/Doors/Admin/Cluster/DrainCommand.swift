@@ -48,12 +48,25 @@ struct DrainCommand: AsyncParsableCommand {
                 plan = try await desk.plan(of: node, brokers: others, balances: false)
                 ReassignmentDesk.show(plan, output)
             }
+            if known.liveBrokers.contains(where: { $0.id == node }) { try await checkHidden(admin) }
             // With fewer voters fewer make a majority, also when it has stopped.
             if let voter, voter.directoryID != .zero {
                 try await admin.removeVoter(node, directoryID: voter.directoryID)
             }
             Output.note("Node \(node) has no partition and no vote any more: it can be stopped.")
         }
+    }
+
+    /// Metadata leaves out the topics that one may not describe; the node itself names all that it has.
+    private func checkHidden(_ admin: AdminClient) async throws {
+        let seen = Set(try await admin.listTopics(includingInternal: true).map(\.name))
+        let held = try await admin.describeLogDirectories(of: [node]).flatMap(\.replicas).map(\.partition.topic)
+        guard let hidden = held.first(where: { !seen.contains($0) && TopicName.owner(ofIntake: $0) == nil }) else {
+            return
+        }
+        throw CommandFailure(
+            "Node \(node) still has topics that you may not describe, such as '\(hidden)'.",
+            advice: "Drain it as a user who may describe all topics.")
     }
 
     /// Waits until these have left the node, and answers those that it was given meanwhile.

@@ -7,7 +7,8 @@ struct ForgetCommand: AsyncParsableCommand {
         commandName: "forget", abstract: "Count on a node that has gone for good no more.",
         discussion: """
             It is taken out of the metadata quorum, which needs a majority of its voters, and out of the list of brokers. Drain it \
-            and stop it first. One that is dead can be drained, too.
+            and stop it first. One that is dead can be drained, too. Of a stopped node's topics only those are seen \
+            that one may describe.
 
             EXAMPLES
               broker cluster drain 3

@@ -95,7 +95,7 @@ struct DumpLogCommand: AsyncParsableCommand {
     private static func withoutSecret(_ record: MetadataRecord) -> MetadataRecord {
         guard case .config(var config) = record, config.value != nil else { return record }
         let definition = [Known.schemas.topic, Known.schemas.broker].lazy.compactMap { $0[config.name] }.first
-        guard definition?.type == .password else { return record }
+        guard (definition ?? Known.schemas.ofListener(config.name))?.type == .password else { return record }
         config.value = "(secret)"
         return .config(config)
     }

@@ -48,6 +48,8 @@ package final class LogDirectory: Sendable {
         package var meta: MetaProperties?
         /// Whether it was left in order. Known once: the mark is gone, durably, when this is returned.
         package var wasClean: Bool
+        /// Whether it had the mark of a clean stop of other content than its own: a backup was put beside that.
+        package var wasRestored: Bool
         /// The broker epoch of the clean stop; −1 if unknown.
         package var previousBrokerEpoch: Int64
         package var recoveryPoints: [TopicPartition: Offset]
@@ -59,8 +61,12 @@ package final class LogDirectory: Sendable {
 
         /// What to open a partition's log with. A partition without a directory costs no I/O.
         package func facts(for partition: TopicPartition) -> LogRecoveryFacts {
-            LogRecoveryFacts(
-                wasClean: wasClean, recoveryPoint: recoveryPoints[partition] ?? 0,
+            // Where that file is lost, what cleaning has left out must not pass for a loss. It lies below what the others tell.
+            let flushed =
+                recoveryPoints[partition] ?? ([highWatermarks] + cleanerOffsets.values).compactMap { $0[partition] }
+                .max() ?? 0
+            return LogRecoveryFacts(
+                wasClean: wasClean, recoveryPoint: flushed,
                 logStartOffset: logStartOffsets[partition] ?? 0, hasDirectory: owned.contains(partition))
         }
 
@@ -86,12 +92,14 @@ package final class LogDirectory: Sendable {
     ) throws(StorageError) -> Opened {
         let lock: any StorageLock
         if let held { lock = held } else { lock = try self.lock(storage) }
-        let mark = try storage.readWhole(CleanShutdownFile.fileName, limit: 1 << 16)
+        var mark = try storage.readWhole(CleanShutdownFile.fileName, limit: 1 << 16).map(CleanShutdownFile.init)
         if mark != nil {
             try storage.remove(CleanShutdownFile.fileName)
             try storage.synchronizeDirectory("")
         }
         let directory = LogDirectory(storage: storage, lock: lock)
+        var wasRestored = false
+        if let checksum = mark?.checksum, try checksum != directory.checksum() { (mark, wasRestored) = (nil, true) }
         let entries = try storage.list("")
         let partitions = Self.partitions(among: entries)
         var cleanerOffsets: [String: [TopicPartition: Offset]] = [:]
@@ -103,7 +111,7 @@ package final class LogDirectory: Sendable {
         return Opened(
             directory: directory,
             meta: try storage.readWhole(MetaProperties.fileName, limit: 1 << 16).flatMap { MetaProperties($0) },
-            wasClean: mark != nil, previousBrokerEpoch: mark.map { CleanShutdownFile($0).brokerEpoch } ?? -1,
+            wasClean: mark != nil, wasRestored: wasRestored, previousBrokerEpoch: mark?.brokerEpoch ?? -1,
             recoveryPoints: try directory.read(.recoveryPoint), highWatermarks: try directory.read(.highWatermark),
             logStartOffsets: try directory.read(.logStart), cleanerOffsets: cleanerOffsets,
             partitions: partitions, owned: Set(partitions.filter { $0.suffix == nil }.map(\.partition)))
@@ -125,7 +133,7 @@ package final class LogDirectory: Sendable {
         entries.filter(\.isDirectory).compactMap { PartitionDirectoryName($0.name) }
     }
 
-    /// A checkpoint's offsets; none if the file is missing or damaged, which costs recovery time and nothing else.
+    /// A checkpoint's offsets; none if the file is missing or damaged.
     package func read(_ checkpoint: Checkpoint) throws(StorageError) -> [TopicPartition: Offset] {
         try storage.readWhole(checkpoint.fileName).flatMap(CheckpointText.decodeOffsets) ?? [:]
     }
@@ -148,8 +156,14 @@ package final class LogDirectory: Sendable {
 
     /// Leaves the directory in order. The last thing to do, after every log is closed and the checkpoints written.
     package func closeCleanly(brokerEpoch: Int64) throws(StorageError) {
-        try storage.replaceWhole(CleanShutdownFile.fileName, with: CleanShutdownFile(brokerEpoch: brokerEpoch).encoded)
+        let mark = CleanShutdownFile(brokerEpoch: brokerEpoch, checksum: try checksum())
+        try storage.replaceWhole(CleanShutdownFile.fileName, with: mark.encoded)
         lock.release()
+    }
+
+    private func checksum() throws(StorageError) -> Int64 {
+        let bytes = try storage.readWhole(Checkpoint.recoveryPoint.fileName) ?? ByteBuffer()
+        return Int64(bytes.withUnsafeReadableBytes { CRC32C.checksum($0) })
     }
 
     /// Leaves the directory as after a crash, for one that failed.

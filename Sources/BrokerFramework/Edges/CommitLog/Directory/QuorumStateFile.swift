@@ -50,13 +50,20 @@ package struct CleanShutdownFile: Hashable, Sendable {
 
     /// −1 if unknown, as in the empty file that brokers before 3.6 wrote.
     package var brokerEpoch: Int64
+    /// Of the file of recovery points that it was written beside: it outlives `rm *`, and must not vouch for a backup that is put there.
+    /// Kafka passes the field over, and writes none.
+    package var checksum: Int64?
 
-    package init(brokerEpoch: Int64) { self.brokerEpoch = brokerEpoch }
+    package init(brokerEpoch: Int64, checksum: Int64) { (self.brokerEpoch, self.checksum) = (brokerEpoch, checksum) }
 
     package init(_ bytes: ByteBuffer) {
         let json = try? JSONParser.parse(bytes.readableBytesView)
         brokerEpoch = (json?["version"]?.number == 0 ? json?["brokerEpoch"]?.number : nil) ?? -1
+        checksum = json?["checksum"]?.number
     }
 
-    package var encoded: ByteBuffer { ByteBuffer(string: "{\"version\":0,\"brokerEpoch\":\(brokerEpoch)}") }
+    package var encoded: ByteBuffer {
+        let more = checksum.map { ",\"checksum\":\($0)" } ?? ""
+        return ByteBuffer(string: "{\"version\":0,\"brokerEpoch\":\(brokerEpoch)\(more)}")
+    }
 }

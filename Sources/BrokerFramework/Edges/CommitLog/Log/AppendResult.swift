@@ -23,8 +23,9 @@ package enum AppendOrigin: Hashable, Sendable {
 
     var limitsSize: Bool {
         switch self {
-        case .client, .coordinator, .transaction, .marker: true
-        case .router, .raftLeader, .replica: false
+        case .client, .coordinator, .transaction: true
+        // A transaction whose marker is refused never ends.
+        case .marker, .router, .raftLeader, .replica: false
         }
     }
 

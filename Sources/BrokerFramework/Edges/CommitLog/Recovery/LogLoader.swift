@@ -149,18 +149,18 @@ struct LogLoader: ~Copyable {
             let offset = scan.segment.nextOffset
             let isComplete = offset == next
             let sound = isComplete ? nil : try soundBatch(behind: broken, file, segment, offset..<(next ?? .max))
-            let wasAwaited =
-                try next == nil && sound.map { try awaitedFlush(broken.position..<$0.position, file) } == true
+            let isAside =
+                try sound.map { try isSetAside($0, behind: broken, file, isLast: next == nil) } == true
             guard
                 isComplete
-                    || offset >= facts.recoveryPoint && (wasAwaited || !isDamage(hasMore: sound != nil || next != nil))
+                    || offset >= facts.recoveryPoint && (isAside || !isDamage(hasMore: sound != nil || next != nil))
             else {
                 skipDamage(broken, in: &scan, size: segment.size, sound: sound, next: next)
                 if scan.segment.size == segment.size { break }
                 continue
             }
-            if let sound, wasAwaited {
-                report.rows.insert(.unacknowledged)
+            if let sound, isAside {
+                report.rows.insert(.setAside)
                 _ = try rescue(segment, from: sound, file, suffix: "." + LogFileName.Stage.stray.rawValue)
                 report.bytesCut += Int64(segment.size - broken.position)
             } else {
@@ -198,7 +198,7 @@ struct LogLoader: ~Copyable {
     /// Where records go on behind a break; nil if they do not.
     private func soundBatch(
         behind broken: SegmentScan.Break, _ file: any StorageFile, _ segment: Segment, _ offsets: Range<Offset>
-    ) throws(StorageError) -> (position: Int, header: RecordBatchHeader)? {
+    ) throws(StorageError) -> SegmentScan.SoundBatch? {
         if let next = try SegmentScan.continuation(
             behind: broken.position, in: file, limit: segment.size, offsets: offsets)
         {
@@ -213,13 +213,18 @@ struct LogLoader: ~Copyable {
     /// all before it is on the disk.
     private func isDamage(hasMore: Bool) -> Bool { facts.isAlwaysFlushed && hasMore }
 
-    /// Whether nothing behind a broken stretch was acknowledged: each append waits for its flush, and a sector of this one never came to
-    /// the disk. Other damage may have come after the flush.
-    private func awaitedFlush(_ broken: Range<Int>, _ file: any StorageFile) throws(StorageError) -> Bool {
-        guard state.configuration.flushMessages == 1 || facts.isAlwaysFlushed, !facts.wasClean else { return false }
+    /// Whether a sector before `sound` never came to the disk, and what follows is better left out: it was not acknowledged, since each
+    /// append waits for its flush; or it may be part of a record. Other damage may have come after the flush.
+    private func isSetAside(
+        _ sound: SegmentScan.SoundBatch, behind broken: SegmentScan.Break, _ file: any StorageFile, isLast: Bool
+    ) throws(StorageError) -> Bool {
+        let awaitsFlush = state.configuration.flushMessages == 1 || facts.isAlwaysFlushed
+        guard !facts.wasClean, awaitsFlush ? isLast : sound.isGuess else { return false }
+        // What was rescued is a copy, whose sectors lie elsewhere.
+        if sound.isGuess, report.rows.contains(.rescued) { return true }
         let sector = 512
-        for end in stride(from: (broken.lowerBound / sector + 1) * sector, through: broken.upperBound, by: sector) {
-            let start = max(broken.lowerBound, end - sector)
+        for end in stride(from: (broken.position / sector + 1) * sector, through: sound.position, by: sector) {
+            let start = max(broken.position, end - sector)
             if try file.read(at: Int64(start), count: end - start).readableBytesView.allSatisfy({ $0 == 0 }) {
                 return true
             }
@@ -229,7 +234,7 @@ struct LogLoader: ~Copyable {
 
     /// Gives what is sound behind a break a segment of its own, complete before the other one is cut.
     private func rescue(
-        _ segment: Segment, from sound: (position: Int, header: RecordBatchHeader), _ file: any StorageFile,
+        _ segment: Segment, from sound: SegmentScan.SoundBatch, _ file: any StorageFile,
         suffix: String = ""
     ) throws(StorageError) -> Segment {
         let path = files.path(sound.header.baseOffset, .log)
@@ -254,7 +259,7 @@ struct LogLoader: ~Copyable {
     /// Notes what is lost and goes on behind it.
     private mutating func skipDamage(
         _ broken: SegmentScan.Break, in scan: inout SegmentScan, size: Int,
-        sound: (position: Int, header: RecordBatchHeader)?, next: Offset?
+        sound: SegmentScan.SoundBatch?, next: Offset?
     ) {
         let start = scan.segment.nextOffset
         let end = sound?.header.baseOffset ?? max(next ?? facts.recoveryPoint, start + 1)

@@ -30,10 +30,9 @@ package enum LogRecoveryRow: Character, Sendable, CaseIterable, Hashable {
     case brokenTail = "H"
     /// The same, and sound ones follow → they get a segment of their own before the cut.
     case rescued = "R"
-    /// The same in the last segment of the metadata or with `flush.messages=1`, and what is broken was never written → the sound
-    /// ones are set aside as `.stray`.
-    /// None was acknowledged, and their producer could not send the missing one before them.
-    case unacknowledged = "S"
+    /// The same, and what is broken was never written → the sound ones are set aside as `.stray` where none was acknowledged (the last
+    /// segment of the metadata, or with `flush.messages=1`), and where no header leads to them: they may be part of a record.
+    case setAside = "S"
     /// Something stands behind the batch that ends where the next segment begins: left by a write that failed → cut, and
     /// passed over where the segment is not read.
     case remains = "Q"

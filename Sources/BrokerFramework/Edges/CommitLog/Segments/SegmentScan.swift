@@ -12,6 +12,14 @@ struct SegmentScan {
         var reason: RecordBatchError
     }
 
+    /// Where sound batches go on behind a break.
+    struct SoundBatch {
+        var position: Int
+        var header: RecordBatchHeader
+        /// Whether no header leads there: then it may be the end of a record, which holds what its producer likes.
+        var isGuess: Bool
+    }
+
     let configuration: LogConfiguration
     let verifiesChecksums: Bool
     var segment: Segment
@@ -95,13 +103,15 @@ struct SegmentScan {
     /// Whatever else looks like a batch may be part of a record, and those hold what producers like.
     static func continuation(
         behind position: Int, in file: any StorageFile, limit: Int, offsets: Range<Offset>
-    ) throws(StorageError) -> (position: Int, header: RecordBatchHeader)? {
+    ) throws(StorageError) -> SoundBatch? {
         var scanner = BatchScanner(file, from: position, limit: limit)
         var next = offsets.lowerBound
         while case .batch(let header, let position) = try scanner.next(), header.baseOffset >= next,
             header.lastOffset < offsets.upperBound
         {
-            if checksumProblem(header, try scanner.bytes(of: header, at: position)) == nil { return (position, header) }
+            if checksumProblem(header, try scanner.bytes(of: header, at: position)) == nil {
+                return SoundBatch(position: position, header: header, isGuess: false)
+            }
             next = header.nextOffset
         }
         return nil
@@ -111,7 +121,7 @@ struct SegmentScan {
     /// to `limit`; nil if there is none. For where no header says how long the broken one is.
     static func nextSoundBatch(
         in file: any StorageFile, after position: Int, limit: Int, offsets: Range<Offset>
-    ) throws(StorageError) -> (position: Int, header: RecordBatchHeader)? {
+    ) throws(StorageError) -> SoundBatch? {
         let pieceSize = 1 << 20
         var start = position + 1
         /// Batches before this lead no further than that.
@@ -137,7 +147,7 @@ struct SegmentScan {
                 else { continue }
                 guard checksumProblem(header, try scanner.bytes(of: header, at: position)) == nil else { continue }
                 while case .batch = try scanner.next() {}
-                if scanner.position == limit { return (position, header) }
+                if scanner.position == limit { return SoundBatch(position: position, header: header, isGuess: true) }
                 deadEnd = scanner.position
             }
             start += max(piece.readableBytes - RecordBatchHeader.byteCount + 1, 1)

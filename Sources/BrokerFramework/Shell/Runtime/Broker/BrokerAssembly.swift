@@ -78,14 +78,15 @@ struct BrokerAssembly {
                 name, metadata: data.metadata, containment: directory.containment, world: world, timers: threads.timers,
                 logger: logger)
         }
-        if quorum.formerUsers != nil { quorum.controller.trustsLoginsSince.store(.max, ordering: .relaxed) }
+        if quorum.formerLogins != nil { quorum.controller.trustsLoginsSince.store(.max, ordering: .relaxed) }
         let controllerListener = try await controllers.listen(protection).first
         try await quorum.controller.join(logger)
-        if let users = quorum.formerUsers {
-            // A password may have been revoked while this node was away.
-            if users != data.metadata.image.scram { await controllers.disconnectAll() }
+        if let logins = quorum.formerLogins {
+            if logins.areOutdated.load(ordering: .sequentiallyConsistent) { await controllers.disconnectAll() }
+            logins.areOutdated.store(false, ordering: .sequentiallyConsistent)
             quorum.controller.trustsLoginsSince.store(world.monotonicNanoseconds(), ordering: .relaxed)
         }
+        try refuseVoidProtection(data.metadata.image)
         let isBroker = config.isBroker
         let recovered = isBroker ? await data.recover(basis, progress: operations.progress) : []
 
@@ -165,6 +166,17 @@ struct BrokerAssembly {
         }
     }
 
+    /// Kafka lets passwords and authorities be changed while it runs, and goes by that rather than by its file from then on.
+    private func refuseVoidProtection(_ image: MetadataImage) throws(BrokerStartError) {
+        let names = config.protectionOverridden(in: image)
+        guard !names.isEmpty else { return }
+        throw BrokerStartError(
+            "\(names.joined(separator: ", ")): changed for this broker while Kafka ran. Here only the file counts, which may let in "
+                + "whom that has shut out. Put the same values into the file; or do so and, with Kafka, take them away by "
+                + "'kafka-configs.sh --entity-type brokers --entity-name \(config.nodeID) --alter --delete-config NAME'."
+        )
+    }
+
     /// A cluster begins with what its first controller says of it, and records depend on it.
     private func warnOfVoidConfig(_ image: MetadataImage) {
         let name = "min.insync.replicas"
@@ -195,6 +207,7 @@ struct BrokerAssembly {
             data.partitions.fetchers.stop()
             data.watch.stop()
             data.channels.stop()
+            data.partitions.channels.stop()
             await quorum.stop()
             let hasServed = !isBroker || data.partitions.isLeading.load(ordering: .acquiring)
             await data.storages.close(

@@ -50,16 +50,17 @@ struct BrokerData: Sendable {
             metadata: metadata, containment: containment, world: world, logger: logger)
         flusher = Flusher(workers: threads.workers, world: world)
         cleaner = Cleaner(self.config, world: world, logger: logger)
-        channels = BrokerChannels(
-            metadata: metadata, listener: config.interBrokerListener,
-            configuration: threads.outbound(config, requestTimeout: config.long("replica.socket.timeout.ms")))
+        let outbound = threads.outbound(config, requestTimeout: config.long("replica.socket.timeout.ms"))
+        channels = BrokerChannels(metadata: metadata, listener: config.interBrokerListener, configuration: outbound)
+        // Transactions must not wait behind the thousands of requests that routers make.
+        let routes = BrokerChannels(metadata: metadata, listener: config.interBrokerListener, configuration: outbound)
         partitions = ReplicaManager(
             metadata: metadata, nodeID: config.nodeID, storages: storages, config: self.config,
             codecs: CodecRegistry(plugins.codecs, plugins: config.schemas.plugins) { config.text($0) },
             flusher: flusher,
             fetchers: ReplicaFetchers(
                 self.config, metadata: metadata, flusher: flusher, threads: threads, world: world, logger: logger),
-            channels: channels, workers: threads.workers,
+            channels: routes, workers: threads.workers,
             routers: threads.areShared ? threads.workers : containment.threads, containment: containment, world: world,
             timers: threads.timers, logger: logger)
         let groupSettings = GroupSettings(config)

@@ -16,8 +16,8 @@ struct BrokerQuorum: Sendable {
     let log: PartitionLog
     let policyReview: TopicPolicyReview
     let inSync: InSyncReplicas
-    /// Who may log in at the controllers' listener until this node has joined; nil if it takes no such logins.
-    let formerUsers: ScramImage?
+    /// Nil if the controllers' listener takes no logins by the cluster's users.
+    let formerLogins: FormerLogins?
     private let peers: NetworkPeers
     private let channel: ControllerChannel
 
@@ -29,6 +29,13 @@ struct BrokerQuorum: Sendable {
         let (directory, config, threads) = (basis.directory, basis.config, basis.threads)
         let (world, logger) = (basis.world, basis.logger)
         let (opened, clusterID) = (directory.opened, directory.owner.clusterID)
+        let partition = opened.owned.subtracting([MetadataLog.partition]).min()
+        // Its checkpoints would forget them, and its stop would vouch for logs that it has never read.
+        if let partition, !config.isBroker {
+            throw BrokerStartError(
+                "There are partitions (\(partition), …), but process.roles lacks 'broker'. Add it, or move their directories away."
+            )
+        }
         let (configuration, raft) = (config.metadataLogConfiguration, config.raftConfiguration)
         let policy = MetadataSnapshotter.Policy(
             byteCountBetween: config.long("metadata.log.max.record.bytes.between.snapshots"),
@@ -50,7 +57,7 @@ struct BrokerQuorum: Sendable {
                 hasOthers: !config.isController || configured.voters.count > 1, now: world.wallTime())
             let isEmpty = try log.log.logEndOffset == 0 && log.snapshots.list().allSatisfy { $0.endOffset == 0 }
             // A node that never votes does not flush its copy, and gets another.
-            if isEmpty, config.isController, let partition = opened.owned.subtracting([MetadataLog.partition]).min() {
+            if isEmpty, config.isController, let partition {
                 throw BrokerStartError(
                     "There are partitions (\(partition), …) but no metadata: \(MetadataLog.directory) is empty or "
                         + "missing. Restore it from a copy; to begin anew, move the partitions' directories away.")
@@ -58,6 +65,8 @@ struct BrokerQuorum: Sendable {
             let bootstrap = try MetadataBootstrap.records(storage: opened.directory.storage)
             let users = config.controllersKnowUsers ? try log.users(startingWith: bootstrap) : nil
             if let users { data.metadata.publish(users) }
+            let logins = users.map { FormerLogins(by: $0.scram) }
+            let first: MetadataPublisher.Subscriber = { _, image in logins?.metadataChanged(image) }
             let peers = NetworkPeers(
                 outbound, bootstrap: config.isController ? [] : configured.voters.flatMap(\.endpoints))
             let quorum = try QuorumDriver(
@@ -69,17 +78,17 @@ struct BrokerQuorum: Sendable {
             let controller = try ControllerDriver(
                 eventLoop: loop, quorum: quorum,
                 metadata: MetadataPublisher(
-                    log: log, renames: settings.config.schemas.renames, subscribers: data.subscribers),
+                    log: log, renames: settings.config.schemas.renames, subscribers: [first] + data.subscribers),
                 settings: settings, bootstrapRecords: bootstrap,
                 policyReview: policyReview, channel: channel,
-                watch: data.watch, world: world, timers: timers, logger: logger)
+                watch: data.watch, workers: threads.workers, world: world, timers: timers, logger: logger)
             // Nothing has been answered yet: answers come by this very thread.
             peers.whenAnswered { [weak controller] in controller?.answered($0, $1) }
             data.watch.whenGone { [weak controller] in controller?.isGone($0) }
             return BrokerQuorum(
                 controller: controller, log: log.log, policyReview: policyReview,
                 inSync: InSyncReplicas(controller: controller, metadata: data.metadata, nodeID: config.nodeID),
-                formerUsers: users?.scram, peers: peers, channel: channel)
+                formerLogins: logins, peers: peers, channel: channel)
         }.get()
     }
 

@@ -17,7 +17,8 @@ struct ControllerNetwork: Sendable {
     init(_ basis: BrokerBasis, _ plan: ListenerPlan, _ data: BrokerData, _ quorum: BrokerQuorum) {
         listeners = plan.controllerListeners
         let authorizer = basis.authorizer
-        server = basis.server(Self.table(basis, data, quorum, authorizer), authorizer, data.quotas)
+        server = basis.server(
+            Self.table(basis, data, quorum, authorizer), authorizer, data.quotas, interceptor: quorum.formerLogins)
     }
 
     private static func table(

@@ -14,6 +14,13 @@ internal import Synchronization
 package final class ControllerChannel: Sendable {
     private let configuration: OutboundConfiguration
     private let connections = Mutex<[Asker: OutboundConnection]>([:])
+    /// Who waits for a connection that is being opened: a login costs both sides milliseconds.
+    private let waiting = Mutex<[Opening: [@Sendable (OutboundConnection?) -> Void]]>([:])
+
+    private struct Opening: Hashable {
+        let asker: Asker
+        let address: String
+    }
 
     /// Each has its connection: a broker's heartbeats must not wait behind what its clients ask for.
     private enum Asker { case broker, clients }
@@ -35,7 +42,8 @@ package final class ControllerChannel: Sendable {
         }
     }
 
-    /// Asks the leader of the quorum something that changes nothing.
+    /// Asks the leader of the quorum something that changes nothing, in this node's name. Nothing of it may be a client's: what the
+    /// leader cannot read ends the connection for all.
     ///
     /// - Parameter then: gets the answer on any thread; nil if there is none.
     func ask<Request: WireRequest>(
@@ -80,12 +88,18 @@ package final class ControllerChannel: Sendable {
         if let known = connections.withLock({ $0[asker] }), known.isOpen, known.address == endpoint.address {
             return then(known)
         }
+        let opening = Opening(asker: asker, address: endpoint.address)
+        let isFirst = waiting.withLock { waiting in
+            defer { waiting[opening, default: []].append(then) }
+            return waiting[opening] == nil
+        }
+        guard isFirst else { return }
         OutboundConnection.open(
             host: endpoint.host, port: endpoint.port, configuration: configuration
         ) { [self] result in
             let opened = try? result.get()
             if let opened { connections.withLock { $0[asker] = opened } }
-            then(opened)
+            for then in waiting.withLock({ $0.removeValue(forKey: opening) }) ?? [] { then(opened) }
         }
     }
 

@@ -30,10 +30,11 @@ package final class ControllerDriver: Sendable {
     /// - Parameters:
     ///   - channel: the way to the active controller where that is another node; nil if there is no other.
     ///   - watch: notices when the processes of brokers end; nil to go by their silence alone.
+    ///   - workers: where snapshots are encoded.
     package init(
         eventLoop: any EventLoop, quorum: QuorumDriver, metadata: MetadataPublisher, settings: Controller.Settings,
         bootstrapRecords: [MetadataRecord], policyReview: TopicPolicyReview, channel: ControllerChannel? = nil,
-        watch: BrokerWatch? = nil, world: World, timers: Timers, logger: Logger
+        watch: BrokerWatch? = nil, workers: any WorkThreads, world: World, timers: Timers, logger: Logger
     ) throws {
         self.eventLoop = eventLoop
         self.channel = channel
@@ -44,8 +45,7 @@ package final class ControllerDriver: Sendable {
         let controller = QuorumController(
             eventLoop: eventLoop, quorum: quorum, metadata: metadata, settings: settings,
             bootstrapRecords: bootstrapRecords, policyReview: policyReview, channel: channel, watch: watch,
-            world: world,
-            timers: timers, logger: logger, status: status)
+            workers: workers, world: world, timers: timers, logger: logger, status: status)
         self.controller = NIOLoopBound(controller, eventLoop: eventLoop)
         try controller.start()
     }

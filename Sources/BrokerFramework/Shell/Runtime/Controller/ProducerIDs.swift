@@ -25,17 +25,23 @@ package final class ProducerIDs: Sendable {
         self.broker = broker
     }
 
+    /// So many wait for a block at most: their clients may have left long ago.
+    private static let mostWaiting = 5_000
+
     /// Calls `then` with an id that nobody else ever gets; perhaps later, on any thread.
     package func next(then: @escaping @Sendable (Result<ProducerID, KafkaError>) -> Void) {
-        let (id, asks) = state.withLock { state -> (ProducerID?, Bool) in
+        let (result, asks) = state.withLock { state -> (Result<ProducerID, KafkaError>?, Bool) in
             if state.next < state.end {
                 defer { state.next += 1 }
-                return (state.next, false)
+                return (.success(state.next), false)
+            }
+            guard state.waiting.count < Self.mostWaiting else {
+                return (.failure(KafkaError(.coordinatorLoadInProgress)), false)
             }
             state.waiting.append(then)
             return (nil, state.waiting.count == 1)
         }
-        if let id { return then(.success(id)) }
+        if let result { return then(result) }
         if asks { ask() }
     }
 

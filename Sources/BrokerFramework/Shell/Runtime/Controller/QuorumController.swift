@@ -21,6 +21,7 @@ final class QuorumController {
     private let settings: Controller.Settings
     private let bootstrapRecords: [MetadataRecord]
     private let policyReview: TopicPolicyReview
+    private let workers: any WorkThreads
     private let timers: Timers
     private let logger: Logger
     private let status: ControllerStatus
@@ -45,7 +46,8 @@ final class QuorumController {
     init(
         eventLoop: any EventLoop, quorum: QuorumDriver, metadata: MetadataPublisher, settings: Controller.Settings,
         bootstrapRecords: [MetadataRecord], policyReview: TopicPolicyReview, channel: ControllerChannel?,
-        watch: BrokerWatch?, world: World, timers: Timers, logger: Logger, status: ControllerStatus
+        watch: BrokerWatch?, workers: any WorkThreads, world: World, timers: Timers, logger: Logger,
+        status: ControllerStatus
     ) {
         self.eventLoop = eventLoop
         self.quorum = quorum
@@ -55,6 +57,7 @@ final class QuorumController {
         self.policyReview = policyReview
         self.channel = channel
         self.watch = watch
+        self.workers = workers
         self.timers = timers
         self.logger = logger
         self.status = status
@@ -223,10 +226,21 @@ final class QuorumController {
         tellJoined(nil)
     }
 
-    /// Without a snapshot nothing is lost, the log has it all; the next change tries again.
     private func writeSnapshotIfDue() {
-        do { try quorum.snapshotIfDue(metadata.image) } catch {
-            logger.error("a snapshot of the metadata could not be written", metadata: ["error": "\(error)"])
+        guard let draft = quorum.beginSnapshotIfDue(of: metadata.image) else { return }
+        let bound = NIOLoopBound(self, eventLoop: eventLoop)
+        workers.run {
+            let encoded = Result(catching: draft.encode)
+            bound.eventLoop.execute { bound.value.finishSnapshot(draft.id, encoded) }
+        }
+    }
+
+    /// Without a snapshot nothing is lost, the log has it all; the next change tries again.
+    private func finishSnapshot(_ id: OffsetAndEpoch, _ encoded: Result<ByteBuffer, any Error>) {
+        tell {
+            do { try $0.finishSnapshot(id, encoded) } catch {
+                logger.error("a snapshot of the metadata could not be written", metadata: ["error": "\(error)"])
+            }
         }
     }
 
@@ -425,7 +439,7 @@ final class QuorumController {
                 .policyViolation,
                 "A cluster can have \(Controller.maximumPartitionCount) partitions: delete topics to make room.")
         }
-        // A snapshot is written on this thread, in one piece.
+        // Every node holds them in memory, and a snapshot of them beside.
         let room = max(128 << 20, active?.controller.image.configByteCount ?? 0)
         guard next.controller.image.configByteCount <= room else {
             throw KafkaError(.policyViolation, "All configs together can take 128 MiB: delete some to make room.")

@@ -10,6 +10,10 @@ struct WriteTxnMarkersHandler: APIHandler {
 
     func isFromNode(_ request: WriteTxnMarkersRequest) -> Bool { true }
 
+    func isLong(_ request: WriteTxnMarkersRequest) -> Bool {
+        request.partitionCount > TransactionMarkerSender.mostNarrow
+    }
+
     func actions(for request: WriteTxnMarkersRequest) -> [AuthorizableAction] {
         [.cluster(.clusterAction), .cluster(.alter)]
     }
@@ -29,7 +33,7 @@ struct WriteTxnMarkersHandler: APIHandler {
                             })
                     })
             })
-        let count = request.markers.reduce(0) { $0 + $1.topics.reduce(0) { $0 + $1.partitionIndexes.count } }
+        let count = request.partitionCount
         guard isAllowed, count > 0 else { return call.respond(response) }
         let gathering = Gathering(response, left: count)
         for (number, marker) in request.markers.enumerated() {
@@ -47,5 +51,11 @@ struct WriteTxnMarkersHandler: APIHandler {
                 }
             }
         }
+    }
+}
+
+extension WriteTxnMarkersRequest {
+    fileprivate var partitionCount: Int {
+        markers.reduce(0) { $0 + $1.topics.reduce(0) { $0 + $1.partitionIndexes.count } }
     }
 }

@@ -21,7 +21,10 @@ struct ListPartitionReassignmentsHandler: APIHandler {
         let own = Self.answer(request, call.rights, metadata.image)
         guard own.errorCode == .none, let controller, controller.standing != .active else { return call.respond(own) }
         // A move that this node has not heard of yet would pass for one that is over.
-        controller.ask(request) { call.respond($0.flatMap { $0.errorCode == .none ? $0 : nil } ?? own) }
+        controller.ask(ListPartitionReassignmentsRequest(topics: nil)) { all in
+            guard let all, all.errorCode == .none else { return call.respond(own) }
+            call.respond(all.only(request.topics))
+        }
     }
 
     static func answer(
@@ -33,29 +36,31 @@ struct ListPartitionReassignmentsHandler: APIHandler {
             response.errorMessage = "Not authorized."
             return response
         }
-        let topics = image.topics
-        if let wanted = request.topics {
-            for topic in wanted.once(by: \.name) {
-                guard let found = topics[topic.name] else { continue }
-                response.topics += Self.reassignments(of: found, among: Set(topic.partitionIndexes))
+        let topics = request.topics?.once(by: \.name).compactMap { image.topics[$0.name] } ?? Array(image.topics.all)
+        response.topics = topics.compactMap { topic in
+            let moving = topic.partitions.enumerated().filter(\.element.isBeingReassigned).map { number, partition in
+                ListPartitionReassignmentsResponse.OngoingPartitionReassignment(
+                    partitionIndex: PartitionIndex(number), replicas: partition.replicas,
+                    addingReplicas: partition.addingReplicas, removingReplicas: partition.removingReplicas)
             }
-        } else {
-            response.topics = topics.all.flatMap { Self.reassignments(of: $0, among: nil) }
+            return moving.isEmpty ? nil : .init(name: topic.name, partitions: moving)
+        }
+        return response.only(request.topics)
+    }
+}
+
+extension ListPartitionReassignmentsResponse {
+    /// - Parameter wanted: nil for all.
+    fileprivate func only(_ wanted: [ListPartitionReassignmentsRequest.ListPartitionReassignmentsTopics]?) -> Self {
+        guard let wanted else { return self }
+        let moving = Dictionary(topics.map { ($0.name, $0.partitions) }) { first, _ in first }
+        var response = self
+        response.topics = wanted.once(by: \.name).compactMap { topic in
+            guard let all = moving[topic.name] else { return nil }
+            let numbers = Set(topic.partitionIndexes)
+            let partitions = all.filter { numbers.contains($0.partitionIndex) }
+            return partitions.isEmpty ? nil : .init(name: topic.name, partitions: partitions)
         }
         return response
-    }
-
-    private static func reassignments(
-        of topic: TopicImage, among wanted: Set<PartitionIndex>?
-    ) -> [ListPartitionReassignmentsResponse.OngoingTopicReassignment] {
-        let partitions = topic.partitions.enumerated().compactMap {
-            number, partition -> ListPartitionReassignmentsResponse.OngoingPartitionReassignment? in
-            let number = PartitionIndex(number)
-            guard partition.isBeingReassigned, wanted?.contains(number) ?? true else { return nil }
-            return .init(
-                partitionIndex: number, replicas: partition.replicas, addingReplicas: partition.addingReplicas,
-                removingReplicas: partition.removingReplicas)
-        }
-        return partitions.isEmpty ? [] : [.init(name: topic.name, partitions: partitions)]
     }
 }

@@ -35,8 +35,15 @@ struct DescribeQuorumHandler: APIHandler {
                 then(answer)
             }
             let own = Self.answer(request, quorum)
-            guard isForClients, quorum.description.role != .leader else { return respond(own) }
-            controller.ask(request) { respond($0 ?? own) }
+            let asked = request.topics.flatMap { topic in topic.partitions.map { (topic.topicName, $0.partitionIndex) }
+            }
+            guard isForClients, quorum.description.role != .leader, asked.count == 1,
+                asked[0] == (TopicName.clusterMetadata, 0)
+            else { return respond(own) }
+            let usual = DescribeQuorumRequest(topics: [
+                .init(topicName: asked[0].0, partitions: [.init(partitionIndex: 0)])
+            ])
+            controller.ask(usual) { respond($0 ?? own) }
         }
     }
 

@@ -92,7 +92,8 @@ extension DirectoryLogs {
                 // election must count on its records.
                 let isMoved = partition.addingReplicas.contains(broker) && !countedOn.contains(broker)
                 let isReplaceable = (!wasInOrder || isDamaged) && partition.leader != -1 && partition.leader != broker
-                if (isMoved || isReplaceable && (opened.wasClean || wasReplaced)) && isCompacted(topic)
+                if (isMoved || isReplaceable && (opened.wasClean || opened.wasRestored || wasReplaced))
+                    && isCompacted(topic)
                     || isReplaceable && log.recovery.rows.contains(.badMetadata)
                 {
                     log.openGapAtStart()

@@ -399,7 +399,7 @@ package final class DirectoryLogs: Sendable {
         }
         // What is being opened right now is waited for.
         await threads.forEach(busy) { [self] partition in inTurn(partition) {} }
-        let isTogether = logs.count >= Self.manyLogs && directory.storage.canSynchronizeAll
+        let isTogether = brokerEpoch != nil && logs.count >= Self.manyLogs && directory.storage.canSynchronizeAll
         await threads.forEach(busy.isEmpty ? logs : all) { [self] log in close(log, durably: !isTogether) }
         await threads.perform { [self] in leave(brokerEpoch, isSecured: !isTogether) }
     }

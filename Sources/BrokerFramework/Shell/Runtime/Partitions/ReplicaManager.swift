@@ -294,6 +294,7 @@ package final class ReplicaManager: Sendable {
 
     /// Follows the metadata: leader epochs, configurations, deletions.
     package func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        channels.metadataChanged(delta, image)
         elsewhere.metadataChanged(delta, image)
         for topic in delta.removedTopics { remove(topic) }
         if !delta.removedTopics.isEmpty { storages.delete(delta.removedTopics) }

@@ -6,6 +6,7 @@ package import BrokerModel
 package import BrokerPluginAPI
 internal import BrokerPrimitives
 package import BrokerWire
+internal import NIOCore
 
 /// What a new cluster's metadata directory begins with, as `kafka-storage format --standalone` leaves it.
 ///
@@ -24,18 +25,17 @@ package struct MetadataBootstrap {
     package static func write(
         voters: [Voter]?, records own: [MetadataRecord] = [], storage: any StorageBackend, now: Timestamp
     ) throws {
-        let metadataVersion = Controller.latestMetadataVersion
-        let records = Controller.bootstrapRecords(metadataVersion: metadataVersion) + own
-        let root = MetadataSnapshots(storage: storage, directory: "")
-        _ = try root.write(
-            fileName, epoch: 0, records: records, control: [], metadataVersion: metadataVersion,
-            lastContainedTimestamp: 0, now: now)
+        let version = Controller.latestMetadataVersion
+        func encode(_ records: [MetadataRecord], _ voters: VoterSet?) throws -> ByteBuffer {
+            try MetadataSnapshots.encode(
+                epoch: 0, records: records, control: voters?.controlRecords() ?? [], metadataVersion: version,
+                lastContainedTimestamp: 0, now: now)
+        }
+        try MetadataSnapshots(storage: storage, directory: "")
+            .write(encode(Controller.bootstrapRecords(metadataVersion: version) + own, nil), as: fileName)
         guard let voters else { return }
-        let quorum = MetadataSnapshots(storage: storage, directory: MetadataLog.directory)
-        _ = try quorum.write(
-            "\(quorumSnapshot)", epoch: 0, records: [], control: VoterSet(voters).controlRecords(),
-            metadataVersion: metadataVersion,
-            lastContainedTimestamp: 0, now: now)
+        try MetadataSnapshots(storage: storage, directory: MetadataLog.directory)
+            .write(encode([], VoterSet(voters)), as: "\(quorumSnapshot)")
     }
 
     /// The records of `bootstrap.checkpoint`; those of today if there is no such file.

@@ -54,6 +54,8 @@ package final class MetadataLog {
         log.highWatermark = facts.recoveryPoint
     }
 
+    static let wayBack =
+        "put 0 for the last number in the line of \(partition.topic) in the file recovery-point-offset-checkpoint"
     static let costOfGoingBack =
         "Topics that ever had partitioner.mode=route must be made anew after that: they would take records for repeats."
 
@@ -65,8 +67,8 @@ package final class MetadataLog {
             throw BrokerStartError(
                 "The metadata log in \(Self.directory) ends at offset \(log.logEndOffset), but this broker has had it up "
                     + "to \(recoveryPoint): it is an older copy, or has lost its end. Restore the newest copy there is. To "
-                    + "go on with this one, and without what was changed since, delete the file "
-                    + "recovery-point-offset-checkpoint. \(Self.costOfGoingBack)")
+                    + "go on with this one, and without what was changed since, \(Self.wayBack). \(Self.costOfGoingBack)"
+            )
         }
         if let damage = log.recovery.damage.first {
             throw BrokerStartError(
@@ -85,9 +87,15 @@ package final class MetadataLog {
     package func append(
         _ records: [MetadataRecord], epoch: LeaderEpoch, metadataVersion: Int16, now: Timestamp
     ) throws -> Offset {
-        // The reserve is for what gets a cluster going again, and new partitions would soon use it up.
-        if records.contains(where: { if case .partition = $0 { true } else { false } }), reserve?.isFull == true {
-            throw LogError.noSpace(StorageError(.noSpace, "the disk is too full for new partitions"))
+        // The reserve is for what gets a cluster going again. New partitions would soon use it up, and so would tokens, which need no right.
+        let canWait = records.contains {
+            switch $0 {
+            case .partition, .delegationToken: true
+            default: false
+            }
+        }
+        if canWait, reserve?.isFull == true {
+            throw LogError.noSpace(StorageError(.noSpace, "the disk is too full for new partitions or tokens"))
         }
         var builder = RecordBatchBuilder()
         var byteCount = 0

@@ -71,15 +71,15 @@ package struct MetadataSnapshots: Sendable {
         loader.finishSnapshot(endOffset: name.endOffset, epoch: name.epoch)
     }
 
-    /// Writes a snapshot and makes it durable before it gets its name; answers its size in bytes.
+    /// The bytes of a snapshot.
     ///
     /// - Parameters:
     ///   - control: further control records of the beginning: the quorum's version and voters.
     ///   - lastContainedTimestamp: of the last record that the snapshot stands for; 0 if unknown.
-    package func write(
-        _ name: String, epoch: LeaderEpoch, records: [MetadataRecord], control: [(ControlRecordType, ByteBuffer)],
+    package static func encode(
+        epoch: LeaderEpoch, records: [MetadataRecord], control: [(ControlRecordType, ByteBuffer)],
         metadataVersion: Int16, lastContainedTimestamp: Timestamp, now: Timestamp
-    ) throws -> Int64 {
+    ) throws -> ByteBuffer {
         var writer = SnapshotWriter(epoch: epoch, now: now)
         var header = SnapshotHeaderRecord()
         header.lastContainedLogTimestamp = lastContainedTimestamp.milliseconds
@@ -88,12 +88,16 @@ package struct MetadataSnapshots: Sendable {
             writer.add(try MetadataRecordVersion.encode(record, metadataVersion: metadataVersion))
         }
         writer.addControl([(.snapshotFooter, try SnapshotFooterRecord().encode(version: 0))])
+        return writer.bytes
+    }
 
+    /// Writes a snapshot and makes it durable before it gets its name.
+    package func write(_ bytes: ByteBuffer, as name: String) throws(StorageError) {
         let part = path(name + ".part")
         let file = storage.file(part)
         do throws(StorageError) {
             try file.truncate(to: 0)
-            try file.write(writer.bytes, at: 0)
+            try file.write(bytes, at: 0)
             try file.synchronize()
             file.close()
             try storage.rename(part, to: path(name))
@@ -103,7 +107,6 @@ package struct MetadataSnapshots: Sendable {
             throw error
         }
         try storage.synchronizeDirectory(directory)
-        return Int64(writer.bytes.readableBytes)
     }
 
     // MARK: From another replica, part by part

@@ -5,6 +5,7 @@ import BrokerMetadata
 import BrokerModel
 internal import BrokerPluginAPI
 import BrokerWorld
+import NIOCore
 
 /// Decides when the metadata is written as a snapshot, and when what lies before one is dropped.
 package struct MetadataSnapshotter {
@@ -18,10 +19,18 @@ package struct MetadataSnapshotter {
         package var retentionByteCount: Int64
     }
 
+    /// A snapshot that is begun.
+    struct Draft: Sendable {
+        let id: OffsetAndEpoch
+        /// Makes its bytes, on any thread: that takes seconds where the metadata are many.
+        let encode: @Sendable () throws -> ByteBuffer
+    }
+
     private let policy: Policy
     private let log: MetadataLog
     private var byteCountSince: Int64 = 0
     private var isDue = false
+    private var isUnderWay = false
     private var lastTime: Int64
 
     init(policy: Policy, log: MetadataLog, now: Int64) {
@@ -34,23 +43,39 @@ package struct MetadataSnapshotter {
 
     mutating func makeDue() { isDue = true }
 
-    /// Writes a snapshot of `image`, if one is due; answers what was written.
-    mutating func writeIfDue(_ image: MetadataImage, _ voters: VoterHistory, kraftVersion: Int16, world: World) throws
-        -> Snapshot?
+    /// Begins a snapshot of `image`, if one is due and the last is finished.
+    mutating func beginIfDue(_ image: MetadataImage, _ history: VoterHistory, kraftVersion: Int16, world: World)
+        -> Draft?
     {
         let now = world.monotonicMilliseconds
         let isOld = policy.intervalMilliseconds > 0 && now - lastTime >= policy.intervalMilliseconds
-        guard isDue || byteCountSince >= policy.byteCountBetween || isOld && byteCountSince > 0 else { return nil }
-        let name = MetadataSnapshotName(endOffset: image.offset + 1, epoch: image.epoch)
-        let wall = world.wallTime()
-        let size = try log.snapshots.write(
-            "\(name)", epoch: name.epoch, records: image.records,
-            control: kraftVersion > 0
-                ? try voters.voters(below: image.offset + 1).controlRecords(kraftVersion: kraftVersion) : [],
-            metadataVersion: image.features["metadata.version"] ?? Controller.latestMetadataVersion,
-            lastContainedTimestamp: wall, now: wall)
-        (byteCountSince, lastTime, isDue) = (0, now, false)
-        return Snapshot(id: OffsetAndEpoch(offset: name.endOffset, epoch: name.epoch), sizeInBytes: size)
+        guard !isUnderWay, isDue || byteCountSince >= policy.byteCountBetween || isOld && byteCountSince > 0 else {
+            return nil
+        }
+        (byteCountSince, lastTime, isDue, isUnderWay) = (0, now, false, true)
+        let (wall, voters) = (world.wallTime(), history.voters(below: image.offset + 1))
+        return Draft(id: OffsetAndEpoch(offset: image.offset + 1, epoch: image.epoch)) {
+            try MetadataSnapshots.encode(
+                epoch: image.epoch, records: image.records,
+                control: kraftVersion > 0 ? try voters.controlRecords(kraftVersion: kraftVersion) : [],
+                metadataVersion: image.features["metadata.version"] ?? Controller.latestMetadataVersion,
+                lastContainedTimestamp: wall, now: wall)
+        }
+    }
+
+    /// Writes the snapshot that was begun; answers nil if a newer one has come from the leader meanwhile. Where that fails,
+    /// another is due.
+    mutating func finish(_ id: OffsetAndEpoch, _ encoded: Result<ByteBuffer, any Error>) throws -> Snapshot? {
+        isUnderWay = false
+        guard id.offset >= log.log.logStartOffset else { return nil }
+        do {
+            let bytes = try encoded.get()
+            try log.snapshots.write(bytes, as: "\(MetadataSnapshotName(id))")
+            return Snapshot(id: id, sizeInBytes: Int64(bytes.readableBytes))
+        } catch {
+            makeDue()
+            throw error
+        }
     }
 
     /// Drops old snapshots and the records before the newest one, if all together are too large.

@@ -1,7 +1,7 @@
 package import BrokerCommitLog
 package import BrokerConsensus
 internal import BrokerController
-package import BrokerMetadata
+internal import BrokerMetadata
 package import BrokerModel
 internal import BrokerPrimitives
 package import BrokerWire
@@ -182,12 +182,16 @@ package final class QuorumDriver {
         }
     }
 
-    /// Writes a snapshot of `image` if enough has changed or enough time has passed.
-    package func snapshotIfDue(_ image: MetadataImage) throws {
-        guard
-            let written = try snapshotter.writeIfDue(
-                image, replica.voterHistory, kraftVersion: kraftVersion, world: world)
-        else { return }
+    /// Begins a snapshot of `image` if enough has changed or enough time has passed. Its bytes go to `finishSnapshot`.
+    func beginSnapshotIfDue(of image: MetadataImage) -> MetadataSnapshotter.Draft? {
+        snapshotter.beginIfDue(image, replica.voterHistory, kraftVersion: kraftVersion, world: world)
+    }
+
+    /// Writes a snapshot, and drops what it makes needless.
+    ///
+    /// - Throws: if that cannot be done. One may go on.
+    func finishSnapshot(_ id: OffsetAndEpoch, _ encoded: Result<ByteBuffer, any Error>) throws {
+        guard let written = try snapshotter.finish(id, encoded) else { return }
         try step(.snapshotCreated(written))
         let snapshotter = snapshotter
         try snapshotter.dropPrefixIfDue { try step(.logPrefixDropped(before: $0)) }
@@ -313,8 +317,8 @@ package final class QuorumDriver {
         MetadataLoadError(
             offset,
             "the quorum's leader lacks what was committed here. If voters have started without their directories, give those "
-                + "back. To go on without what was changed since, delete the file recovery-point-offset-checkpoint, and on a "
-                + "node that does not vote also the folder \(MetadataLog.directory); keep all else. \(MetadataLog.costOfGoingBack)"
+                + "back. To go on without what was changed since, \(MetadataLog.wayBack), and on a "
+                + "node that does not vote delete the folder \(MetadataLog.directory); keep all else. \(MetadataLog.costOfGoingBack)"
         )
     }
 }

@@ -175,10 +175,7 @@ package final class Dispatcher: FrameHandler {
         // It holds up nobody but its own connection, which sees its effect with the next request.
         arrival.reply.holdNext()
         let waiting = consume arrival
-        let work: @Sendable () -> Void = { [self] in
-            if isAbandoned(waiting, Handler.Request.apiKey) { return waiting.reply.sendNothing() }
-            carryOut(request, handler, waiting, metrics)
-        }
+        let work = later(request, handler, waiting, metrics)
         let threads = Handler.waitsForShards ? inquiries : side
         if handler.isLong(request) { return longRequests.inTurn(work) }
         // A heartbeat that waits behind thousands of clients gets its broker fenced. Who only claims to be a node waits as they do.
@@ -206,12 +203,23 @@ package final class Dispatcher: FrameHandler {
                 if !isKnown, handler.isFromNode(request), mayBeNode(arrival) {
                     nodes.withLock { _ = $0.insert(arrival.peer.id) }
                 }
-                carryOut(request, handler, arrival, metrics)
+                guard handler.isLong(request) else { return carryOut(request, handler, arrival, metrics) }
+                longRequests.inTurn(later(request, handler, arrival, metrics))
             } catch { refuse(error, arrival.peer, arrival.reply) }
         }
         let threads = Handler.waitsForShards ? inquiries : side
         // A follower of some hundred busy partitions must not wait behind clients. What is huge would hold up heartbeats.
         if isKnown, arrival.byteCount <= 1 << 20 { threads.runFirst(work) } else { threads.runLong(work) }
+    }
+
+    /// What carries a request out when its turn has come, unless its client has left.
+    private func later<Handler: APIHandler>(
+        _ request: Handler.Request, _ handler: Handler, _ arrival: Arrival, _ metrics: RequestMetrics
+    ) -> @Sendable () -> Void {
+        { [self] in
+            if isAbandoned(arrival, Handler.Request.apiKey) { return arrival.reply.sendNothing() }
+            carryOut(request, handler, arrival, metrics)
+        }
     }
 
     private func mayBeNode(_ arrival: Arrival) -> Bool {

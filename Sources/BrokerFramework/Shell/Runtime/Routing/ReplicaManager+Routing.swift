@@ -123,7 +123,11 @@ extension ReplicaManager {
     /// Lets go of what has arrived. Answers the intakes that may have segments to delete. May block.
     func releaseIntakes(_ flusher: Flusher) -> [Partition] {
         let routers = all.compactMap { $0.state.withLock { $0.router } }.filter { $0.intake.log.byteCount > 0 }
-        for router in routers { router.release { flusher.flush($0, upTo: $1) } }
+        guard !routers.isEmpty else { return [] }
+        // First: what has arrived by then lies below the ends that the round finds.
+        let positions = routers.map(\.position)
+        var round = ReleaseRound(led, flusher)
+        for (router, position) in zip(routers, positions) { router.release(below: position, in: &round) }
         return routers.map(\.intake)
     }
 }

@@ -53,7 +53,7 @@ final class Router: Sendable {
     /// What may go from the intake as soon as partitions are flushed so far.
     private struct Release {
         var position: Offset
-        var ends: [(partition: Partition, end: Offset)]
+        var ends: ReleaseRound.Ends
         /// In monotonic milliseconds.
         var since: Int64
     }
@@ -65,6 +65,8 @@ final class Router: Sendable {
     private static let quickByteCount = 4 << 20
     /// While all routers together hold so many bytes, none reads on. Those who wait for their intakes keep half of it at most.
     private static let mostHeld = 128 << 20
+    /// A batch on its way counts for so many bytes at least: each may be a request, and all must be answered in time.
+    private static let leastWeight = 8 << 10
     private static let pauseMilliseconds: Int64 = 200
     /// For so many milliseconds producers may repeat a batch whose answer was lost. A replica that is made meanwhile learns from the
     /// intake what they have sent.
@@ -324,7 +326,7 @@ final class Router: Sendable {
             by: work.decision, from: source.partition, partitions.settings(of: topic))
         // All of them, and that all were begun.
         let gathering = Gathering(PartitionError?.none, left: batches.count + 1)
-        let held = batches.reduce(0) { $0 + $1.bytes.readableBytes }
+        let held = batches.reduce(0) { $0 + max($1.bytes.readableBytes, Self.leastWeight) }
         hold(held)
         let settle: @Sendable (PartitionError?) -> Void = { [self] error in
             guard let problem = gathering.settle({ $0 = error ?? $0 }) else { return }
@@ -444,18 +446,15 @@ final class Router: Sendable {
 
     // MARK: Letting go
 
+    var position: Offset? { state.withLock { $0.position } }
+
     /// Lets the intake begin where its records are not yet in their partitions, and on those partitions' disks, where this broker
     /// leads them; others have them on several brokers. What is not there yet is brought there, and goes the next time.
     ///
-    /// - Parameter flush: brings a partition's records below an offset to the disk soon.
-    func release(_ flush: (Partition, Offset) -> Void) {
-        let (release, position) = state.withLock { ($0.release, $0.position) }
-        // Who leads it now has everything, too.
-        let left = release?.ends.filter { !$0.partition.isGone && $0.partition.log.recoveryPoint < $0.end } ?? []
-        guard left.isEmpty else {
-            for (partition, end) in left { flush(partition, end) }
-            return
-        }
+    /// - Parameter position: from before the round began.
+    func release(below position: Offset?, in round: inout ReleaseRound) {
+        let release = state.withLock { $0.release }
+        if let release, !round.flush(release.ends) { return }
         if let release, partitions?.hasCompany == true, intake.log.byteCount < memoryByteCount,
             world.monotonicMilliseconds - release.since < Self.memory
         {
@@ -466,16 +465,13 @@ final class Router: Sendable {
             _ = try? intake.log.advanceLogStart(to: release.position)
             // Only sealed segments can go.
             _ = try? intake.log.roll(now: world.wallTime())
-            flush(intake, intake.log.activeBaseOffset)
+            round.flusher.flush(intake, upTo: intake.log.activeBaseOffset)
         }
         var next: Release?
-        if let partitions, let position, position > intake.log.logStartOffset {
-            next = Release(
-                position: position,
-                ends: partitions.led.filter { $0.id == topic }.map { ($0, $0.log.logEndOffset) },
-                since: world.monotonicMilliseconds)
+        if let position, position > intake.log.logStartOffset {
+            next = Release(position: position, ends: round.ends(of: topic), since: world.monotonicMilliseconds)
         }
         state.withLock { $0.release = next }
-        for (partition, end) in next?.ends ?? [] { flush(partition, end) }
+        if let next { _ = round.flush(next.ends) }
     }
 }

@@ -69,7 +69,9 @@ struct ServerLogins: LoginHandler {
             else { break }
             return handshake(request, header, connection, &progress)
         case .saslAuthenticate:
-            guard let request = try? SaslAuthenticateRequest.decode(body, version: version) else { break }
+            guard
+                let request = try? SaslAuthenticateRequest.decode(consuming: &body, version: version, isUntrusted: true)
+            else { break }
             guard let exchange = progress.exchange else {
                 let answer = SaslAuthenticateResponse(
                     errorCode: .illegalSaslState, errorMessage: "SaslHandshake must come first.")

@@ -15,7 +15,12 @@ package final class TransactionMarkerSender: Sendable {
     private let nodeID: NodeID
     private let channels: BrokerChannels
     private let timers: Timers
-    private let threads: any WorkThreads
+    /// Wide transactions take turns: many may end at once, and would have all threads for minutes.
+    private let wide: SideLane
+    /// So do further attempts, which may go on for as long as a partition is offline.
+    private let retries: SideLane
+    /// A transaction with more partitions is wide.
+    static let mostNarrow = 500
 
     package init(
         ends: TransactionEnds, metadata: MetadataCache, nodeID: NodeID, channels: BrokerChannels, timers: Timers,
@@ -26,14 +31,15 @@ package final class TransactionMarkerSender: Sendable {
         self.nodeID = nodeID
         self.channels = channels
         self.timers = timers
-        self.threads = threads
+        wide = SideLane(threads, isWanted: true)
+        retries = SideLane(threads, isWanted: true)
     }
 
     package func send(_ errand: Errand) {
         let partitions = errand.errand.partitions
-        guard partitions.count > 500 else { return send(errand, to: partitions, pause: Self.shortestPause) }
+        guard partitions.count > Self.mostNarrow else { return send(errand, to: partitions, pause: Self.shortestPause) }
         // Not on an event loop: each may have to be opened, or to get its directory.
-        threads.run { [self] in
+        wide.inTurn { [self] in
             if let renewed = errand.renewed { send(renewed, to: partitions, pause: Self.shortestPause) }
         }
     }
@@ -96,8 +102,10 @@ package final class TransactionMarkerSender: Sendable {
         let markers = errand.errand
         if rest.isEmpty { return errand.report { shard, now in shard.delivered(markers, at: now) } }
         _ = timers.schedule(afterMilliseconds: pause) { [weak self] in
-            guard let renewed = errand.renewed else { return }
-            self?.send(renewed, to: rest, pause: min(pause * 2, Self.longestPause))
+            self?.retries.inTurn { [weak self] in
+                guard let renewed = errand.renewed else { return }
+                self?.send(renewed, to: rest, pause: min(pause * 2, Self.longestPause))
+            }
         }
     }
 }

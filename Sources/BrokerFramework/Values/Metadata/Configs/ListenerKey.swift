@@ -68,6 +68,18 @@ extension BrokerConfig {
             "\(name) does not hold for \(listener), whose clients log in: \(prefix)\(name) asks them for certificates."
     }
 
+    /// The keys that protect listeners, and that Kafka was told other values of than this has. None of them can be changed here, so
+    /// no client of this broker adds to them.
+    package func protectionOverridden(in image: MetadataImage) -> [String] {
+        image.config(of: ConfigResource(.broker, "\(nodeID)")).filter { key, value in
+            let name = ListenerKey(key)?.name ?? key
+            guard ["ssl.", "sasl.", "listener.security.protocol.map"].contains(where: name.hasPrefix),
+                let definition = schemas.broker[name], definition.isReadOnly, definition.hasEffect
+            else { return false }
+            return definition.normalized(value) != values[key] ?? text(name)
+        }.keys.sorted()
+    }
+
     /// The text for `name` on a listener, and for a mechanism there: the most special one that is set, else what holds for all.
     package func text(_ name: String, listener: String, mechanism: String? = nil) -> String? {
         let prefix = "listener.name.\(listener.lowercased())."

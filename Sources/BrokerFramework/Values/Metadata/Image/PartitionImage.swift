@@ -76,7 +76,7 @@ public struct PartitionImage: Hashable, Sendable {
                 FallenReplica($0.brokerID, logEnd: LogEnd(epoch: $0.leaderEpoch, offset: $0.endOffset))
             }
         }
-        partitionEpoch += 1
+        partitionEpoch &+= 1
     }
 
     /// How many replicas must be in sync for a record to count, where `min.insync.replicas` is `configured`: as many as there can
@@ -90,7 +90,7 @@ public struct PartitionImage: Hashable, Sendable {
     mutating func clearEligibleLeaders() {
         eligibleLeaderReplicas = []
         lastKnownEligibleLeaderReplicas = []
-        partitionEpoch += 1
+        partitionEpoch &+= 1
     }
 
     /// The leader field's value in a change that leaves the leader as it is.

@@ -108,7 +108,7 @@ public struct TLSSettings: Hashable, Sendable {
         trust = Store(
             path: text("ssl.truststore.location"), password: text("ssl.truststore.password"),
             certificates: text("ssl.truststore.certificates"))
-        clientAuthentication = text("ssl.client.auth").flatMap(ClientAuthentication.init) ?? .none
+        clientAuthentication = text("ssl.client.auth").map { ClientAuthentication(rawValue: $0) ?? .required } ?? .none
         if let versions = text("ssl.enabled.protocols") { self.versions = ConfigDefinition.items(of: versions) }
         cipherSuites = text("ssl.cipher.suites").map(ConfigDefinition.items) ?? []
         checksHost = lookup("ssl.endpoint.identification.algorithm") != ""

@@ -1,0 +1,42 @@
+import BrokerCommitLog
+import BrokerModel
+import BrokerPrimitives
+
+/// What the routers of a topic have in common when they let go of their intakes. Each waits for all partitions of the topic: that is
+/// looked into once for all of them.
+struct ReleaseRound {
+    /// Where the partitions of a topic that this broker leads have ended at some time.
+    final class Ends: Sendable {
+        fileprivate let all: [(partition: Partition, end: Offset)]
+
+        fileprivate init(of partitions: [Partition]) { all = partitions.map { ($0, $0.log.logEndOffset) } }
+    }
+
+    let flusher: Flusher
+    private let led: [TopicID: [Partition]]
+    private var ends: [TopicID: Ends] = [:]
+    /// With their ends, so that no others get their identities.
+    private var verdicts: [ObjectIdentifier: (ends: Ends, areFlushed: Bool)] = [:]
+
+    init(_ led: [Partition], _ flusher: Flusher) {
+        self.led = Dictionary(grouping: led, by: \.id)
+        self.flusher = flusher
+    }
+
+    /// As of some time in this round.
+    mutating func ends(of topic: TopicID) -> Ends {
+        let found = ends[topic] ?? Ends(of: led[topic] ?? [])
+        ends[topic] = found
+        return found
+    }
+
+    /// Has all below them brought to the disk soon. Answers whether it is there already.
+    mutating func flush(_ ends: Ends) -> Bool {
+        if let known = verdicts[ObjectIdentifier(ends)] { return known.areFlushed }
+        // Who leads it now has everything, too.
+        let left = ends.all.filter { !$0.partition.isGone && $0.partition.log.recoveryPoint < $0.end }
+        for (partition, end) in left { flusher.flush(partition, upTo: end) }
+        verdicts[ObjectIdentifier(ends)] = (ends, left.isEmpty)
+        return left.isEmpty
+    }
+}
