@@ -211,6 +211,21 @@ import Testing
         #expect(abs(consumers[0].owned.count - consumers[1].owned.count) <= 1)
     }
 
+    @Test func `new partitions are shared out, though the first attempt could not be written down`() {
+        let bench = GroupBench(assignors: GroupAssignors([("first", FirstTakesAll())]))
+        var consumers = [BenchConsumer(id: "a")]
+        bench.reconcile(&consumers, topics)
+        topics["t"] = 8
+        bench.holdsWrites = true
+        var unanswered = consumers[0]
+        bench.heartbeat(&unanswered, topics)
+        bench.decide(.kafkaStorageError)
+        bench.holdsWrites = false
+        bench.reconcile(&consumers, topics)
+        #expect(consumers[0].owned.count == 8)
+        #expect(bench.shard.consumerGroup("g")?.assignor == "first")
+    }
+
     @Test func `patterns are matched again after a while, since rights may change without the topics`() throws {
         let bench = GroupBench()
         var consumers = [BenchConsumer(id: "a", topics: nil, pattern: "t.*")]

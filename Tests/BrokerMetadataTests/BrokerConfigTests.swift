@@ -41,6 +41,13 @@ struct BrokerConfigTests {
         #expect(topic.preallocate && topic.retentionMilliseconds == 9)
     }
 
+    @Test func `what Kafka has kept as it was spelled is loaded as it is read`() {
+        func record(_ value: String) -> MetadataRecord {
+            .config(.setting("unclean.leader.election.enable", to: value, of: ConfigResource(.topic, "t")))
+        }
+        #expect(ConfigSchemas.kafka.normalized(record(" True")) == record("true"))
+    }
+
     @Test func `all problems are told at once, in a fixed order`() throws {
         let values = ["num.partitions": "0", "node.id": "x", "auto.create.topics.enable": "yes", "log.dir": "/a"]
         let error = #expect(throws: BrokerConfigError.self) { try BrokerConfig(layers: [values]) }

@@ -95,7 +95,7 @@ def test_what_compaction_has_left_out_does_not_count_as_lost_after_a_crash(clust
 
 @pytest.mark.parametrize("is_unclean", [False, True])
 def test_an_emptied_log_wins_an_election_and_follows_a_shorter_one_that_was_elected_without_it(cluster, is_unclean):
-    topic = create(cluster, [1, 2], {"min.insync.replicas": 1, "unclean.leader.election.enable": str(is_unclean).lower()})
+    topic = create(cluster, [1, 2], {"min.insync.replicas": 1, "unclean.leader.election.enable": f"{is_unclean} "})
     put(cluster[1], topic, b"of both")
     cluster[2].stop()
     for _ in range(19):

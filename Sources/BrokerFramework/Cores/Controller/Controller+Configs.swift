@@ -25,7 +25,7 @@ extension Controller {
                     throw KafkaError(.invalidRequest, "Each resource must appear at most once.")
                 }
                 try checkForm(of: alteration)
-                let changes = try underCurrentNames(alteration.changes, of: resource.kind)
+                let changes = try normalized(alteration.changes, of: resource.kind)
                 if let refusal = refusal(resource) { throw refusal }
                 try check(resource)
                 let base = Request.replacesAll ? fixed(of: resource) : image.config(of: resource)
@@ -69,8 +69,8 @@ extension Controller {
         }
     }
 
-    /// The changes with each key as it is called today.
-    private func underCurrentNames(
+    /// The changes with each key as it is called today, and each value as it is read.
+    private func normalized(
         _ changes: [ResourceAlteration.Change], of kind: ConfigResource.Kind
     ) throws(KafkaError) -> [ResourceAlteration.Change] {
         let schema = schema(of: kind)
@@ -78,6 +78,7 @@ extension Controller {
         var renamed = changes
         for (index, change) in changes.enumerated() {
             renamed[index].name = schema.currentName(of: change.name)
+            renamed[index].value = change.value.map { schema.normalized(change.name, $0) }
             if let other = spelled.updateValue(change.name, forKey: renamed[index].name) {
                 throw KafkaError(.invalidRequest, schema.refusalOfBoth(other, change.name))
             }
@@ -228,19 +229,12 @@ extension Controller {
     /// Nobody could connect to take it back.
     private func lockout(_ next: [String: String]) -> String? {
         let (limit, overrides) = ("max.connections.per.ip", "max.connections.per.ip.overrides")
-        guard let text = next[limit], Int(schema(of: .broker).normalized(limit, text)) == 0 else { return nil }
+        guard let text = next[limit], Int(text) == 0 else { return nil }
         let exceptions = next[overrides] ?? settings.config.text(overrides) ?? ""
         return exceptions.isEmpty ? "\(limit) can be 0 only together with \(overrides)." : nil
     }
 
-    private func schema(of kind: ConfigResource.Kind) -> ConfigSchema {
-        switch kind {
-        case .topic: settings.config.schemas.topic
-        case .group: .group
-        case .clientMetrics: .clientMetrics
-        case .broker, .brokerLogger, .unknown: settings.config.schemas.broker
-        }
-    }
+    private func schema(of kind: ConfigResource.Kind) -> ConfigSchema { settings.config.schemas[kind] }
 
     private func unknown(_ name: String, _ resource: ConfigResource) -> KafkaError {
         guard resource.kind == .broker else {

@@ -33,7 +33,7 @@ extension Controller {
                     throw KafkaError(.invalidRequest, "Duplicate topic name.")
                 }
                 if isExcessive { throw Self.excessive }
-                topic.configs = try underCurrentNames(topic.configs)
+                topic.configs = try normalized(topic.configs)
                 let created = try create(topic, placement: &placement, generator: &generator)
                 let configs = Self.configs(of: topic)
                 if let judge {
@@ -99,8 +99,8 @@ extension Controller {
         return TopicImage(name: topic.name, id: id, partitions: replicas.map(newPartition))
     }
 
-    /// The configs with each key as it is called today.
-    private func underCurrentNames(
+    /// The configs with each key as it is called today, and each value as it is read.
+    private func normalized(
         _ configs: [CreateTopicsRequest.CreatableTopicConfig]
     ) throws(KafkaError) -> [CreateTopicsRequest.CreatableTopicConfig] {
         let schema = settings.config.schemas.topic
@@ -108,6 +108,7 @@ extension Controller {
         var renamed = configs
         for (index, config) in configs.enumerated() {
             renamed[index].name = schema.currentName(of: config.name)
+            renamed[index].value = config.value.map { schema.normalized(config.name, $0) }
             guard let other = spelled.updateValue(config.name, forKey: renamed[index].name), other != config.name else {
                 continue
             }

@@ -233,7 +233,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         let left = idle - (timers.now() - halfRead.lastSign) / 1_000_000
         // A client that waits for an answer is not idle.
         if left <= 0, replies.count == 0 { return context.close(promise: nil) }
-        checkIdle(afterMilliseconds: max(left, 1))
+        checkIdle(afterMilliseconds: left > 0 ? left : 1000)
     }
 
     // MARK: Requests

@@ -254,10 +254,8 @@ extension ConsumerGroup {
                     id: member.id, instanceID: member.instanceID, rack: member.rack, topics: topics,
                     partitions: group.targets[member.id] ?? [])
             }
-            let wishes = Dictionary(grouping: group.members.values.compactMap(\.assignor)) { $0 }
-            let wanted = wishes.max { ($0.value.count, $1.key) < ($1.value.count, $0.key) }?.key
             let targets = assignors.assign(
-                GroupAssignmentRequest(members: members, partitionCounts: counts), by: wanted)
+                GroupAssignmentRequest(members: members, partitionCounts: counts), by: group.preferredAssignor)
             for member in members where targets[member.id] ?? [] != group.targets[member.id] ?? [] {
                 set(targets[member.id] ?? [], for: member.id)
             }

@@ -47,6 +47,12 @@ package struct ConsumerGroup: Sendable {
         return isStable ? .stable : .reconciling
     }
 
+    /// The one that most members name; nil if none names any.
+    var preferredAssignor: String? {
+        Dictionary(grouping: members.values.compactMap(\.assignor)) { $0 }
+            .max { ($0.value.count, $1.key) < ($1.value.count, $0.key) }?.key
+    }
+
     /// How long the group waits before it shares out its partitions again, in milliseconds: a thousand members that come together
     /// need no thousand assignments. Where few members are, nobody is kept waiting.
     func pause(of interval: Int64, at now: Int64) -> Int64 {

@@ -14,6 +14,11 @@ extension GroupShard {
         } ?? []
     }
 
+    /// A group, and the name of the assignor that shares its partitions out.
+    package func consumerGroup(_ id: String) -> (group: ConsumerGroup, assignor: String)? {
+        consumerGroups[id].map { ($0, $0.preferredAssignor ?? assignors.names.first ?? "uniform") }
+    }
+
     /// Answers later, with `.heartbeat`.
     package mutating func heartbeat(_ heartbeat: ConsumerHeartbeat, _ call: CallToken, at now: CoordinatorTime) {
         context.now = now

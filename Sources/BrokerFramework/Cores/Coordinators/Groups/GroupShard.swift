@@ -227,7 +227,11 @@ package struct GroupShard: CoordinatorShard {
             if failure == nil { for record in records { replay(record) } }
             context.reply(call, failure.map { reply.failed($0) } ?? reply)
         case .change(let group, let records, let heartbeat, let reply, let call):
-            if failure == nil { changed(group, by: records, for: heartbeat) }
+            if failure == nil {
+                changed(group, by: records, for: heartbeat)
+            } else {
+                consumerGroups[group]?.checkedVersion = -1
+            }
             if let reply, let call { context.reply(call, failure.map { reply.failed($0) } ?? reply) }
             goOn(with: group)
         case .transactionalCommit(let producer, let records, let reply, let call):

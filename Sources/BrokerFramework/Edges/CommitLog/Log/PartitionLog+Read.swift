@@ -155,12 +155,13 @@ extension PartitionLog {
                 case .end: return nil
                 case .batch(let header, let position):
                     if header.lastOffset >= offset { return (position, position + header.totalByteCount) }
-                case .broken(.unsupportedMagic(let magic), _) where magic == 0 || magic == 1:
-                    throw LogError.unsupportedFormat(magic)
                 case .broken(let reason, let position):
                     if let known = damage.first(where: { $0.positions.contains(position) }) {
                         scanner.move(to: known.positions.upperBound)
                         continue
+                    }
+                    if case .unsupportedMagic(let magic) = reason, magic == 0 || magic == 1 {
+                        throw LogError.unsupportedFormat(magic)
                     }
                     throw LogError.corrupt(offset: offset, reason: "at byte \(position): \(reason)")
                 }

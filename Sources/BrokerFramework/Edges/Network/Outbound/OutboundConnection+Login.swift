@@ -22,21 +22,26 @@ extension OutboundConnection {
             throw OutboundError(
                 .notAuthenticated, "\(address) does not let clients log in by \(login.mechanism); it offers \(theirs)")
         }
-        do throws(PluginError) {
+        do {
             var client = try login.begin()
             var challenge: [UInt8]?
             while let message = try await client.respond(to: challenge) {
                 challenge = try await answer(to: message)
             }
-        } catch { throw OutboundError(.notAuthenticated, "cannot log in at \(address): \(error.message)") }
+        } catch let error as OutboundError {
+            // A connection that is lost is no wrong password.
+            throw error
+        } catch {
+            let reason = (error as? PluginError)?.message ?? "\(error)"
+            throw OutboundError(.notAuthenticated, "cannot log in at \(address): \(reason)")
+        }
     }
 
-    private func answer(to message: [UInt8]) async throws(PluginError) -> [UInt8] {
-        let response: SaslAuthenticateResponse
-        do throws(OutboundError) {
-            response = try await send(SaslAuthenticateRequest(authBytes: ByteBuffer(bytes: message)))
-        } catch { throw .retry(error.message) }
-        guard response.errorCode == .none else { throw .reject(response.errorMessage ?? "\(response.errorCode)") }
+    private func answer(to message: [UInt8]) async throws -> [UInt8] {
+        let response = try await send(SaslAuthenticateRequest(authBytes: ByteBuffer(bytes: message)))
+        guard response.errorCode == .none else {
+            throw PluginError.reject(response.errorMessage ?? "\(response.errorCode)")
+        }
         let lifetime = response.sessionLifetimeMs
         if lifetime > 0 { retire(afterMilliseconds: lifetime - lifetime / 5) }
         return Array(buffer: response.authBytes)

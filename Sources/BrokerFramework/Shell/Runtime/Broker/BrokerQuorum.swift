@@ -78,7 +78,7 @@ struct BrokerQuorum: Sendable {
             let controller = try ControllerDriver(
                 eventLoop: loop, quorum: quorum,
                 metadata: MetadataPublisher(
-                    log: log, renames: settings.config.schemas.renames, subscribers: [first] + data.subscribers),
+                    log: log, schemas: settings.config.schemas, subscribers: [first] + data.subscribers),
                 settings: settings, bootstrapRecords: bootstrap,
                 policyReview: policyReview, channel: channel,
                 watch: data.watch, workers: threads.workers, world: world, timers: timers, logger: logger)

@@ -115,7 +115,7 @@ struct DescribeConfigsHandler: APIHandler {
             return config.schemas.broker.definitions.filter(isWanted).compactMap { definition in
                 set[definition.name].map { text in
                     let level = ConfigValue.Level(
-                        name: definition.name, value: definition.normalized(text), source: .dynamicDefaultBroker)
+                        name: definition.name, value: text, source: .dynamicDefaultBroker)
                     return (definition, ConfigValue(levels: [level]))
                 }
             }

@@ -29,7 +29,7 @@ struct ConsumerGroupDescribeHandler: APIHandler {
             var described = Described(groupID: id, authorizedOperations: AuthorizedOperations.notAsked)
             do throws(KafkaError) {
                 try call.rights.check(.group(.describe, id))
-                guard let group = try groups.ask(id, { shard, _ in shard.consumerGroups[id] }) else {
+                guard let (group, assignor) = try groups.ask(id, { shard, _ in shard.consumerGroup(id) }) else {
                     throw KafkaError(.groupIdNotFound, "Group \(id.excerpt) is not a consumer group.")
                 }
                 let hidden = topics(of: group).first { !call.rights.allows(.topic(.describe, $0)) }
@@ -38,6 +38,7 @@ struct ConsumerGroupDescribeHandler: APIHandler {
                         .topicAuthorizationFailed,
                         "The group has described topic(s) that the client is not authorized to describe.")
                 }
+                described.assignorName = assignor
                 describe(group, in: &described)
                 if request.includeAuthorizedOperations {
                     described.authorizedOperations = AuthorizedOperations.bits(
@@ -68,7 +69,6 @@ struct ConsumerGroupDescribeHandler: APIHandler {
         described.groupState = group.state.rawValue
         described.groupEpoch = group.epoch
         described.assignmentEpoch = group.assignmentEpoch
-        described.assignorName = group.members.values.compactMap(\.assignor).first ?? "uniform"
         described.members = group.members.values.sorted { $0.id < $1.id }.map { member in
             .init(
                 memberID: member.id, instanceID: member.instanceID, rackID: member.rack, memberEpoch: member.epoch,

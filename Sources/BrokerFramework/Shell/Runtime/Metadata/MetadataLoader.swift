@@ -13,11 +13,11 @@ package struct MetadataLoader: Sendable {
     /// The records of a transaction whose end has not come.
     private var open: [MetadataRecord]?
 
-    private let renames: ConfigRenames
+    private let schemas: ConfigSchemas
 
-    /// - Parameter renames: configs that the log may have under former names.
-    package init(renames: ConfigRenames = .none) {
-        self.renames = renames
+    /// - Parameter schemas: by which configs are spelled.
+    package init(schemas: ConfigSchemas = .kafka) {
+        self.schemas = schemas
     }
 
     /// Applies one batch. Control batches only move the offset on.
@@ -52,7 +52,7 @@ package struct MetadataLoader: Sendable {
     private mutating func apply(
         _ record: MetadataRecord, to delta: inout MetadataDelta
     ) throws(MetadataError) {
-        let record = renames.today(record)
+        let record = schemas.normalized(record)
         switch record {
         case .beginTransaction: open = []
         case .abortTransaction: open = nil

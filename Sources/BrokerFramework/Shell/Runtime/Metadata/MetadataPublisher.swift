@@ -11,17 +11,17 @@ package final class MetadataPublisher {
     package typealias Subscriber = @Sendable (MetadataDelta, MetadataImage) -> Void
 
     private let log: MetadataLog
-    private let renames: ConfigRenames
+    private let schemas: ConfigSchemas
     private let subscribers: [Subscriber]
     private var loader: MetadataLoader
     private var hasBegun = false
 
-    /// - Parameter renames: configs that the log may have under former names.
-    package init(log: MetadataLog, renames: ConfigRenames = .none, subscribers: [Subscriber]) {
+    /// - Parameter schemas: by which configs are spelled.
+    package init(log: MetadataLog, schemas: ConfigSchemas = .kafka, subscribers: [Subscriber]) {
         self.log = log
-        self.renames = renames
+        self.schemas = schemas
         self.subscribers = subscribers
-        loader = MetadataLoader(renames: renames)
+        loader = MetadataLoader(schemas: schemas)
     }
 
     /// What is committed, as far as it was told.
@@ -36,7 +36,7 @@ package final class MetadataPublisher {
     /// Goes over to what a snapshot says.
     func load(_ snapshot: MetadataSnapshotName) throws {
         let before = image
-        loader = MetadataLoader(renames: renames)
+        loader = MetadataLoader(schemas: schemas)
         try log.snapshots.load(snapshot, into: &loader)
         publish(MetadataDelta(from: before, to: image))
     }
