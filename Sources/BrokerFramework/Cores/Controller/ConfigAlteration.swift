@@ -71,13 +71,12 @@ extension IncrementalAlterConfigsRequest: ConfigAlteration {
     }
 
     package func response(_ errors: [KafkaError?]) -> IncrementalAlterConfigsResponse {
-        var response = IncrementalAlterConfigsResponse()
-        response.responses = zip(resources, errors).map { resource, error in
-            .init(
-                errorCode: error?.code ?? .none, errorMessage: error?.message, resourceType: resource.resourceType,
-                resourceName: resource.resourceName)
-        }
-        return response
+        IncrementalAlterConfigsResponse(
+            responses: zip(resources, errors).map { resource, error in
+                .init(
+                    errorCode: error?.code ?? .none, errorMessage: error?.message, resourceType: resource.resourceType,
+                    resourceName: resource.resourceName)
+            })
     }
 }
 
@@ -94,12 +93,11 @@ extension AlterConfigsRequest: ConfigAlteration {
     }
 
     package func response(_ errors: [KafkaError?]) -> AlterConfigsResponse {
-        var response = AlterConfigsResponse()
-        response.responses = zip(resources, errors).map { resource, error in
-            .init(
-                errorCode: error?.code ?? .none, errorMessage: error?.message, resourceType: resource.resourceType,
-                resourceName: resource.resourceName)
-        }
-        return response
+        AlterConfigsResponse(
+            responses: zip(resources, errors).map { resource, error in
+                .init(
+                    errorCode: error?.code ?? .none, errorMessage: error?.message, resourceType: resource.resourceType,
+                    resourceName: resource.resourceName)
+            })
     }
 }

@@ -60,11 +60,7 @@ extension Controller {
     }
 
     private func change(of broker: BrokerImage, isFenced: Bool) -> MetadataRecord {
-        var change = BrokerRegistrationChangeRecord()
-        change.brokerID = broker.id
-        change.brokerEpoch = broker.epoch
-        change.fenced = isFenced ? 1 : -1
-        return .brokerRegistrationChange(change)
+        .brokerRegistrationChange(.init(brokerID: broker.id, brokerEpoch: broker.epoch, fenced: isFenced ? 1 : -1))
     }
 
     /// Decides that a broker is not there any more: it stops, or has been silent for too long.

@@ -30,9 +30,7 @@ extension Controller {
             }
             return partition.isr.contains(broker.id) ? planner.withdrawal(of: broker.id, from: number, of: topic) : nil
         }
-        var record = UnregisterBrokerRecord()
-        record.brokerID = broker.id
-        record.brokerEpoch = broker.epoch
+        let record = UnregisterBrokerRecord(brokerID: broker.id, brokerEpoch: broker.epoch)
         decision.records.append(.unregisterBroker(record))
         return decision
     }
@@ -56,12 +54,7 @@ extension Controller {
             ("metadata.version", metadataVersion), (BrokerFeatures.eligibleLeaders, 1), (BrokerFeatures.groups, 1),
             (BrokerFeatures.transactions, 2),
         ]
-        return levels.map { name, level in
-            var record = FeatureLevelRecord()
-            record.name = name
-            record.featureLevel = level
-            return .featureLevel(record)
-        }
+        return levels.map { .featureLevel(FeatureLevelRecord(name: $0, featureLevel: $1)) }
     }
 
     /// The metadata version of Kafka 4.3 (4.3-IV0).

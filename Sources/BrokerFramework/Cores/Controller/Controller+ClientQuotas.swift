@@ -17,9 +17,9 @@ extension Controller {
         let repeated = Set(
             Dictionary(grouping: entities.compactMap { try? $0.get() }) { $0 }.filter { $0.value.count > 1 }.keys)
         for (entry, entity) in zip(request.entries, entities) {
-            var result = AlterClientQuotasResponse.EntryData()
-            result.errorMessage = nil
-            result.entity = entry.entity.map { .init(entityType: $0.entityType, entityName: $0.entityName) }
+            var result = AlterClientQuotasResponse.EntryData(
+                errorMessage: nil,
+                entity: entry.entity.map { .init(entityType: $0.entityType, entityName: $0.entityName) })
             do throws(KafkaError) {
                 let entity = try entity.get()
                 guard !repeated.contains(entity) else {

@@ -24,9 +24,7 @@ extension Controller {
         }
         var seen: Set<String> = []
         for topic in request.topics where seen.insert(topic.name).inserted {
-            var result = CreatePartitionsResponse.CreatePartitionsTopicResult()
-            result.name = topic.name
-            result.errorMessage = nil
+            var result = CreatePartitionsResponse.CreatePartitionsTopicResult(name: topic.name)
             do throws(KafkaError) {
                 if repeated.contains(topic.name) {
                     throw KafkaError(.invalidRequest, "Duplicate topic name.")

@@ -25,9 +25,7 @@ extension Controller {
         let definitions = settings.config.schemas.topic.definitions
         let defaults = definitions.map { configEntry($0, [:]) }
         for var topic in request.topics where seen.insert(topic.name).inserted {
-            var result = CreateTopicsResponse.CreatableTopicResult()
-            result.name = topic.name
-            result.errorMessage = nil
+            var result = CreateTopicsResponse.CreatableTopicResult(name: topic.name, errorMessage: nil)
             do throws(KafkaError) {
                 if repeated.contains(topic.name) {
                     throw KafkaError(.invalidRequest, "Duplicate topic name.")
@@ -186,14 +184,11 @@ extension Controller {
     private func configEntry(
         _ definition: ConfigDefinition, _ set: [String: String]
     ) -> CreateTopicsResponse.CreatableTopicConfigs {
-        var entry = CreateTopicsResponse.CreatableTopicConfigs()
         let effective = ConfigValue.ofTopic(definition, set: set, image: image, config: settings.config)
-        entry.name = definition.name
-        entry.isSensitive = definition.type == .password
-        entry.value = entry.isSensitive ? nil : effective.value
-        entry.readOnly = definition.isReadOnly
-        entry.configSource = effective.source.rawValue
-        return entry
+        let isSensitive = definition.type == .password
+        return .init(
+            name: definition.name, value: isSensitive ? nil : effective.value, readOnly: definition.isReadOnly,
+            configSource: effective.source.rawValue, isSensitive: isSensitive)
     }
 }
 

@@ -23,9 +23,7 @@ extension Controller {
         var told: Set<TopicID> = []
         for (name, id) in wanted {
             if let id = try? find(name: name, id: id).id, repeated.contains(id), !told.insert(id).inserted { continue }
-            var result = DeleteTopicsResponse.DeletableTopicResult()
-            result.name = name
-            result.topicID = id
+            var result = DeleteTopicsResponse.DeletableTopicResult(name: name, topicID: id)
             do throws(KafkaError) {
                 // Who may neither delete nor see a name must not learn from the answer whether there is such a topic.
                 if let name, !rights(name).mayDelete, !rights(name).mayDescribe {
@@ -52,9 +50,7 @@ extension Controller {
                 }
                 if let error = charge(topic.partitions.count) { throw error }
                 result.topicID = topic.id
-                var record = RemoveTopicRecord()
-                record.topicID = topic.id
-                decision.records.append(.removeTopic(record))
+                decision.records.append(.removeTopic(RemoveTopicRecord(topicID: topic.id)))
             } catch {
                 result.errorCode = error.code
                 result.errorMessage = error.message

@@ -52,9 +52,8 @@ extension AssignReplicasToDirsRequest: ControllerCommand {
                             guard let index = partition.replicas.firstIndex(of: brokerID) else {
                                 return .init(partitionIndex: wanted.partitionIndex, errorCode: .notLeaderOrFollower)
                             }
-                            var record = PartitionChangeRecord()
-                            record.topicID = topic.topicID
-                            record.partitionID = wanted.partitionIndex
+                            var record = PartitionChangeRecord(
+                                partitionID: wanted.partitionIndex, topicID: topic.topicID)
                             var places =
                                 partition.directories.count == partition.replicas.count
                                 ? partition.directories
@@ -82,17 +81,16 @@ extension ControllerRegistrationRequest: ControllerCommand {
                 .unsupportedVersion, "Controllers register with metadata.version 15 (3.7-IV0) and later.")
             return Decision(reply: response(to: error, version: input.context.version))
         }
-        var record = RegisterControllerRecord()
-        record.controllerID = controllerID
-        record.incarnationID = incarnationID
-        record.zkMigrationReady = zkMigrationReady
-        record.endPoints = listeners.map {
-            .init(name: $0.name, host: $0.host, port: $0.port, securityProtocol: $0.securityProtocol)
-        }
-        record.features = features.map {
-            .init(
-                name: $0.name, minSupportedVersion: $0.minSupportedVersion, maxSupportedVersion: $0.maxSupportedVersion)
-        }
+        let record = RegisterControllerRecord(
+            controllerID: controllerID, incarnationID: incarnationID, zkMigrationReady: zkMigrationReady,
+            endPoints: listeners.map {
+                .init(name: $0.name, host: $0.host, port: $0.port, securityProtocol: $0.securityProtocol)
+            },
+            features: features.map {
+                .init(
+                    name: $0.name, minSupportedVersion: $0.minSupportedVersion,
+                    maxSupportedVersion: $0.maxSupportedVersion)
+            })
         return Decision(records: [.registerController(record)], reply: ControllerRegistrationResponse())
     }
 

@@ -29,9 +29,7 @@ extension Controller {
                 let isChange = try check(update, upgrade, supported, kraftVersion: kraftVersion)
                 guard isChange else { continue }
                 if update.feature == BrokerFeatures.eligibleLeaders { try checkEligibleLeaders(update, in: request) }
-                var record = FeatureLevelRecord()
-                record.name = update.feature
-                record.featureLevel = update.maxVersionLevel
+                let record = FeatureLevelRecord(name: update.feature, featureLevel: update.maxVersionLevel)
                 records.append(.featureLevel(record))
                 if update.feature == BrokerFeatures.eligibleLeaders, update.maxVersionLevel > 0 {
                     records += sharedMinInSyncReplicas

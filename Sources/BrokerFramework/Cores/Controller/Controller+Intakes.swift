@@ -18,9 +18,7 @@ extension Controller {
             guard case .removeTopic(let removed) = record,
                 let intake = image.topics[TopicName.intake(of: removed.topicID)]
             else { return nil }
-            var record = RemoveTopicRecord()
-            record.topicID = intake.id
-            return .removeTopic(record)
+            return .removeTopic(RemoveTopicRecord(topicID: intake.id))
         }
         records += alignments(after: decided)
         let topics = topics(concernedBy: decided)

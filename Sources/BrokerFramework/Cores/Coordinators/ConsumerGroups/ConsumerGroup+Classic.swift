@@ -62,16 +62,14 @@ extension ConsumerGroup {
         for member in members {
             records.append(.consumerGroupMemberMetadata(.init(groupID: id, memberID: member.id), member.metadata))
         }
-        var metadata = ConsumerGroupMetadataValue()
-        metadata.epoch = classic.generation
+        let metadata = ConsumerGroupMetadataValue(epoch: classic.generation)
         records.append(.consumerGroupMetadata(.init(groupID: id), metadata))
         for member in members {
-            var target = ConsumerGroupTargetAssignmentMemberValue()
-            target.topicPartitions = member.partitions.byTopic.map { .init(topicID: $0, partitions: $1) }
+            let target = ConsumerGroupTargetAssignmentMemberValue(
+                topicPartitions: member.partitions.byTopic.map { .init(topicID: $0, partitions: $1) })
             records.append(.consumerGroupTargetAssignmentMember(.init(groupID: id, memberID: member.id), target))
         }
-        var targets = ConsumerGroupTargetAssignmentMetadataValue()
-        targets.assignmentEpoch = classic.generation
+        let targets = ConsumerGroupTargetAssignmentMetadataValue(assignmentEpoch: classic.generation)
         records.append(.consumerGroupTargetAssignmentMetadata(.init(groupID: id), targets))
         for member in members {
             records.append(
@@ -91,12 +89,10 @@ extension ConsumerGroup {
         let common = members.first?.classic?.supportedProtocols.first { candidate in
             members.allSatisfy { $0.knows(candidate.name) }
         }
-        var value = GroupMetadataValue()
-        value.protocolType = ConsumerProtocol.protocolType
-        // That of the members which have come as far as the group: they are led on without losing what they have.
-        value.generation = assignmentEpoch
-        value.protocol = common?.name
-        value.leader = nil
+        // The generation of the members which have come as far as the group: they are led on without losing what they have.
+        var value = GroupMetadataValue(
+            protocolType: ConsumerProtocol.protocolType, generation: assignmentEpoch, protocol: common?.name,
+            leader: nil)
         value.members = members.map { member in
             GroupMetadataValue.MemberMetadata(
                 memberID: member.id, groupInstanceID: member.instanceID, clientID: member.clientID,
@@ -175,9 +171,7 @@ extension ConsumerGroup {
         }
         let support = member.classic?.supportedProtocols.first
         let version = support?.metadata.getInteger(at: support?.metadata.readerIndex ?? 0, as: Int16.self) ?? 0
-        var response = SyncGroupResponse()
-        response.protocolType = ConsumerProtocol.protocolType
-        response.protocolName = support?.name
+        var response = SyncGroupResponse(protocolType: ConsumerProtocol.protocolType, protocolName: support?.name)
         let known = ConsumerProtocolAssignment.validVersions
         response.assignment =
             (try? ConsumerProtocol.encode(assignment, version: min(max(version, known.lowerBound), known.upperBound)))

@@ -169,10 +169,8 @@ extension ConsumerGroup {
         }
 
         mutating func raiseEpoch(topicsHash: Int64) {
-            var value = ConsumerGroupMetadataValue()
             // Only who means harm gets a group so far; it stays as it is then.
-            value.epoch = min(group.epoch, .max - 1) + 1
-            value.metadataHash = topicsHash
+            let value = ConsumerGroupMetadataValue(epoch: min(group.epoch, .max - 1) + 1, metadataHash: topicsHash)
             note(.consumerGroupMetadata(.init(groupID: group.id), value))
         }
 
@@ -230,8 +228,8 @@ extension ConsumerGroup {
         }
 
         private mutating func set(_ target: Set<AssignablePartition>, for member: String) {
-            var value = ConsumerGroupTargetAssignmentMemberValue()
-            value.topicPartitions = target.byTopic.map { .init(topicID: $0, partitions: $1) }
+            let value = ConsumerGroupTargetAssignmentMemberValue(
+                topicPartitions: target.byTopic.map { .init(topicID: $0, partitions: $1) })
             note(.consumerGroupTargetAssignmentMember(.init(groupID: group.id, memberID: member), value))
         }
 
@@ -259,8 +257,7 @@ extension ConsumerGroup {
             for member in members where targets[member.id] ?? [] != group.targets[member.id] ?? [] {
                 set(targets[member.id] ?? [], for: member.id)
             }
-            var value = ConsumerGroupTargetAssignmentMetadataValue()
-            value.assignmentEpoch = group.epoch
+            let value = ConsumerGroupTargetAssignmentMetadataValue(assignmentEpoch: group.epoch)
             note(.consumerGroupTargetAssignmentMetadata(.init(groupID: group.id), value))
         }
     }

@@ -112,17 +112,10 @@ extension ConsumerMember {
     }
 
     var metadata: ConsumerGroupMemberMetadataValue {
-        var value = ConsumerGroupMemberMetadataValue()
-        value.instanceID = instanceID
-        value.rackID = rack
-        value.clientID = clientID
-        value.clientHost = clientHost
-        value.subscribedTopicNames = topics
-        value.subscribedTopicRegex = pattern
-        value.rebalanceTimeoutMs = rebalanceTimeout
-        value.serverAssignor = assignor
-        value.classicMemberMetadata = classic
-        return value
+        ConsumerGroupMemberMetadataValue(
+            instanceID: instanceID, rackID: rack, clientID: clientID, clientHost: clientHost,
+            subscribedTopicNames: topics, subscribedTopicRegex: pattern, rebalanceTimeoutMs: rebalanceTimeout,
+            serverAssignor: assignor, classicMemberMetadata: classic)
     }
 
     mutating func take(_ value: ConsumerGroupCurrentMemberAssignmentValue) {
@@ -141,17 +134,14 @@ extension ConsumerMember {
     private static let noEpochs = [UnknownTaggedField(tag: 0, bytes: ByteBuffer(integer: UInt8(0)))]
 
     var assignment: ConsumerGroupCurrentMemberAssignmentValue {
-        var value = ConsumerGroupCurrentMemberAssignmentValue()
-        value.memberEpoch = epoch
-        value.previousMemberEpoch = previousEpoch
-        value.state = state.rawValue
-        value.assignedPartitions = partitions.byTopic.map {
-            .init(topicID: $0, partitions: $1, unknownTaggedFields: Self.noEpochs)
-        }
-        value.partitionsPendingRevocation = revoked.byTopic.map {
-            .init(topicID: $0, partitions: $1, unknownTaggedFields: Self.noEpochs)
-        }
-        return value
+        ConsumerGroupCurrentMemberAssignmentValue(
+            memberEpoch: epoch, previousMemberEpoch: previousEpoch, state: state.rawValue,
+            assignedPartitions: partitions.byTopic.map {
+                .init(topicID: $0, partitions: $1, unknownTaggedFields: Self.noEpochs)
+            },
+            partitionsPendingRevocation: revoked.byTopic.map {
+                .init(topicID: $0, partitions: $1, unknownTaggedFields: Self.noEpochs)
+            })
     }
 }
 

@@ -19,11 +19,9 @@ extension GroupShard {
                 heartbeat, assignors: assignors, maximumSize: context.settings.maximumConsumerGroupSize)
             try reserve(decision.byteCount, for: id)
             consumerGroups[id]?.checkedVersion = heartbeat.topics.version
-            var response = JoinGroupResponse()
-            response.generationID = decision.response.memberEpoch
-            response.memberID = decision.response.memberID ?? heartbeat.memberID
-            response.protocolType = request.protocolType
-            response.protocolName = request.protocols.first?.name
+            let response = JoinGroupResponse(
+                generationID: decision.response.memberEpoch, protocolType: request.protocolType,
+                protocolName: request.protocols.first?.name, memberID: decision.response.memberID ?? heartbeat.memberID)
             context.set(.consumer(response.memberID), of: id, in: heartbeat.sessionTimeout)
             let records = turnedBack(group, by: decision.records)
             guard !records.isEmpty else { return context.reply(join.call, .join(response)) }

@@ -219,9 +219,6 @@ extension GroupShard {
 
 extension ConsumerGroupHeartbeatResponse {
     package static func failure(_ error: KafkaError) -> ConsumerGroupHeartbeatResponse {
-        var response = ConsumerGroupHeartbeatResponse()
-        response.errorCode = error.code
-        response.errorMessage = error.message
-        return response
+        ConsumerGroupHeartbeatResponse(errorCode: error.code, errorMessage: error.message)
     }
 }

@@ -163,12 +163,9 @@ extension ClassicGroup {
 
     /// What a member is told of the generation.
     func generationReply(to memberID: String, withMembers: Bool) -> JoinGroupResponse {
-        var response = JoinGroupResponse()
-        response.generationID = generation
-        response.protocolType = protocolType
-        response.protocolName = protocolName
-        response.leader = leader ?? ""
-        response.memberID = memberID
+        var response = JoinGroupResponse(
+            generationID: generation, protocolType: protocolType, protocolName: protocolName, leader: leader ?? "",
+            memberID: memberID)
         guard withMembers else { return response }
         response.members = members.values.map {
             .init(memberID: $0.id, groupInstanceID: $0.instanceID, metadata: $0.metadata(for: protocolName))

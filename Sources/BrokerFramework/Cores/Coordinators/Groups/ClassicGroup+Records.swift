@@ -6,19 +6,16 @@ internal import OrderedCollections
 extension ClassicGroup {
     /// The group as it is written down.
     func record() -> GroupCoordinatorRecord {
-        var value = GroupMetadataValue()
-        value.protocolType = protocolType ?? ""
-        value.generation = generation
-        value.protocol = protocolName
-        value.leader = leader
-        value.currentStateTimestamp = stateTimestamp.milliseconds
-        value.members = members.values.map { member in
-            GroupMetadataValue.MemberMetadata(
-                memberID: member.id, groupInstanceID: member.instanceID, clientID: member.client.id,
-                clientHost: member.client.host, rebalanceTimeout: member.rebalanceTimeout,
-                sessionTimeout: member.sessionTimeout, subscription: member.metadata(for: protocolName),
-                assignment: member.assignment)
-        }
+        let value = GroupMetadataValue(
+            protocolType: protocolType ?? "", generation: generation, protocol: protocolName, leader: leader,
+            currentStateTimestamp: stateTimestamp.milliseconds,
+            members: members.values.map { member in
+                GroupMetadataValue.MemberMetadata(
+                    memberID: member.id, groupInstanceID: member.instanceID, clientID: member.client.id,
+                    clientHost: member.client.host, rebalanceTimeout: member.rebalanceTimeout,
+                    sessionTimeout: member.sessionTimeout, subscription: member.metadata(for: protocolName),
+                    assignment: member.assignment)
+            })
         return .groupMetadata(GroupMetadataKey(group: id), value)
     }
 

@@ -69,10 +69,8 @@ extension ClassicGroup {
         update(memberID) { $0.sync = nil }
         guard let member = members[memberID] else { return }
         keepAlive(member, &context)
-        var response = SyncGroupResponse()
-        response.protocolType = protocolType
-        response.protocolName = protocolName
-        response.assignment = member.assignment
+        let response = SyncGroupResponse(
+            protocolType: protocolType, protocolName: protocolName, assignment: member.assignment)
         context.reply(call, .sync(response))
     }
 

@@ -21,23 +21,13 @@ extension JoinGroupResponse {
     package static func failure(
         _ code: ErrorCode, memberID: String = "", version: Int16
     ) -> JoinGroupResponse {
-        var response = JoinGroupResponse()
-        response.errorCode = code
-        response.generationID = -1
-        response.memberID = memberID
-        response.protocolType = nil
-        // Only from version 7 on may it be null.
-        response.protocolName = version >= 7 ? nil : ""
-        return response
+        // Only from version 7 on may the name be null.
+        JoinGroupResponse(errorCode: code, protocolName: version >= 7 ? nil : "", memberID: memberID)
     }
 }
 
 extension SyncGroupResponse {
     package static func failure(_ code: ErrorCode) -> SyncGroupResponse {
-        var response = SyncGroupResponse()
-        response.errorCode = code
-        response.protocolType = nil
-        response.protocolName = nil
-        return response
+        SyncGroupResponse(errorCode: code)
     }
 }

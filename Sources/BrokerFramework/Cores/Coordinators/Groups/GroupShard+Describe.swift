@@ -30,10 +30,8 @@ extension GroupShard {
     /// What DescribeGroups answers, the operations apart; nil if there is no such group.
     package func describe(_ id: String) -> DescribeGroupsResponse.DescribedGroup? {
         guard let group = groups[id] else { return nil }
-        var described = DescribeGroupsResponse.DescribedGroup()
-        described.groupID = id
-        described.groupState = group.state.rawValue
-        described.protocolType = group.protocolType ?? ""
+        var described = DescribeGroupsResponse.DescribedGroup(
+            groupID: id, groupState: group.state.rawValue, protocolType: group.protocolType ?? "")
         let isStable = group.state == .stable
         described.protocolData = isStable ? group.protocolName ?? "" : ""
         described.members = group.members.values.map { member in

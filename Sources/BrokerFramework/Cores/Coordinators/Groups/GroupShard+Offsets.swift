@@ -84,11 +84,9 @@ extension GroupShard {
         _ partition: OffsetCommitRequest.OffsetCommitRequestPartition, of topic: CommitTopic,
         _ request: OffsetCommitRequest
     ) -> GroupCoordinatorRecord {
-        var value = OffsetCommitValue()
-        value.offset = partition.committedOffset
-        value.leaderEpoch = partition.committedLeaderEpoch
-        value.metadata = partition.committedMetadata ?? ""
-        value.commitTimestamp = context.now.wall.milliseconds
+        var value = OffsetCommitValue(
+            offset: partition.committedOffset, leaderEpoch: partition.committedLeaderEpoch,
+            metadata: partition.committedMetadata ?? "", commitTimestamp: context.now.wall.milliseconds)
         if request.retentionTimeMs >= 0 {
             // The version that has a time to expire at has no place for the topic's id.
             value.expireTimestamp = (context.now.wall + request.retentionTimeMs).milliseconds

@@ -174,16 +174,11 @@ extension Transaction {
     }
 
     func record(for id: String) -> TransactionCoordinatorRecord {
-        var value = TransactionLogValue()
-        value.producerID = producerID
-        value.producerEpoch = epoch
-        value.previousProducerID = previousProducerID
-        value.nextProducerID = nextProducerID
-        value.transactionTimeoutMs = timeout
-        value.transactionStatus = state.rawValue
-        value.transactionLastUpdateTimestampMs = updated.milliseconds
-        value.transactionStartTimestampMs = started.milliseconds
-        value.clientTransactionVersion = version
+        var value = TransactionLogValue(
+            producerID: producerID, previousProducerID: previousProducerID, nextProducerID: nextProducerID,
+            producerEpoch: epoch, transactionTimeoutMs: timeout, transactionStatus: state.rawValue,
+            transactionLastUpdateTimestampMs: updated.milliseconds, transactionStartTimestampMs: started.milliseconds,
+            clientTransactionVersion: version)
         if previousEpoch >= 0 {
             value.unknownTaggedFields = [.init(tag: Self.previousEpochTag, bytes: ByteBuffer(integer: previousEpoch))]
         }

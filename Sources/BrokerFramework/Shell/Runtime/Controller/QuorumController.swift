@@ -406,8 +406,6 @@ final class QuorumController {
                 caughtUp: status.description.observers.filter { observer in
                     observer.lastCaughtUpAt.map { now - $0 < Self.longestAbsence } ?? false
                 }.map { ($0.key.id, $0.key.directoryID) }))
-        var record = VotersRecord()
-        record.voters = next
         guard next != quorum.voters.record.voters else { return }
         let away = status.description.voters.filter { voter in
             guard next.contains(where: { $0.voterID == voter.key.id }) else { return false }
@@ -420,7 +418,7 @@ final class QuorumController {
                 "The voters that are left would have no majority: \(away.map(\.key.id)) are away. Start or remove those first."
             )
         }
-        active?.appended(to: try quorum.change(to: VoterSet(record)))
+        active?.appended(to: try quorum.change(to: VoterSet(VotersRecord(voters: next))))
     }
 
     /// How long ago a new voter may have had the whole log, in milliseconds.

@@ -124,9 +124,7 @@ struct MetadataHandler: APIHandler {
 
     private func response(_ request: MetadataRequest, _ call: Call<MetadataRequest>) -> MetadataResponse {
         let image = metadata.image
-        var response = MetadataResponse()
-        response.clusterID = cluster.clusterID
-        response.controllerID = image.liveBrokers.first?.id ?? -1
+        var response = MetadataResponse(clusterID: cluster.clusterID, controllerID: image.liveBrokers.first?.id ?? -1)
         // Who answers is there, also while the cluster has yet to notice that it is back.
         let mentioned = image.brokers.values.filter {
             !$0.isFenced || $0.id == cluster.nodeID
@@ -167,13 +165,11 @@ struct MetadataHandler: APIHandler {
         _ wanted: MetadataRequest.MetadataRequestTopic, _ image: MetadataImage, _ call: Call<MetadataRequest>,
         asksOperations: Bool
     ) -> MetadataResponse.MetadataResponseTopic {
-        var refusal = MetadataResponse.MetadataResponseTopic()
-        refusal.name = wanted.name
-        refusal.topicID = wanted.topicID
-        refusal.topicAuthorizedOperations =
-            asksOperations && wanted.name != nil
-            ? AuthorizedOperations.bits(AuthorizedOperations.actions(onTopic: wanted.name ?? ""), call.rights)
-            : AuthorizedOperations.notAsked
+        var refusal = MetadataResponse.MetadataResponseTopic(
+            name: wanted.name, topicID: wanted.topicID,
+            topicAuthorizedOperations: asksOperations && wanted.name != nil
+                ? AuthorizedOperations.bits(AuthorizedOperations.actions(onTopic: wanted.name ?? ""), call.rights)
+                : AuthorizedOperations.notAsked)
         guard let name = wanted.name else {
             guard call.version >= 12 else {
                 // Ids are in these requests, but not to ask by; and an answer must have a name.
@@ -201,10 +197,8 @@ struct MetadataHandler: APIHandler {
     private func describe(
         _ topic: TopicImage, _ image: MetadataImage, _ call: Call<MetadataRequest>, asksOperations: Bool
     ) -> MetadataResponse.MetadataResponseTopic {
-        var answer = MetadataResponse.MetadataResponseTopic()
-        answer.name = topic.name
-        answer.topicID = topic.id
-        answer.isInternal = TopicName.isInternal(topic.name)
+        var answer = MetadataResponse.MetadataResponseTopic(
+            name: topic.name, topicID: topic.id, isInternal: TopicName.isInternal(topic.name))
         answer.partitions = topic.partitions.enumerated().map { number, partition in
             // Nobody is sent to a broker that has just ended.
             let isGone =

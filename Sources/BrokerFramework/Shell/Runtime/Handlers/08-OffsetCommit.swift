@@ -50,12 +50,11 @@ extension OffsetCommitRequest.OffsetCommitRequestTopic {
 
 extension OffsetCommitResponse {
     fileprivate static func failure(_ code: ErrorCode, _ request: OffsetCommitRequest) -> OffsetCommitResponse {
-        var response = OffsetCommitResponse()
-        response.topics = request.topics.map { topic in
-            .init(
-                name: topic.name, topicID: topic.topicID,
-                partitions: topic.partitions.map { .init(partitionIndex: $0.partitionIndex, errorCode: code) })
-        }
-        return response
+        OffsetCommitResponse(
+            topics: request.topics.map { topic in
+                .init(
+                    name: topic.name, topicID: topic.topicID,
+                    partitions: topic.partitions.map { .init(partitionIndex: $0.partitionIndex, errorCode: code) })
+            })
     }
 }

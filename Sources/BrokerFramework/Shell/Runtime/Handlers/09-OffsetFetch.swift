@@ -78,8 +78,7 @@ struct OffsetFetchHandler: APIHandler {
     private func answer(
         _ wanted: OffsetFetchRequest.OffsetFetchRequestGroup, _ call: Call<OffsetFetchRequest>, isStable: Bool
     ) -> Group {
-        var answer = Group()
-        answer.groupID = wanted.groupID
+        var answer = Group(groupID: wanted.groupID)
         do throws(KafkaError) {
             try call.rights.check(.group(.describe, wanted.groupID))
             let (stored, undecided, refusal) = try groups.ask(wanted.groupID) { shard, _ in

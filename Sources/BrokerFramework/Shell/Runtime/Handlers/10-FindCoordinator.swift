@@ -84,17 +84,13 @@ struct FindCoordinatorHandler: APIHandler {
     }
 
     private func respond(_ found: [Found], _ call: Call<FindCoordinatorRequest>) {
-        var response = FindCoordinatorResponse()
         guard call.version < 4, let only = found.first else {
-            response.coordinators = found
-            return call.respond(response)
+            return call.respond(FindCoordinatorResponse(coordinators: found))
         }
-        response.errorCode = only.errorCode
-        response.errorMessage = only.errorMessage
-        response.nodeID = only.nodeID
-        response.host = only.host
-        response.port = only.port
-        call.respond(response)
+        call.respond(
+            FindCoordinatorResponse(
+                errorCode: only.errorCode, errorMessage: only.errorMessage, nodeID: only.nodeID, host: only.host,
+                port: only.port))
     }
 
     private static let group: Int8 = 0

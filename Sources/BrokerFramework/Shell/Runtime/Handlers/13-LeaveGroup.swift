@@ -23,17 +23,11 @@ struct LeaveGroupHandler: APIHandler {
         groups.submit(request.groupID, for: call) { shard, token, now in
             shard.remove(members, from: request.groupID, token, at: now)
         } answer: { reply in
-            if case .left(let answers) = reply { call.respond(Self.response(answers, version: call.version)) }
+            guard case .left(let answers) = reply else { return }
+            if call.version >= 3 { return call.respond(LeaveGroupResponse(members: answers)) }
+            call.respond(LeaveGroupResponse(errorCode: answers.first?.errorCode ?? .none))
         } refusal: {
             refuse($0.code)
         }
-    }
-
-    private static func response(
-        _ answers: [LeaveGroupResponse.MemberResponse], version: Int16
-    ) -> LeaveGroupResponse {
-        var response = LeaveGroupResponse()
-        if version >= 3 { response.members = answers } else { response.errorCode = answers.first?.errorCode ?? .none }
-        return response
     }
 }

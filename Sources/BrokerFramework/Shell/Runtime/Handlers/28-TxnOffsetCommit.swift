@@ -69,12 +69,9 @@ struct TxnOffsetCommitHandler: APIHandler {
 extension TxnOffsetCommitRequest {
     /// The same outside of a transaction.
     fileprivate var offsets: OffsetCommitRequest {
-        var commit = OffsetCommitRequest()
-        commit.groupID = groupID
-        commit.generationIDOrMemberEpoch = generationID
-        commit.memberID = memberID
-        commit.groupInstanceID = groupInstanceID
-        commit.retentionTimeMs = -1
+        var commit = OffsetCommitRequest(
+            groupID: groupID, generationIDOrMemberEpoch: generationID, memberID: memberID,
+            groupInstanceID: groupInstanceID, retentionTimeMs: -1)
         commit.topics = topics.map { topic in
             .init(
                 name: topic.name,

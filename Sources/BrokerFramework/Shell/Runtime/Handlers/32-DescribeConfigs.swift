@@ -42,10 +42,7 @@ struct DescribeConfigsHandler: APIHandler {
         var room = Self.answerByteCount
         response.results = request.resources.once { ConfigResource(wire: $0.resourceType, $0.resourceName) }.map {
             wanted in
-            var result = Result()
-            result.resourceType = wanted.resourceType
-            result.resourceName = wanted.resourceName
-            result.errorMessage = nil
+            var result = Result(errorMessage: nil, resourceType: wanted.resourceType, resourceName: wanted.resourceName)
             let resource = ConfigResource(wire: wanted.resourceType, wanted.resourceName)
             do throws(KafkaError) {
                 if let refusal = resource.refusal(of: .describeConfigs, by: call.rights),
@@ -147,14 +144,11 @@ struct DescribeConfigsHandler: APIHandler {
         _ definition: ConfigDefinition, _ value: ConfigValue, of kind: ConfigResource.Kind,
         _ request: DescribeConfigsRequest
     ) -> Entry {
-        var entry = Entry()
         let isSensitive = definition.type == .password
-        entry.name = definition.name
-        entry.value = isSensitive ? nil : value.value
-        entry.readOnly = (kind == .broker || kind == .topic) && definition.isReadOnly
-        entry.configSource = value.source.rawValue
-        entry.isSensitive = isSensitive
-        entry.configType = definition.type.rawValue
+        var entry = Entry(
+            name: definition.name, value: isSensitive ? nil : value.value,
+            readOnly: (kind == .broker || kind == .topic) && definition.isReadOnly, configSource: value.source.rawValue,
+            isSensitive: isSensitive, configType: definition.type.rawValue)
         if request.includeSynonyms {
             entry.synonyms = value.levels.map { level in
                 .init(name: level.name, value: isSensitive ? nil : level.text, source: level.source.rawValue)

@@ -15,7 +15,6 @@ struct DescribeClusterHandler: APIHandler {
 
     func handle(_ request: DescribeClusterRequest, _ call: Call<DescribeClusterRequest>) {
         var response = DescribeClusterResponse()
-        response.clusterAuthorizedOperations = AuthorizedOperations.notAsked
         guard request.endpointType == Self.brokers else {
             let isControllers = request.endpointType == Self.controllers
             response.errorCode = isControllers ? .mismatchedEndpointType : .unsupportedEndpointType

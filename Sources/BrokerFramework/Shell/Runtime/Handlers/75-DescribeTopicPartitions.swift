@@ -29,13 +29,15 @@ struct DescribeTopicPartitionsHandler: APIHandler {
         var room = max(1, min(Int(request.responsePartitionLimit), partitionLimit))
         for name in names(in: request) {
             guard call.rights.allows(.topic(.describe, name)) else {
-                if !request.topics.isEmpty { response.topics.append(refusal(name, .topicAuthorizationFailed)) }
+                if !request.topics.isEmpty {
+                    response.topics.append(Topic(errorCode: .topicAuthorizationFailed, name: name))
+                }
                 continue
             }
             guard let topic = image.topics[name] else {
                 let code: ErrorCode =
                     TopicName.problem(with: name) == nil ? .unknownTopicOrPartition : .invalidTopicException
-                response.topics.append(refusal(name, code))
+                response.topics.append(Topic(errorCode: code, name: name))
                 continue
             }
             let first = request.cursor?.topicName == name ? max(0, Int(request.cursor?.partitionIndex ?? 0)) : 0
@@ -54,24 +56,14 @@ struct DescribeTopicPartitionsHandler: APIHandler {
         call.respond(response)
     }
 
-    private func refusal(_ name: String, _ code: ErrorCode) -> Topic {
-        var topic = Topic()
-        topic.name = name
-        topic.errorCode = code
-        topic.topicAuthorizedOperations = AuthorizedOperations.notAsked
-        return topic
-    }
-
     private func describe(
         _ topic: TopicImage, _ range: Range<Int>, _ image: MetadataImage,
         _ call: Call<DescribeTopicPartitionsRequest>
     ) -> Topic {
-        var answer = Topic()
-        answer.name = topic.name
-        answer.topicID = topic.id
-        answer.isInternal = TopicName.isInternal(topic.name)
-        answer.topicAuthorizedOperations = AuthorizedOperations.bits(
-            AuthorizedOperations.actions(onTopic: topic.name), call.rights)
+        var answer = Topic(
+            name: topic.name, topicID: topic.id, isInternal: TopicName.isInternal(topic.name),
+            topicAuthorizedOperations: AuthorizedOperations.bits(
+                AuthorizedOperations.actions(onTopic: topic.name), call.rights))
         answer.partitions = range.map { number in
             let partition = topic.partitions[number]
             let leader = image.isThere(partition.leader) ? partition.leader : -1

@@ -117,10 +117,9 @@ package final class MetadataLog {
     /// Appends the record that a leader begins its epoch with.
     package func append(_ change: LeaderChange, now: Timestamp) throws {
         // Kafka reads and writes version 0 of it, whatever the quorum's version.
-        var message = LeaderChangeMessage()
-        message.leaderID = change.leaderID
-        message.voters = change.voters.map { .init(voterID: $0.id) }
-        message.grantingVoters = change.grantingVoters.map { .init(voterID: $0.id) }
+        let message = LeaderChangeMessage(
+            leaderID: change.leaderID, voters: change.voters.map { .init(voterID: $0.id) },
+            grantingVoters: change.grantingVoters.map { .init(voterID: $0.id) })
         var builder = RecordBatchBuilder(attributes: .control)
         builder.append(timestamp: now, key: ControlRecordType.leaderChange.key, value: try message.encode(version: 0))
         _ = try append(builder, epoch: change.epoch, now: now)

@@ -81,8 +81,7 @@ package struct MetadataSnapshots: Sendable {
         metadataVersion: Int16, lastContainedTimestamp: Timestamp, now: Timestamp
     ) throws -> ByteBuffer {
         var writer = SnapshotWriter(epoch: epoch, now: now)
-        var header = SnapshotHeaderRecord()
-        header.lastContainedLogTimestamp = lastContainedTimestamp.milliseconds
+        let header = SnapshotHeaderRecord(lastContainedLogTimestamp: lastContainedTimestamp.milliseconds)
         writer.addControl([(.snapshotHeader, try header.encode(version: 0))] + control)
         for record in records {
             writer.add(try MetadataRecordVersion.encode(record, metadataVersion: metadataVersion))

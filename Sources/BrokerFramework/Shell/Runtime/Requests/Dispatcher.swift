@@ -131,12 +131,9 @@ package final class Dispatcher: FrameHandler {
             complain("a request of \(key.name) version \(version), which is not served", peer)
             return reply.close()
         }
-        var response = ApiVersionsResponse()
-        response.errorCode = .unsupportedVersion
-        response.apiKeys = [
-            ApiVersionsResponse.ApiVersion(
-                apiKey: key.rawValue, minVersion: range.lowerBound, maxVersion: range.upperBound)
-        ]
+        let response = ApiVersionsResponse(
+            errorCode: .unsupportedVersion,
+            apiKeys: [.init(apiKey: key.rawValue, minVersion: range.lowerBound, maxVersion: range.upperBound)])
         guard let encoded = try? FrameEncoder.response(response, version: 0, correlationID: correlationID) else {
             return reply.close()
         }

@@ -86,30 +86,17 @@ public struct BrokerImage: Hashable, Sendable {
     }
 
     package var record: RegisterBrokerRecord {
-        var record = RegisterBrokerRecord()
-        record.brokerID = id
-        record.incarnationID = incarnation
-        record.brokerEpoch = epoch
-        record.endPoints = endpoints.map { endpoint in
-            var entry = RegisterBrokerRecord.BrokerEndpoint()
-            entry.name = endpoint.name
-            entry.host = endpoint.host
-            entry.port = UInt16(clamping: endpoint.port)
-            entry.securityProtocol = endpoint.securityProtocol
-            return entry
-        }
-        record.features = features.map { feature in
-            var entry = RegisterBrokerRecord.BrokerFeature()
-            entry.name = feature.name
-            entry.minSupportedVersion = feature.minimum
-            entry.maxSupportedVersion = feature.maximum
-            return entry
-        }
-        record.rack = rack
-        record.fenced = isFenced
-        record.inControlledShutdown = isInControlledShutdown
-        record.logDirs = logDirectories
-        record.cordonedLogDirs = cordonedLogDirectories
-        return record
+        RegisterBrokerRecord(
+            brokerID: id, incarnationID: incarnation, brokerEpoch: epoch,
+            endPoints: endpoints.map { endpoint in
+                RegisterBrokerRecord.BrokerEndpoint(
+                    name: endpoint.name, host: endpoint.host, port: UInt16(clamping: endpoint.port),
+                    securityProtocol: endpoint.securityProtocol)
+            },
+            features: features.map { feature in
+                RegisterBrokerRecord.BrokerFeature(
+                    name: feature.name, minSupportedVersion: feature.minimum, maxSupportedVersion: feature.maximum)
+            }, rack: rack, fenced: isFenced, inControlledShutdown: isInControlledShutdown, logDirs: logDirectories,
+            cordonedLogDirs: cordonedLogDirectories)
     }
 }

@@ -182,10 +182,7 @@ public struct MetadataImage: Sendable {
             ($0 == "metadata.version" ? 0 : 1, $0) < ($1 == "metadata.version" ? 0 : 1, $1)
         }
         for name in names {
-            var record = FeatureLevelRecord()
-            record.name = name
-            record.featureLevel = features[name] ?? 0
-            all.append(.featureLevel(record))
+            all.append(.featureLevel(FeatureLevelRecord(name: name, featureLevel: features[name] ?? 0)))
         }
         for broker in brokers.values.sorted(by: { $0.id < $1.id }) { all.append(.registerBroker(broker.record)) }
         for topic in topics.all.sorted(by: { $0.id < $1.id }) { all += topic.records }
@@ -198,11 +195,7 @@ public struct MetadataImage: Sendable {
         for record in delegationTokens.records { all.append(.delegationToken(record)) }
         for record in quotas.records { all.append(.clientQuota(record)) }
         if nextProducerID > 0 {
-            var record = ProducerIdsRecord()
-            record.brokerID = -1
-            record.brokerEpoch = -1
-            record.nextProducerID = nextProducerID
-            all.append(.producerIDs(record))
+            all.append(.producerIDs(ProducerIdsRecord(brokerID: -1, brokerEpoch: -1, nextProducerID: nextProducerID)))
         }
         for record in acls.records { all.append(.accessControlEntry(record)) }
         for (_, record) in kept.sorted(by: { $0.key < $1.key }) { all.append(record) }
@@ -213,10 +206,7 @@ public struct MetadataImage: Sendable {
 extension TopicImage {
     /// The records that make the topic and its partitions.
     package var records: [MetadataRecord] {
-        var topic = TopicRecord()
-        topic.name = name
-        topic.topicID = id
-        var all: [MetadataRecord] = [.topic(topic)]
+        var all: [MetadataRecord] = [.topic(TopicRecord(name: name, topicID: id))]
         for (number, partition) in partitions.enumerated() {
             all.append(.partition(partition.record(topicID: id, partition: PartitionIndex(number))))
         }
@@ -227,12 +217,7 @@ extension TopicImage {
 extension ConfigRecord {
     /// Sets a config; nil takes it away.
     package static func setting(_ name: String, to value: String?, of resource: ConfigResource) -> ConfigRecord {
-        var record = ConfigRecord()
-        record.resourceType = resource.kind.rawValue
-        record.resourceName = resource.name
-        record.name = name
-        record.value = value
-        return record
+        ConfigRecord(resourceType: resource.kind.rawValue, resourceName: resource.name, name: name, value: value)
     }
 }
 

@@ -97,26 +97,16 @@ public struct PartitionImage: Hashable, Sendable {
     static let noLeaderChange: NodeID = -2
 
     package func record(topicID: TopicID, partition: PartitionIndex) -> PartitionRecord {
-        var record = PartitionRecord()
-        record.partitionID = partition
-        record.topicID = topicID
-        record.replicas = replicas
-        record.isr = isr
-        record.removingReplicas = removingReplicas
-        record.addingReplicas = addingReplicas
-        record.leader = leader
-        record.leaderRecoveryState = leaderRecoveryState
-        record.leaderEpoch = leaderEpoch
-        record.partitionEpoch = partitionEpoch
-        record.directories = directories
-        record.eligibleLeaderReplicas = eligibleLeaderReplicas.isEmpty ? nil : eligibleLeaderReplicas
-        record.lastKnownElr = lastKnownEligibleLeaderReplicas.isEmpty ? nil : lastKnownEligibleLeaderReplicas
+        var record = PartitionRecord(
+            partitionID: partition, topicID: topicID, replicas: replicas, isr: isr, removingReplicas: removingReplicas,
+            addingReplicas: addingReplicas, leader: leader, leaderRecoveryState: leaderRecoveryState,
+            leaderEpoch: leaderEpoch, partitionEpoch: partitionEpoch, directories: directories,
+            eligibleLeaderReplicas: eligibleLeaderReplicas.isEmpty ? nil : eligibleLeaderReplicas,
+            lastKnownElr: lastKnownEligibleLeaderReplicas.isEmpty ? nil : lastKnownEligibleLeaderReplicas)
         record.fallen =
             fallenReplicas.isEmpty
             ? nil
-            : fallenReplicas.map {
-                .init(brokerID: $0.id, leaderEpoch: $0.logEnd.epoch, endOffset: $0.logEnd.offset)
-            }
+            : fallenReplicas.map { .init(brokerID: $0.id, leaderEpoch: $0.logEnd.epoch, endOffset: $0.logEnd.offset) }
         return record
     }
 }
