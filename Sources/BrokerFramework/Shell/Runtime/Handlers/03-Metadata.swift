@@ -154,10 +154,9 @@ struct MetadataHandler: APIHandler {
                 return describe(topic, image, call, asksOperations: asksOperations)
             }
         }
-        response.clusterAuthorizedOperations =
-            request.includeClusterAuthorizedOperations
-            ? AuthorizedOperations.bits(AuthorizedOperations.actionsOnCluster, call.rights)
-            : AuthorizedOperations.notAsked
+        if request.includeClusterAuthorizedOperations {
+            response.clusterAuthorizedOperations = call.rights.bits(of: AuthorizedOperations.actionsOnCluster)
+        }
         return response
     }
 
@@ -165,11 +164,7 @@ struct MetadataHandler: APIHandler {
         _ wanted: MetadataRequest.MetadataRequestTopic, _ image: MetadataImage, _ call: Call<MetadataRequest>,
         asksOperations: Bool
     ) -> MetadataResponse.MetadataResponseTopic {
-        var refusal = MetadataResponse.MetadataResponseTopic(
-            name: wanted.name, topicID: wanted.topicID,
-            topicAuthorizedOperations: asksOperations && wanted.name != nil
-                ? AuthorizedOperations.bits(AuthorizedOperations.actions(onTopic: wanted.name ?? ""), call.rights)
-                : AuthorizedOperations.notAsked)
+        var refusal = MetadataResponse.MetadataResponseTopic(name: wanted.name, topicID: wanted.topicID)
         guard let name = wanted.name else {
             guard call.version >= 12 else {
                 // Ids are in these requests, but not to ask by; and an answer must have a name.
@@ -183,6 +178,9 @@ struct MetadataHandler: APIHandler {
             return describe(topic, image, call, asksOperations: asksOperations)
         }
         refusal.topicID = .zero
+        if asksOperations {
+            refusal.topicAuthorizedOperations = call.rights.bits(of: AuthorizedOperations.actions(onTopic: name))
+        }
         guard call.rights.allows(.topic(.describe, name)) else {
             refusal.errorCode = .topicAuthorizationFailed
             return refusal
@@ -209,10 +207,9 @@ struct MetadataHandler: APIHandler {
                 leaderID: leader, leaderEpoch: partition.leaderEpoch, replicaNodes: partition.replicas,
                 isrNodes: partition.isr, offlineReplicas: image.offlineReplicas(of: partition))
         }
-        answer.topicAuthorizedOperations =
-            asksOperations
-            ? AuthorizedOperations.bits(AuthorizedOperations.actions(onTopic: topic.name), call.rights)
-            : AuthorizedOperations.notAsked
+        if asksOperations {
+            answer.topicAuthorizedOperations = call.rights.bits(of: AuthorizedOperations.actions(onTopic: topic.name))
+        }
         return answer
     }
 }

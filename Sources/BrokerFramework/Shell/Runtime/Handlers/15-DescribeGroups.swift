@@ -25,16 +25,10 @@ struct DescribeGroupsHandler: APIHandler {
             do throws(KafkaError) {
                 try call.rights.check(.group(.describe, id))
                 described = try groups.ask(id) { shard, _ in shard.describe(id) } ?? missing(id, call.version)
-            } catch {
-                described = Described()
-                described.groupID = id
-                described.errorCode = error.code
-                described.errorMessage = nil
+            } catch { return Described(errorCode: error.code, groupID: id) }
+            if request.includeAuthorizedOperations, described.errorCode == .none {
+                described.authorizedOperations = call.rights.bits(of: AuthorizedOperations.actions(onGroup: id))
             }
-            described.authorizedOperations =
-                request.includeAuthorizedOperations && described.errorCode == .none
-                ? AuthorizedOperations.bits(AuthorizedOperations.actions(onGroup: id), call.rights)
-                : AuthorizedOperations.notAsked
             return described
         }
         call.respond(response)

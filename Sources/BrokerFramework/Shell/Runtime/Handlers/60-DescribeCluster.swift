@@ -37,8 +37,7 @@ struct DescribeClusterHandler: APIHandler {
                 isFenced: broker.isFenced)
         }
         if request.includeClusterAuthorizedOperations {
-            response.clusterAuthorizedOperations = AuthorizedOperations.bits(
-                AuthorizedOperations.actionsOnCluster, call.rights)
+            response.clusterAuthorizedOperations = call.rights.bits(of: AuthorizedOperations.actionsOnCluster)
         }
         call.respond(response)
     }

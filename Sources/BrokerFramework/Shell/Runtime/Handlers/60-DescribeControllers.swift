@@ -28,8 +28,7 @@ struct DescribeControllersHandler: APIHandler {
             return call.respond(response)
         }
         if request.includeClusterAuthorizedOperations {
-            response.clusterAuthorizedOperations = AuthorizedOperations.bits(
-                AuthorizedOperations.actionsOnCluster, call.rights)
+            response.clusterAuthorizedOperations = call.rights.bits(of: AuthorizedOperations.actionsOnCluster)
         }
         response.clusterID = clusterID
         controller.describeQuorum { [response] quorum in

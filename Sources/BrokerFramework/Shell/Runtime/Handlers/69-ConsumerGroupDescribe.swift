@@ -26,7 +26,7 @@ struct ConsumerGroupDescribeHandler: APIHandler {
     func handle(_ request: ConsumerGroupDescribeRequest, _ call: Call<ConsumerGroupDescribeRequest>) {
         var response = ConsumerGroupDescribeResponse()
         response.groups = request.groupIDs.once { $0 }.map { id in
-            var described = Described(groupID: id, authorizedOperations: AuthorizedOperations.notAsked)
+            var described = Described(groupID: id)
             do throws(KafkaError) {
                 try call.rights.check(.group(.describe, id))
                 guard let (group, assignor) = try groups.ask(id, { shard, _ in shard.consumerGroup(id) }) else {
@@ -41,8 +41,7 @@ struct ConsumerGroupDescribeHandler: APIHandler {
                 described.assignorName = assignor
                 describe(group, in: &described)
                 if request.includeAuthorizedOperations {
-                    described.authorizedOperations = AuthorizedOperations.bits(
-                        AuthorizedOperations.actions(onGroup: id), call.rights)
+                    described.authorizedOperations = call.rights.bits(of: AuthorizedOperations.actions(onGroup: id))
                 }
             } catch { (described.errorCode, described.errorMessage) = (error.code, error.message) }
             return described

@@ -62,8 +62,7 @@ struct DescribeTopicPartitionsHandler: APIHandler {
     ) -> Topic {
         var answer = Topic(
             name: topic.name, topicID: topic.id, isInternal: TopicName.isInternal(topic.name),
-            topicAuthorizedOperations: AuthorizedOperations.bits(
-                AuthorizedOperations.actions(onTopic: topic.name), call.rights))
+            topicAuthorizedOperations: call.rights.bits(of: AuthorizedOperations.actions(onTopic: topic.name)))
         answer.partitions = range.map { number in
             let partition = topic.partitions[number]
             let leader = image.isThere(partition.leader) ? partition.leader : -1
