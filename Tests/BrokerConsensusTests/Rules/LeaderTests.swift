@@ -96,7 +96,7 @@ import Testing
         #expect(bench.fetch(at: 4, after: 1).reply?.content == .snapshot(id))
         #expect(bench.fetch(at: 4, after: 2).reply?.content == .records(from: 4, upTo: 7, maxBytes: 1000))
 
-        let request = { (id: OffsetAndEpoch, position: Int64) -> FetchSnapshotReply? in
+        let request = { (id: OffsetAndEpoch, position: Int64) -> FetchSnapshotResponse? in
             let request = FetchSnapshotRequest(
                 clusterID: "cluster", replica: Bench.key(2), currentLeaderEpoch: 3, snapshotID: id, position: position,
                 maxBytes: 60)

@@ -13,7 +13,7 @@ package enum RaftReply: Hashable, Sendable {
     case beginQuorumEpoch(BeginQuorumEpochResponse)
     case endQuorumEpoch(EndQuorumEpochResponse)
     case fetch(FetchReply)
-    case fetchSnapshot(FetchSnapshotReply)
+    case fetchSnapshot(FetchSnapshotResponse)
 }
 
 /// An answer that came in.

@@ -21,33 +21,13 @@ package struct FetchSnapshotRequest: Hashable, Sendable {
     }
 }
 
-/// The answer on its way out: the driver adds the bytes `position ..< position + byteCount` of the snapshot's file.
-/// All three are 0 with an error.
-package struct FetchSnapshotReply: Hashable, Sendable {
-    package let header: ResponseHeader
-    package let snapshotID: OffsetAndEpoch
-    package let sizeInBytes: Int64
-    package let position: Int64
-    package let byteCount: Int64
-
-    package init(
-        header: ResponseHeader, snapshotID: OffsetAndEpoch, sizeInBytes: Int64, position: Int64, byteCount: Int64
-    ) {
-        self.header = header
-        self.snapshotID = snapshotID
-        self.sizeInBytes = sizeInBytes
-        self.position = position
-        self.byteCount = byteCount
-    }
-}
-
-/// The answer as it came in. The driver keeps the bytes until the step returns.
+/// The bytes `position ..< position + byteCount` of the snapshot's file; all numbers are 0 with an error. The driver adds the bytes to
+/// an answer on its way out, and keeps those of one that came in until the step returns.
 package struct FetchSnapshotResponse: Hashable, Sendable {
     package let header: ResponseHeader
     package let snapshotID: OffsetAndEpoch
     package let sizeInBytes: Int64
     package let position: Int64
-    /// How many bytes came (`UnalignedRecords`).
     package let byteCount: Int64
 
     package init(

@@ -113,7 +113,7 @@ extension RaftReplica {
             }
         }
         let isFine = error == .none
-        let reply = FetchSnapshotReply(
+        let reply = FetchSnapshotResponse(
             header: header(error), snapshotID: request.snapshotID, sizeInBytes: isFine ? size : 0,
             position: isFine ? request.position : 0,
             byteCount: isFine ? min(size - request.position, Int64(max(1, request.maxBytes))) : 0)

@@ -55,7 +55,7 @@ extension BrokerWire.FetchSnapshotRequest: QuorumRequest {
         guard let bytes = partition.unalignedRecords.buffer else { return nil }
         return QuorumReply(
             .fetchSnapshot(
-                FetchSnapshotReply(
+                BrokerConsensus.FetchSnapshotResponse(
                     header: header,
                     snapshotID: OffsetAndEpoch(
                         offset: partition.snapshotID.endOffset, epoch: partition.snapshotID.epoch),
