@@ -1,6 +1,6 @@
 import BrokerMetadata
 import BrokerModel
-package import BrokerPrimitives
+import BrokerPrimitives
 package import BrokerWire
 
 extension Controller {
@@ -92,9 +92,5 @@ extension AlterPartitionRequest.PartitionData {
 extension AlterPartitionRequest: ControllerCommand {
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
         input.controller.alterPartition(self)
-    }
-
-    package func response(to error: KafkaError, version: Int16) -> AlterPartitionResponse {
-        AlterPartitionResponse(errorCode: error.code)
     }
 }

@@ -1,7 +1,7 @@
 package import BrokerMetadata
 package import BrokerModel
 import BrokerPluginAPI
-package import BrokerPrimitives
+import BrokerPrimitives
 package import BrokerWire
 
 /// How brokers come and go.
@@ -195,10 +195,6 @@ extension BrokerRegistrationRequest: ControllerCommand {
         return Decision(
             records: registration.records, reply: BrokerRegistrationResponse(brokerEpoch: registration.reply))
     }
-
-    package func response(to error: KafkaError, version: Int16) -> BrokerRegistrationResponse {
-        BrokerRegistrationResponse(errorCode: error.code)
-    }
 }
 
 extension BrokerImage {
@@ -222,9 +218,5 @@ extension BrokerHeartbeatRequest: ControllerCommand {
 
     package func sender(in image: MetadataImage) -> NodeID? {
         image.brokers[brokerID]?.epoch == brokerEpoch && !wantShutDown ? brokerID : nil
-    }
-
-    package func response(to error: KafkaError, version: Int16) -> BrokerHeartbeatResponse {
-        BrokerHeartbeatResponse(errorCode: error.code)
     }
 }

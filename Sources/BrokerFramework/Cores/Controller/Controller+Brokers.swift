@@ -70,10 +70,6 @@ extension AllocateProducerIdsRequest: ControllerCommand {
         }
         return input.controller.allocateProducerIDs(self)
     }
-
-    package func response(to error: KafkaError, version: Int16) -> AllocateProducerIdsResponse {
-        AllocateProducerIdsResponse(errorCode: error.code)
-    }
 }
 
 extension UnregisterBrokerRequest: ControllerRequest {

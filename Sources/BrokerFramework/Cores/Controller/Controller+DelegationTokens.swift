@@ -171,10 +171,6 @@ extension CreateDelegationTokenRequest: ControllerRequest {
             return Decision(reply: response(to: error, version: input.context.version))
         }
     }
-
-    package func response(to error: KafkaError, version: Int16) -> CreateDelegationTokenResponse {
-        CreateDelegationTokenResponse(errorCode: error.code)
-    }
 }
 
 extension RenewDelegationTokenRequest: ControllerRequest {
@@ -189,10 +185,6 @@ extension RenewDelegationTokenRequest: ControllerRequest {
             return Decision(reply: response(to: error, version: input.context.version))
         }
     }
-
-    package func response(to error: KafkaError, version: Int16) -> RenewDelegationTokenResponse {
-        RenewDelegationTokenResponse(errorCode: error.code)
-    }
 }
 
 extension ExpireDelegationTokenRequest: ControllerRequest {
@@ -206,9 +198,5 @@ extension ExpireDelegationTokenRequest: ControllerRequest {
         do throws(KafkaError) { return try input.controller.expireToken(self, for: input.context) } catch {
             return Decision(reply: response(to: error, version: input.context.version))
         }
-    }
-
-    package func response(to error: KafkaError, version: Int16) -> ExpireDelegationTokenResponse {
-        ExpireDelegationTokenResponse(errorCode: error.code)
     }
 }

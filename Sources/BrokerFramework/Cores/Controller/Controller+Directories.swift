@@ -67,10 +67,6 @@ extension AssignReplicasToDirsRequest: ControllerCommand {
         }
         return Decision(records: records, reply: AssignReplicasToDirsResponse(directories: answers))
     }
-
-    package func response(to error: KafkaError, version: Int16) -> AssignReplicasToDirsResponse {
-        AssignReplicasToDirsResponse(errorCode: error.code)
-    }
 }
 
 extension ControllerRegistrationRequest: ControllerCommand {

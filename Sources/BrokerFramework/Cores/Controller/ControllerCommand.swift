@@ -20,6 +20,10 @@ extension ControllerCommand {
     package func sender(in image: MetadataImage) -> NodeID? { nil }
 }
 
+extension ControllerCommand where Response: TopLevelErrorResponse {
+    package func response(to error: KafkaError, version: Int16) -> Response { Response(topLevelError: error.code) }
+}
+
 /// A client's request that only the active controller can decide.
 package protocol ControllerRequest: ControllerCommand {
     /// From this version on clients know the error for what is over their quota of changes; nil where none counts.

@@ -117,8 +117,4 @@ extension UpdateRaftVoterRequest: VoterChange {
             maxSupportedVersion: kraftVersionFeature.maxSupportedVersion)
         return next
     }
-
-    package func response(to error: KafkaError, version: Int16) -> UpdateRaftVoterResponse {
-        UpdateRaftVoterResponse(errorCode: error.code)
-    }
 }
