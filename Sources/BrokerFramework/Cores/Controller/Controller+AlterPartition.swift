@@ -48,37 +48,36 @@ extension Controller {
     private func partition(
         of topic: TopicID, _ wanted: AlterPartitionRequest.PartitionData, sender: NodeID
     ) throws(KafkaError) -> (topic: TopicImage, partition: PartitionImage) {
-        func refuse(_ code: ErrorCode, _ reason: String) -> KafkaError { KafkaError(code, reason) }
-        guard let known = image.topics[topic] else { throw refuse(.unknownTopicId, "There is no such topic.") }
+        guard let known = image.topics[topic] else { throw KafkaError(.unknownTopicId, "There is no such topic.") }
         guard let partition = image.topics.partition(wanted.partitionIndex, of: topic) else {
-            throw refuse(
+            throw KafkaError(
                 .unknownTopicOrPartition, "The topic '\(known.name)' has no partition \(wanted.partitionIndex).")
         }
         guard wanted.leaderEpoch <= partition.leaderEpoch, wanted.partitionEpoch <= partition.partitionEpoch else {
-            throw refuse(.notController, "The leader knows more than this controller.")
+            throw KafkaError(.notController, "The leader knows more than this controller.")
         }
         guard wanted.leaderEpoch == partition.leaderEpoch else {
-            throw refuse(.fencedLeaderEpoch, "Another leader was elected.")
+            throw KafkaError(.fencedLeaderEpoch, "Another leader was elected.")
         }
-        guard sender == partition.leader else { throw refuse(.invalidRequest, "Only the leader may change this.") }
+        guard sender == partition.leader else { throw KafkaError(.invalidRequest, "Only the leader may change this.") }
         guard wanted.partitionEpoch == partition.partitionEpoch else {
-            throw refuse(.invalidUpdateVersion, "The partition has changed meanwhile.")
+            throw KafkaError(.invalidUpdateVersion, "The partition has changed meanwhile.")
         }
         let isr = wanted.isr
         guard !isr.isEmpty, isr.contains(sender), isr.allSatisfy(partition.replicas.contains),
             Set(isr).count == isr.count
-        else { throw refuse(.invalidRequest, "The replicas in sync must be replicas, the leader among them.") }
+        else { throw KafkaError(.invalidRequest, "The replicas in sync must be replicas, the leader among them.") }
         let isRecovering = wanted.leaderRecoveryState != 0
         guard !isRecovering || isr.count == 1 && partition.leaderRecoveryState == 1 else {
-            throw refuse(.invalidRequest, "A leader that recovers is alone in sync.")
+            throw KafkaError(.invalidRequest, "A leader that recovers is alone in sync.")
         }
         for broker in wanted.newIsrWithEpochs where !partition.isr.contains(broker.brokerID) {
             guard broker.brokerEpoch == -1 || image.brokers[broker.brokerID]?.epoch == broker.brokerEpoch else {
-                throw refuse(.ineligibleReplica, "Broker \(broker.brokerID) has started anew.")
+                throw KafkaError(.ineligibleReplica, "Broker \(broker.brokerID) has started anew.")
             }
         }
         guard isr.allSatisfy({ partition.isr.contains($0) || isLive($0) }) else {
-            throw refuse(.ineligibleReplica, "A broker that is fenced or stops cannot come in sync.")
+            throw KafkaError(.ineligibleReplica, "A broker that is fenced or stops cannot come in sync.")
         }
         return (known, partition)
     }

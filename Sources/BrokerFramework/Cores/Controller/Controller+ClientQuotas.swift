@@ -14,8 +14,7 @@ extension Controller {
         let entities = request.entries.map { entry in
             Result { () throws(KafkaError) in try Self.entity(entry.entity, address) }
         }
-        let repeated = Set(
-            Dictionary(grouping: entities.compactMap { try? $0.get() }) { $0 }.filter { $0.value.count > 1 }.keys)
+        let repeated = entities.compactMap { try? $0.get() }.repeated
         for (entry, entity) in zip(request.entries, entities) {
             var result = AlterClientQuotasResponse.EntryData(
                 errorMessage: nil,

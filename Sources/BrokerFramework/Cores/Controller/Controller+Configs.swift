@@ -14,14 +14,14 @@ extension Controller {
         _ request: Request, judge: TopicJudge? = nil, refusal: (ConfigResource) -> KafkaError?
     ) -> Decision<Request.Response> {
         let alterations = request.alterations
-        let named = Dictionary(grouping: alterations) { Self.resource(of: $0) }.mapValues(\.count)
+        let repeated = alterations.map { ConfigResource(wire: $0.type, $0.name) }.repeated
         var records: [MetadataRecord] = []
         // All that a resource sets is judged anew, however little of it changes.
         var room = 1 << 20
         let errors = alterations.map { alteration -> KafkaError? in
             do throws(KafkaError) {
-                let resource = Self.resource(of: alteration)
-                if named[resource] != 1 {
+                let resource = ConfigResource(wire: alteration.type, alteration.name)
+                if repeated.contains(resource) {
                     throw KafkaError(.invalidRequest, "Each resource must appear at most once.")
                 }
                 try checkForm(of: alteration)
@@ -46,10 +46,6 @@ extension Controller {
             } catch { return error }
         }
         return Decision(records: records, reply: request.response(errors))
-    }
-
-    private static func resource(of alteration: ResourceAlteration) -> ConfigResource {
-        ConfigResource(ConfigResource.Kind(rawValue: alteration.type) ?? .unknown, alteration.name)
     }
 
     /// What makes no sense whatever the resource is.

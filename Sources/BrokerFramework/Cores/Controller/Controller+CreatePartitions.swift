@@ -17,7 +17,7 @@ extension Controller {
     ) -> Decision<CreatePartitionsResponse> {
         var decision = Decision(reply: CreatePartitionsResponse())
         var placement = ReplicaPlacement(settings.placer, brokers: image.brokers.values)
-        let repeated = Set(Dictionary(grouping: request.topics, by: \.name).filter { $0.value.count > 1 }.keys)
+        let repeated = request.topics.map(\.name).repeated
         // Other topics would tell by the sum whether they are there, and how large.
         let asked = request.topics.filter { mayAlter($0.name) }.reduce(0) { sum, topic in
             sum + max(0, Int(topic.count) - (image.topics[topic.name]?.partitions.count ?? 0))

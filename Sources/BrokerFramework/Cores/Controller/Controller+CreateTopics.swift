@@ -17,7 +17,7 @@ extension Controller {
     ) -> Decision<CreateTopicsResponse> {
         var decision = Decision(reply: CreateTopicsResponse())
         var placement = ReplicaPlacement(settings.placer, brokers: image.brokers.values)
-        let repeated = Set(Dictionary(grouping: request.topics, by: \.name).filter { $0.value.count > 1 }.keys)
+        let repeated = request.topics.map(\.name).repeated
         // A topic that asks for nothing is work, too.
         let count = request.topics.reduce(0) { $0 + max(1, partitionCount(of: $1)) }
         let isExcessive = count > Self.maximumPartitionsPerRequest
@@ -137,9 +137,7 @@ extension Controller {
     }
 
     private static func configs(of topic: CreateTopicsRequest.CreatableTopic) -> [String: String] {
-        var configs: [String: String] = [:]
-        for config in topic.configs { configs[config.name] = config.value }
-        return configs
+        topic.configs.reduce(into: [:]) { $0[$1.name] = $1.value }
     }
 
     private func assignments(
@@ -213,9 +211,8 @@ extension Controller {
 
     func newPartition(_ replicas: [NodeID]) -> PartitionImage {
         let directories = replicas.map { image.brokers[$0]?.onlyDirectory ?? .unassignedDirectory }
-        let leader = replicas.first { image.brokers[$0]?.isFenced == false } ?? -1
-        var partition = PartitionImage(replicas: replicas, leader: leader, directories: directories)
         let live = replicas.filter { image.brokers[$0]?.isFenced == false }
+        var partition = PartitionImage(replicas: replicas, leader: live.first ?? -1, directories: directories)
         if live.count < replicas.count, !live.isEmpty { partition.isr = live }
         return partition
     }

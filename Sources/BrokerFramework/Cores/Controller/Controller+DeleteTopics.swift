@@ -17,9 +17,8 @@ extension Controller {
         var decision = Decision(reply: DeleteTopicsResponse())
         let named = request.topicNames.map { (name: Optional($0), id: TopicID.zero) }
         let wanted = version >= 6 ? request.topics.map { (name: $0.name, id: $0.topicID) } : named
-        let ids = wanted.compactMap { try? find(name: $0.name, id: $0.id) }.filter { rights($0.name).mayDelete }.map(
-            \.id)
-        let repeated = Set(Dictionary(grouping: ids) { $0 }.filter { $0.value.count > 1 }.keys)
+        let found = wanted.compactMap { try? find(name: $0.name, id: $0.id) }
+        let repeated = found.filter { rights($0.name).mayDelete }.map(\.id).repeated
         var told: Set<TopicID> = []
         for (name, id) in wanted {
             if let id = try? find(name: name, id: id).id, repeated.contains(id), !told.insert(id).inserted { continue }

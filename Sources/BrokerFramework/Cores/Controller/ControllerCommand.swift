@@ -110,3 +110,8 @@ package struct ControllerRequestContext: Sendable {
     /// What a broker itself wants.
     package static let broker = ControllerRequestContext(version: .max, client: nil, rights: .everything) { _ in nil }
 }
+
+extension Array where Element: Hashable {
+    /// What a request names more than once.
+    var repeated: Set<Element> { Set(Dictionary(grouping: self) { $0 }.filter { $0.value.count > 1 }.keys) }
+}
