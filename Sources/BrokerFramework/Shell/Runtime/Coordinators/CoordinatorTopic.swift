@@ -1,5 +1,6 @@
 internal import BrokerConsensus
 internal import BrokerController
+internal import BrokerCoordinators
 package import BrokerMetadata
 internal import BrokerModel
 package import BrokerPrimitives
@@ -82,5 +83,13 @@ package struct CoordinatorTopic: Sendable {
         }
         return KafkaError(
             .coordinatorNotAvailable, "The topic \(name) could not be created" + (reason.map { ": \($0)" } ?? "."))
+    }
+}
+
+extension TopicsImage {
+    /// The partition of a coordinator's topic in which a group or a transactional id is kept.
+    func place(of key: String, in topic: String) -> TopicPartition {
+        let count = self[topic]?.partitions.count ?? 0
+        return TopicPartition(topic: topic, partition: CoordinatorPartitioning.partition(of: key, count: count))
     }
 }

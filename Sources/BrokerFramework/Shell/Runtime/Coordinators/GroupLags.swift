@@ -52,13 +52,12 @@ package final class GroupLags: Sendable {
         guard let shards = try? groups.askAll({ shard, _ in shard.committed(limit: limit) }) else { return [] }
         let topics = metadata.image.topics
         let committed = shards.joined().prefix(limit).filter { offset in
-            topics[offset.partition.topic].map {
-                offset.isOf($0.id) && $0.partitions.indices.contains(Int(offset.partition.partition))
-            } ?? false
+            topics[offset.partition.topic].map { offset.isOf($0.id) } == true
+                && topics.partition(offset.partition) != nil
         }
         let wanted = Set(committed.map(\.partition))
         let led = Dictionary(grouping: wanted) {
-            topics[$0.topic]?.partitions[Int($0.partition)].leader ?? -1
+            topics.partition($0)?.leader ?? -1
         }
         let own = led[nodeID, default: []].compactMap { partition in localEnd(of: partition).map { (partition, $0) } }
         let now = world.monotonicMilliseconds

@@ -70,13 +70,9 @@ struct FindCoordinatorHandler: APIHandler {
         }
         let action = kind.action(key)
         guard call.rights.allows(action) else { return refuse(action.refusal, "Not authorized.") }
-        let topic = kind.topic
         if let failure { return refuse(failure.code, failure.message) }
         let image = metadata.image
-        guard let partitions = image.topics[topic.name]?.partitions,
-            let partition = partitions.dropFirst(
-                Int(CoordinatorPartitioning.partition(of: key, count: partitions.count))
-            ).first,
+        guard let partition = image.topics.partition(image.topics.place(of: key, in: kind.topic.name)),
             let broker = image.brokers[partition.leader],
             let address = endpoints.address(of: broker, for: call.peer)
         else { return refuse(.coordinatorNotAvailable, "The coordinator is not available.") }

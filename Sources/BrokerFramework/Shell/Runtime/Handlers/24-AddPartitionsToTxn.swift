@@ -68,9 +68,7 @@ struct AddPartitionsToTxnHandler: APIHandler {
         }
     }
 
-    private func isThere(_ partition: TopicPartition) -> Bool {
-        metadata.image.topics[partition.topic]?.partitions.indices.contains(Int(partition.partition)) ?? false
-    }
+    private func isThere(_ partition: TopicPartition) -> Bool { metadata.image.topics.partition(partition) != nil }
 
     /// - Parameter refusal: why a partition cannot be part of it; one that cannot keeps out all.
     private func decide(

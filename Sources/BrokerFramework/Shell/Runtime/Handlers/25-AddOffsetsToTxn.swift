@@ -27,9 +27,7 @@ struct AddOffsetsToTxnHandler: APIHandler {
         }
         groups.ensure { [self] failure in
             if let failure { return call.respond(AddOffsetsToTxnResponse(errorCode: failure.code)) }
-            let count = metadata.image.topics[groups.name]?.partitions.count ?? 0
-            let place = TopicPartition(
-                topic: groups.name, partition: CoordinatorPartitioning.partition(of: request.groupID, count: count))
+            let place = metadata.image.topics.place(of: request.groupID, in: groups.name)
             let change = TransactionChange(
                 transactionalID: request.transactionalID, producerID: request.producerID, epoch: request.producerEpoch,
                 partitions: [place], version: 0)

@@ -272,8 +272,7 @@ package final class ReplicaManager: Sendable {
     package func forgotten(in logs: DirectoryLogs) -> [TopicPartition] {
         let image = metadata.image
         return logs.logStarts.compactMap { name, logStart in
-            guard let topic = image.topics[name.topic], Int(name.partition) < topic.partitions.count,
-                topic.partitions[Int(name.partition)].leader == nodeID,
+            guard let topic = image.topics[name.topic], image.topics.partition(name)?.leader == nodeID,
                 state.withLock({ $0.byName[name] == nil }),
                 logStart > 0 || !settings(of: topic).plugins.cleanupPolicies.allSatisfy(\.policy.isIdle)
             else { return nil }

@@ -38,9 +38,9 @@ package final class TransactionGate: Sendable {
     ///   - adds: whether partitions become part of the transaction by this, since their client says nothing of them itself.
     ///   - then: called once, on any thread.
     package func ask(_ change: TransactionChange, adds: Bool, then: @escaping @Sendable (Verdict) -> Void) {
-        let partitions = metadata.image.topics[coordinator.topic]?.partitions ?? []
-        let number = CoordinatorPartitioning.partition(of: change.transactionalID, count: partitions.count)
-        guard let leader = partitions.dropFirst(Int(number)).first?.leader, leader >= 0 else {
+        let topics = metadata.image.topics
+        let place = topics.place(of: change.transactionalID, in: coordinator.topic)
+        guard let leader = topics.partition(place)?.leader, leader >= 0 else {
             return then { _ in .coordinatorNotAvailable }
         }
         if leader == nodeID {

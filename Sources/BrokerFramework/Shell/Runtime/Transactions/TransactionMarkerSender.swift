@@ -50,12 +50,10 @@ package final class TransactionMarkerSender: Sendable {
     private func send(_ errand: Errand, to partitions: Set<TopicPartition>, pause: Int64) {
         let image = metadata.image
         // What was deleted needs no marker.
-        let there = partitions.filter {
-            image.topics[$0.topic]?.partitions.indices.contains(Int($0.partition)) ?? false
-        }
-        let places = Dictionary(grouping: there) { image.topics[$0.topic]?.partitions[Int($0.partition)].leader ?? -1 }
+        let there = partitions.filter { image.topics.partition($0) != nil }
+        let places = Dictionary(grouping: there) { image.topics.partition($0)?.leader ?? -1 }
         guard !places.isEmpty else { return finish(errand, [], pause: pause) }
-        let gathering = Gathering(Set<TopicPartition>(), left: places.values.reduce(0) { $0 + $1.count })
+        let gathering = Gathering(Set<TopicPartition>(), left: there.count)
         @Sendable func settle(_ partition: TopicPartition, _ code: ErrorCode) {
             let rest = gathering.settle { rest in if !code.endsMarker { rest.insert(partition) } }
             if let rest { finish(errand, rest, pause: pause) }

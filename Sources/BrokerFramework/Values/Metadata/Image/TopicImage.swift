@@ -85,6 +85,10 @@ public struct TopicsImage: Sendable {
         }
     }
 
+    package func partition(_ name: TopicPartition) -> PartitionImage? {
+        ids[name.topic].flatMap { partition(name.partition, of: $0) }
+    }
+
     public func partition(_ number: PartitionIndex, of id: TopicID) -> PartitionImage? {
         guard let topic = byID[id], number >= 0, Int(number) < topic.partitions.count else { return nil }
         return topic.partitions[Int(number)]
