@@ -43,7 +43,7 @@ extension PartitionLog {
         }
         guard isSealed, zip(old, old.dropFirst()).allSatisfy({ $0.nextOffset == $1.baseOffset }) else { return nothing }
         var rewriting = SegmentRewriting(files: files, configuration: configuration, old: old, now: now)
-        do throws(SegmentRewriting.Failure) {
+        do throws(SegmentFailure) {
             try rewriting.run { batch throws(LogError) in
                 try checkUsable()
                 return try keep(batch)
@@ -66,7 +66,7 @@ extension PartitionLog {
                 return nothing
             }
             do throws(LogError) { try holdPlace() } catch { throw drop(rewriting, .log(error)) }
-            do throws(SegmentRewriting.Failure) { try rewriting.decide() } catch { throw drop(rewriting, error) }
+            do throws(SegmentFailure) { try rewriting.decide() } catch { throw drop(rewriting, error) }
             let segment = rewriting.segment
             return try flusher.withLock { _ throws(LogError) in
                 guard try install(segment, for: old, generation: generation) else {
@@ -79,7 +79,7 @@ extension PartitionLog {
     }
 
     /// Under the writer's lock.
-    private func drop(_ rewriting: SegmentRewriting, _ error: SegmentRewriting.Failure) -> LogError {
+    private func drop(_ rewriting: SegmentRewriting, _ error: SegmentFailure) -> LogError {
         // Left behind the file would take up room, and at the next start speak against a later rewriting. But under the name of a
         // log that is closed another one may be.
         if failure == nil { try? storage.remove(rewriting.path + "." + LogFileName.Stage.cleaned.rawValue) }

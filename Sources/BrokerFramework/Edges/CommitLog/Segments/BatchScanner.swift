@@ -56,6 +56,26 @@ struct BatchScanner {
         return held(position, length) ?? ByteBuffer()
     }
 
+    /// The next batch, its checksum checked; nil at the limit. Damage is never taken for the end.
+    mutating func nextSound(inSegment base: Offset) throws(SegmentFailure) -> RecordBatch? {
+        while true {
+            let step: Step
+            do throws(StorageError) { step = try next() } catch { throw .storage(error) }
+            switch step {
+            case .end: return nil
+            case .broken(let reason, let position):
+                throw .log(.corrupt(offset: base, reason: "segment \(base), byte \(position): \(reason)"))
+            case .batch(let header, let position):
+                let whole: ByteBuffer
+                do throws(StorageError) { whole = try bytes(of: header, at: position) } catch { throw .storage(error) }
+                if let reason = SegmentScan.checksumProblem(header, whole) {
+                    throw .log(.corrupt(offset: header.baseOffset, reason: "\(reason)"))
+                }
+                if let batch = try? RecordBatch(whole) { return batch }
+            }
+        }
+    }
+
     /// Goes to another position.
     mutating func move(to position: Int) { self.position = position }
 
@@ -102,4 +122,10 @@ struct BatchScanner {
         piece = try file.read(at: Int64(position), count: count)
         pieceStart = position
     }
+}
+
+/// Why a segment could not be read or written whole. What an error of the storage means is for its log to say.
+enum SegmentFailure: Error {
+    case log(LogError)
+    case storage(StorageError)
 }

@@ -4,11 +4,6 @@ internal import NIOCore
 
 /// Copies what is to be kept of some segments into a file beside them, which ``decide()`` then puts in their place.
 struct SegmentRewriting {
-    enum Failure: Error {
-        case log(LogError)
-        case storage(StorageError)
-    }
-
     let files: SegmentFiles
     let configuration: LogConfiguration
     let old: [Segment]
@@ -28,7 +23,7 @@ struct SegmentRewriting {
 
     var path: String { files.path(segment.baseOffset, .log) }
 
-    mutating func run(_ keep: (RecordBatch) throws(LogError) -> ByteBuffer?) throws(Failure) {
+    mutating func run(_ keep: (RecordBatch) throws(LogError) -> ByteBuffer?) throws(SegmentFailure) {
         let cleaned = files.storage.file(path + ".cleaned")
         do { try cleaned.truncate(to: 0) } catch { throw .storage(error) }
         for source in old { try copy(source, to: cleaned, keep) }
@@ -39,7 +34,7 @@ struct SegmentRewriting {
     }
 
     /// From here on a start completes the exchange. Nobody else may have the log's directory meanwhile.
-    mutating func decide() throws(Failure) {
+    mutating func decide() throws(SegmentFailure) {
         do throws(StorageError) {
             try files.storage.rename(path + ".cleaned", to: path + ".swap")
             do throws(StorageError) { try files.storage.secureDirectory(files.directory) } catch {
@@ -57,34 +52,18 @@ struct SegmentRewriting {
 
     private mutating func copy(
         _ source: Segment, to cleaned: any StorageFile, _ keep: (RecordBatch) throws(LogError) -> ByteBuffer?
-    ) throws(Failure) {
+    ) throws(SegmentFailure) {
         let file = source.file ?? files.storage.file(files.path(source.baseOffset, .log))
         var scanner = BatchScanner(file, from: 0, limit: source.size, pieceSize: 1 << 20)
-        while true {
-            do {
-                switch try scanner.next() {
-                case .end: return
-                case .broken(let reason, let position):
-                    throw Failure.log(
-                        .corrupt(
-                            offset: source.baseOffset,
-                            reason: "segment \(source.baseOffset), byte \(position): \(reason)"))
-                case .batch(let header, let position):
-                    let bytes = try scanner.bytes(of: header, at: position)
-                    if let reason = SegmentScan.checksumProblem(header, bytes) {
-                        throw Failure.log(.corrupt(offset: header.baseOffset, reason: "\(reason)"))
-                    }
-                    guard let batch = try? RecordBatch(bytes) else { continue }
-                    if let kept = try keep(batch) { try add(kept, for: header) }
-                }
-            } catch let error as Failure { throw error } catch let error as LogError { throw .log(error) } catch let
-                error as StorageError
-            { throw .storage(error) } catch { throw .log(.closed) }
+        while let batch = try scanner.nextSound(inSegment: source.baseOffset) {
+            let kept: ByteBuffer?
+            do throws(LogError) { kept = try keep(batch) } catch { throw .log(error) }
+            if let kept { try add(kept, for: batch.header) }
             if pending.readableBytes >= 1 << 20 { try write(to: cleaned) }
         }
     }
 
-    private mutating func add(_ bytes: ByteBuffer, for header: RecordBatchHeader) throws(Failure) {
+    private mutating func add(_ bytes: ByteBuffer, for header: RecordBatchHeader) throws(SegmentFailure) {
         guard let kept = try? RecordBatch(bytes).header, kept.totalByteCount == bytes.readableBytes,
             kept.baseOffset >= header.baseOffset, kept.lastOffset <= header.lastOffset, kept.lastOffsetDelta >= 0
         else { throw .log(.invalidBatch(.badLastOffsetDelta(header.lastOffsetDelta))) }
@@ -93,7 +72,7 @@ struct SegmentRewriting {
         pending.writeImmutableBuffer(bytes)
     }
 
-    private mutating func write(to cleaned: any StorageFile) throws(Failure) {
+    private mutating func write(to cleaned: any StorageFile) throws(SegmentFailure) {
         guard pending.readableBytes > 0 else { return }
         do { try cleaned.write(pending, at: Int64(written)) } catch { throw .storage(error) }
         written += pending.readableBytes
