@@ -59,6 +59,14 @@ struct LogState: ~Copyable, Sendable {
         if let failure { throw failure }
     }
 
+    /// The log begins at `offset` now, and so do its epochs.
+    mutating func moveStart(to offset: Offset) {
+        let before = epochs
+        logStartOffset = offset
+        epochs.truncate(toStart: offset)
+        if epochs != before { epochsAreDirty = true }
+    }
+
     /// What a storage error means: waiting for room, or the end of this log.
     ///
     /// Of an fsync that failed for want of room the caller makes a failure first: what it left unwritten is not known.

@@ -200,9 +200,7 @@ extension PartitionLog {
             return (old, SegmentFiles(storage: storage, directory: state.directory))
         }
         for offset in old {
-            do { try storage.remove(files.path(offset, .snapshot)) } catch {
-                throw state.withLock { $0.fail(error) }
-            }
+            do { try storage.remove(files.path(offset, .snapshot)) } catch { throw state.withLock { $0.fail(error) } }
         }
     }
 

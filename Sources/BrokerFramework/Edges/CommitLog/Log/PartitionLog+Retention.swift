@@ -80,20 +80,15 @@ extension PartitionLog {
                 state.sealed.removeFirst(doomed.count)
                 state.generation += 1
                 let first = state.sealed.first?.baseOffset ?? state.active.baseOffset
-                state.logStartOffset = max(state.logStartOffset, first)
+                state.moveStart(to: max(state.logStartOffset, first))
                 state.recoveryPoint = max(state.recoveryPoint, first)
-                let before = state.epochs
-                state.epochs.truncate(toStart: state.logStartOffset)
-                if state.epochs != before { state.epochsAreDirty = true }
                 let kept = state.logStartOffset
                 state.pendingSnapshots.removeAll { $0.offset < kept }
             }
-            return try takeOut(doomed, files)
+            do throws(StorageError) { return try rename(doomed, files) } catch {
+                throw state.withLock { $0.fail(error) }
+            }
         }
-    }
-
-    private func takeOut(_ segments: [Segment], _ files: SegmentFiles) throws(LogError) -> DeletedFiles {
-        do { return try rename(segments, files) } catch { throw state.withLock { $0.fail(error) } }
     }
 
     /// Unlinks what `deleteSegments(below:)` renamed. May block.

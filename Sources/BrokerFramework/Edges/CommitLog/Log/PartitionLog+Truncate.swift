@@ -44,12 +44,7 @@ extension PartitionLog {
             guard offset <= state.logEndOffset else {
                 throw .offsetOutOfRange(offset, logStart: state.logStartOffset, logEnd: state.logEndOffset)
             }
-            if offset > state.logStartOffset {
-                state.logStartOffset = offset
-                let before = state.epochs
-                state.epochs.truncate(toStart: offset)
-                if state.epochs != before { state.epochsAreDirty = true }
-            }
+            if offset > state.logStartOffset { state.moveStart(to: offset) }
             return state.logStartOffset
         }
     }

@@ -132,10 +132,7 @@ package final class PartitionLog: Sendable {
     /// and write to the same file. Answers nil then.
     @discardableResult
     package func clean<Answer>(_ body: () throws -> Answer) rethrows -> Answer? {
-        let answer = try cleaning.withLockIfAvailable { _ in
-            isCleaningDue.store(false, ordering: .relaxed)
-            return try body()
-        }
+        let answer = try inspect(body)
         if answer == nil { isCleaningDue.store(true, ordering: .relaxed) }
         return answer
     }
