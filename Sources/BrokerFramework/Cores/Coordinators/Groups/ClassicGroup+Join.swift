@@ -67,7 +67,7 @@ extension ClassicGroup {
         }
         switch state {
         case .empty: return true
-        case .preparingRebalance: return member?.join != nil || awaitingJoinCount < settings.maximumSize
+        case .preparingRebalance: return member?.join != nil || joinedCount < settings.maximumSize
         case .completingRebalance, .stable: return member != nil || members.count < settings.maximumSize
         }
     }

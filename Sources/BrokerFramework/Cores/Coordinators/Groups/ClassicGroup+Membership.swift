@@ -55,9 +55,11 @@ extension ClassicGroup {
 
     /// Every call that waits is answered with `code`.
     func refuseAll(_ code: ErrorCode, _ context: inout GroupContext) {
-        for member in members.values {
-            if let join = member.join { refuse(join, code, memberID: member.id, &context) }
-            if let sync = member.sync { context.reply(sync, .sync(.failure(code))) }
-        }
+        for member in members.values { refuseCalls(of: member, code, &context) }
+    }
+
+    func refuseCalls(of member: ClassicMember, _ code: ErrorCode, _ context: inout GroupContext) {
+        if let join = member.join { refuse(join, code, memberID: member.id, &context) }
+        if let sync = member.sync { context.reply(sync, .sync(.failure(code))) }
     }
 }

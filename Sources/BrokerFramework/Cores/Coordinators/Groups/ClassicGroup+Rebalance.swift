@@ -120,8 +120,7 @@ extension ClassicGroup {
     private mutating func dismiss(_ memberID: String, _ context: inout GroupContext) -> Bool {
         guard let member = remove(memberID) else { return false }
         context.cancel(.member(memberID), of: id)
-        if let join = member.join { refuse(join, .unknownMemberId, memberID: memberID, &context) }
-        if let sync = member.sync { context.reply(sync, .sync(.failure(.unknownMemberId))) }
+        refuseCalls(of: member, .unknownMemberId, &context)
         return true
     }
 

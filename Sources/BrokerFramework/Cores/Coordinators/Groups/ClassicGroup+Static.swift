@@ -8,7 +8,7 @@ extension ClassicGroup {
     mutating func replace(_ oldID: String, by join: GroupJoin, _ context: inout GroupContext) {
         guard let previous = members[oldID] else { return }
         let memberID = join.newMemberID
-        fence(previous, &context)
+        refuseCalls(of: previous, .fencedInstanceId, &context)
         swap(previous, for: memberID)
         context.cancel(.member(oldID), of: id)
         park(join, at: memberID, &context)
@@ -37,12 +37,6 @@ extension ClassicGroup {
             (try? ConsumerProtocol.decodeSubscription(member.metadata(for: protocolName))).map { Set($0.topics) }
         }
         return topics(previous) != topics(member)
-    }
-
-    /// Whoever still uses the old id learns that it has been taken over.
-    private func fence(_ member: ClassicMember, _ context: inout GroupContext) {
-        if let join = member.join { refuse(join, .fencedInstanceId, memberID: member.id, &context) }
-        if let sync = member.sync { context.reply(sync, .sync(.failure(.fencedInstanceId))) }
     }
 
     /// Gives `member` another id, and with it everything the old one had: its place, its assignment, the lead.

@@ -42,7 +42,8 @@ package struct ClassicGroup: Sendable {
     /// The topics that members are subscribed to; nil if that cannot be told.
     private(set) var subscribedTopics: Set<String>?
 
-    private var joinedCount = 0
+    /// How many members wait in the rebalance.
+    private(set) var joinedCount = 0
     /// How many members know each way of assigning.
     private var supporters: [String: Int] = [:]
     private(set) var metadataByteCount = 0
@@ -59,8 +60,6 @@ package struct ClassicGroup: Sendable {
     var isEmpty: Bool { members.isEmpty }
     /// Whether the members speak the consumers' protocol, whose subscriptions can be read.
     var isOfConsumers: Bool { protocolType == ConsumerProtocol.protocolType }
-    /// How many members wait in the rebalance.
-    var awaitingJoinCount: Int { joinedCount }
     var allHaveJoined: Bool { joinedCount == members.count && pendingMembers.isEmpty }
     /// Whether nobody has joined yet.
     var isBlank: Bool { members.isEmpty && generation == 0 && protocolType == nil }

@@ -58,19 +58,15 @@ extension GroupShard {
         guard count * name.count * weight <= GroupSettings.maximumRepeatedNameByteCount else {
             return .invalidCommitOffsetSize
         }
-        if let group = consumerGroups[request.groupID] {
-            do throws(KafkaError) {
-                try check(request, version: version, topics: topics, of: group, isTransactional: isTransactional)
-                return nil
-            } catch { return error.code }
-        }
-        guard let group = groups[request.groupID] else {
-            // Whoever is no member may keep offsets under any name.
-            if request.generationIDOrMemberEpoch < 0 { return nil }
-            return version >= 9 && !isTransactional ? .groupIdNotFound : .illegalGeneration
-        }
         do throws(KafkaError) {
-            try group.checkCommit(request, isTransactional: isTransactional)
+            if let group = consumerGroups[request.groupID] {
+                try check(request, version: version, topics: topics, of: group, isTransactional: isTransactional)
+            } else if let group = groups[request.groupID] {
+                try group.checkCommit(request, isTransactional: isTransactional)
+            } else if request.generationIDOrMemberEpoch >= 0 {
+                // Only who is no member may keep offsets under any name.
+                return version >= 9 && !isTransactional ? .groupIdNotFound : .illegalGeneration
+            }
             return nil
         } catch { return error.code }
     }
