@@ -76,9 +76,7 @@ struct BrokerData: Sendable {
             logger: logger
         ) { [groupMemory] in GroupShard(settings: groupSettings, assignors: assignors, memory: groupMemory.makeShare())
         }
-        groupLags = GroupLags(
-            groups: groups, partitions: partitions, metadata: metadata, nodeID: config.nodeID, channels: channels,
-            world: world)
+        groupLags = GroupLags(groups: groups, partitions: partitions, channels: channels)
         transactionEnds = TransactionEnds(partitions: partitions, groups: groups)
         let sender = TransactionMarkerSender(
             ends: transactionEnds, metadata: metadata, nodeID: config.nodeID, channels: channels,

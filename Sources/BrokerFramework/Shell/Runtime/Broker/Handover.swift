@@ -42,11 +42,7 @@ package final class Handover: Sendable {
 
     private func letGo() {
         isHolding.store(false, ordering: .relaxed)
-        let waiting = held.withLock { held in
-            defer { held = nil }
-            return held ?? []
-        }
-        for request in waiting { request() }
+        for request in held.withLock({ $0.take() }) ?? [] { request() }
     }
 
     /// How long producers may be kept waiting, in milliseconds. It takes a few, if everybody is well.
@@ -58,9 +54,7 @@ package final class Handover: Sendable {
 
 extension ReplicaManager {
     /// Whether another broker is there that could lead something.
-    fileprivate var hasSuccessors: Bool {
-        metadata.image.liveBrokers.contains { $0.id != nodeID && !$0.isInControlledShutdown }
-    }
+    fileprivate var hasSuccessors: Bool { metadata.image.liveBrokers.contains { $0.id != nodeID } }
 
     fileprivate func wait(while condition: (Partition) -> Bool, atMost milliseconds: Int64) async {
         let deadline = timers.deadline(afterMilliseconds: milliseconds)

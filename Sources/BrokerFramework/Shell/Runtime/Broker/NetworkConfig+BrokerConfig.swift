@@ -10,7 +10,7 @@ extension NetworkConfig {
         let memory = min(Machine.memoryByteCount, Machine.memoryLimitByteCount ?? .max)
         func size(_ key: String) -> Int? {
             let value = config.int(key)
-            return value < 0 ? nil : value
+            return config.values[key] == nil || value < 0 ? nil : value
         }
         self.init(
             limits: ConnectionLimits(
@@ -20,10 +20,8 @@ extension NetworkConfig {
             maximumConnections: ConnectionMaximum(config),
             maximumInFlightByteCount: inFlight < 0 ? memory / 4 : Int(inFlight),
             backlog: config.int("socket.listen.backlog.size"),
-            sendBufferByteCount: config.values["socket.send.buffer.bytes"] == nil
-                ? nil : size("socket.send.buffer.bytes"),
-            receiveBufferByteCount: config.values["socket.receive.buffer.bytes"] == nil
-                ? nil : size("socket.receive.buffer.bytes"))
+            sendBufferByteCount: size("socket.send.buffer.bytes"),
+            receiveBufferByteCount: size("socket.receive.buffer.bytes"))
     }
 }
 

@@ -87,9 +87,9 @@ package final class ControllerDriver: Sendable {
         _ command: Command, within milliseconds: Int64 = 30_000
     ) async throws(KafkaError) -> Command.Response {
         let result = await withCheckedContinuation { continuation in
-            let isAnswered = Atomic(false)
+            let first = Once()
             let answer: @Sendable (Result<Command.Response, KafkaError>) -> Void = { result in
-                if !isAnswered.exchange(true, ordering: .relaxed) { continuation.resume(returning: result) }
+                if first.claim() { continuation.resume(returning: result) }
             }
             // However little time there is: a decision takes as long as the disk needs.
             let patience = timers.schedule(afterMilliseconds: max(milliseconds, 1000)) {

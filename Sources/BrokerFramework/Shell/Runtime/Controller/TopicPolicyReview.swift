@@ -126,15 +126,6 @@ package final class TopicPolicyReview: Sendable {
     }
 }
 
-/// True once.
-private final class Once: Sendable {
-    private let state = Atomic<Bool>(false)
-
-    var isClaimed: Bool { state.load(ordering: .relaxed) }
-
-    func claim() -> Bool { state.compareExchange(expected: false, desired: true, ordering: .relaxed).exchanged }
-}
-
 extension KafkaError {
     /// Clients count it among the errors after which one may try again.
     fileprivate static func again(_ message: String) -> KafkaError { KafkaError(.requestTimedOut, message) }

@@ -3,7 +3,7 @@ import BrokerMetadata
 package import BrokerModel
 internal import BrokerPrimitives
 internal import BrokerWire
-package import BrokerWorld
+internal import BrokerWorld
 internal import Synchronization
 
 /// How far the groups of this broker are behind, for whoever scrapes the metrics. Safe on any thread.
@@ -27,21 +27,12 @@ package final class GroupLags: Sendable {
 
     private let groups: GroupCoordinator
     private let partitions: ReplicaManager
-    private let metadata: MetadataCache
-    private let nodeID: NodeID
     private let channels: BrokerChannels
-    private let world: World
     private let state = Mutex(State())
 
-    package init(
-        groups: GroupCoordinator, partitions: ReplicaManager, metadata: MetadataCache, nodeID: NodeID,
-        channels: BrokerChannels, world: World
-    ) {
-        self.world = world
+    package init(groups: GroupCoordinator, partitions: ReplicaManager, channels: BrokerChannels) {
         self.groups = groups
         self.partitions = partitions
-        self.metadata = metadata
-        self.nodeID = nodeID
         self.channels = channels
     }
 
@@ -50,7 +41,7 @@ package final class GroupLags: Sendable {
     /// - Parameter limit: how many committed offsets are looked at.
     package func current(limit: Int) -> [Lag] {
         guard let shards = try? groups.askAll({ shard, _ in shard.committed(limit: limit) }) else { return [] }
-        let topics = metadata.image.topics
+        let (topics, nodeID) = (partitions.metadata.image.topics, partitions.nodeID)
         let committed = shards.joined().prefix(limit).filter { offset in
             topics[offset.partition.topic].map { offset.isOf($0.id) } == true
                 && topics.partition(offset.partition) != nil
@@ -60,7 +51,7 @@ package final class GroupLags: Sendable {
             topics.partition($0)?.leader ?? -1
         }
         let own = led[nodeID, default: []].compactMap { partition in localEnd(of: partition).map { (partition, $0) } }
-        let now = world.monotonicMilliseconds
+        let now = partitions.world.monotonicMilliseconds
         let ends = state.withLock { state in
             state.ends = state.ends.filter { wanted.contains($0.key) }
             for (partition, end) in own { state.ends[partition, default: EndHistory()].note(end, at: now) }
@@ -93,7 +84,7 @@ package final class GroupLags: Sendable {
                     name: topic, partitions: partitions.map { .init(partitionIndex: $0.partition, timestamp: latest) })
             })
         channels.ask(request, of: leader) { [self] response in
-            let now = world.monotonicMilliseconds
+            let now = partitions.world.monotonicMilliseconds
             state.withLock { state in
                 state.asked.remove(leader)
                 for topic in response?.topics ?? [] {

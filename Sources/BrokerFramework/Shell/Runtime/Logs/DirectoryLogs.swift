@@ -349,8 +349,7 @@ package final class DirectoryLogs: Sendable {
 
     private func writeCheckpoints() throws(StorageError) {
         let (entries, outdated, metadataLog, policies, wasNeeded) = state.withLock { state in
-            let wasNeeded = state.needsCheckpoint
-            state.needsCheckpoint = false
+            let wasNeeded = exchange(&state.needsCheckpoint, with: false)
             return (state.entries, state.outdated, state.metadataLog, state.checkpointedPolicies, wasNeeded)
         }
         // What was needed stays so when this fails, whoever asked.

@@ -332,7 +332,7 @@ final class ReplicaFetcher: Sendable {
     private func throttle(_ partition: Partition, _ key: Key, _ byteCount: Int) {
         let node = surroundings.nodeID
         guard byteCount > 0, partition.settings.config.throttledOnFollower.names(key.partition, on: node),
-            !partition.state.withLock({ $0.replica.partition.isr.contains(node) })
+            !partition.isInSync
         else { return }
         throttle(key, for: min(surroundings.throttle.note(byteCount), 60_000))
     }

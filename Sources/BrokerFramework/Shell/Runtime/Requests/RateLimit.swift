@@ -45,8 +45,7 @@ package final class RateLimit: Sendable {
                 return nil
             }
             state.admitted += 1
-            defer { state.suppressed = 0 }
-            return state.suppressed
+            return exchange(&state.suppressed, with: 0)
         }
     }
 }

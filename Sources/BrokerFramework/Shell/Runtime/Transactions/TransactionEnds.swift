@@ -3,7 +3,6 @@ package import BrokerCoordinators
 package import BrokerModel
 package import BrokerPrimitives
 internal import BrokerWorld
-internal import Synchronization
 
 /// Writes the ends of transactions into partitions of this broker. Safe on any thread.
 package struct TransactionEnds: Sendable {
@@ -33,16 +32,16 @@ package struct TransactionEnds: Sendable {
     /// few connections between the two. What it asks again is refused at once until there are enough.
     func writeForAnother(_ end: TransactionEnd, to topic: TopicPartition, then: @escaping @Sendable (ErrorCode) -> Void)
     {
-        let first = Gathering((), left: 1)
+        let first = Once()
         let watch = partitions.timers.every(milliseconds: 1_000) { [partitions] in
             guard case .here(let partition)? = try? partitions.place(of: topic.topic, topic.partition),
-                !partition.hasEnoughInSync, first.settle({ _ in }) != nil
+                !partition.hasEnoughInSync, first.claim()
             else { return }
             then(.notEnoughReplicasAfterAppend)
         }
         write(end, to: topic) { code in
             watch.cancel()
-            if first.settle({ _ in }) != nil { then(code) }
+            if first.claim() { then(code) }
         }
     }
 
