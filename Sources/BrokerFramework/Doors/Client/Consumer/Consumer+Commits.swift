@@ -61,12 +61,10 @@ extension Consumer {
         let deadline = now.later(by: cluster.configuration.operationTimeoutMilliseconds)
         let before = group?.lastCommit
         // A later generation must not commit what an earlier one has read.
-        let identity =
-            group?.choice == nil
-            ? GroupMember.Identity(memberID: "", generation: -1, instanceID: nil) : group?.member.identity
+        let identity = group?.committer
         let commit = Task { () async -> Result<Void, ClientError> in
             _ = await before?.value
-            guard let identity else { return .failure(.closed) }
+            guard let identity else { return .success(()) }
             do throws(ClientError) {
                 try await self.send(offsets, as: identity, until: deadline)
                 return .success(())
@@ -101,9 +99,7 @@ extension Consumer {
                 identity = next
             }
         }
-        for (partition, offset) in offsets where partitions[partition] != nil {
-            partitions[partition]?.committed = offset.offset
-        }
+        for (partition, offset) in offsets { partitions[partition]?.committed = offset.offset }
     }
 
     private func send(

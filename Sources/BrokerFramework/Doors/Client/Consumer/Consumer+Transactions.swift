@@ -35,8 +35,7 @@ extension Consumer {
             ranges: starts.reduce(into: [:]) { ranges, start in
                 if let end = ends[start.key], end > start.value { ranges[start.key] = start.value..<end }
             },
-            member: group.choice == nil
-                ? GroupMember.Identity(memberID: "", generation: -1, instanceID: nil) : group.member.identity)
+            member: group.committer)
     }
 
     /// Makes progress part of a transaction.

@@ -31,6 +31,11 @@ struct GroupSession: Sendable {
     var isAutoCommitting = false
     var timer: (at: Int64, timer: Timers.Timer)?
 
+    /// In whose name offsets are committed: nobody's, where partitions are assigned by hand.
+    var committer: GroupMember.Identity {
+        choice == nil ? GroupMember.Identity(memberID: "", generation: -1, instanceID: nil) : member.identity
+    }
+
     init(_ configuration: GroupConfiguration, rack: String?, cluster: Cluster) {
         self.configuration = configuration
         coordinator = Coordinator(of: .group, configuration.groupID, cluster: cluster)

@@ -21,12 +21,10 @@ final class AwaitedResults<Value: Sendable>: Sendable {
 
     /// Puts in what was expected, once.
     func put(_ value: Value, at index: Int) {
-        let waiter = state.withLock { state in
+        let waiter = state.withLock { state -> CheckedContinuation<Void, Never>? in
             state.values[index] = value
             state.missingCount -= 1
-            guard state.missingCount == 0 else { return nil as CheckedContinuation<Void, Never>? }
-            defer { state.waiter = nil }
-            return state.waiter
+            return state.missingCount == 0 ? state.waiter.take() : nil
         }
         waiter?.resume()
     }

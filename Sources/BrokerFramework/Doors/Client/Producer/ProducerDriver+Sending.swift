@@ -217,13 +217,7 @@ extension ProducerDriver {
     }
 
     private func askForIdentity() {
-        guard
-            state.withLock({ state in
-                guard !state.isAskingForIdentity, !state.isStopped else { return false }
-                state.isAskingForIdentity = true
-                return true
-            })
-        else { return }
+        guard state.withLock({ !$0.isStopped && !exchange(&$0.isAskingForIdentity, with: true) }) else { return }
         Task {
             do throws(ClientError) {
                 let identity = try await cluster.retrying(

@@ -67,32 +67,30 @@ final class ProducerDriver: Sendable {
 
     init(
         cluster: Cluster, configuration: ProducerConfiguration, partitioning: Partitioning,
-        codec: (any CompressionCodec)?
+        codec: (any CompressionCodec)?, transaction: TransactionIdentity? = nil
     ) {
         self.cluster = cluster
         self.configuration = configuration
         self.partitioning = partitioning
         self.codec = codec
-        transaction = nil
-        state = Mutex(
-            State(core: ProducerCore(configuration: configuration, backoff: cluster.configuration.retryBackoff)))
+        self.transaction = transaction
+        let core = ProducerCore<Waiter>(
+            configuration: configuration, backoff: cluster.configuration.retryBackoff,
+            transaction: transaction?.producer)
+        state = Mutex(State(core: core))
         (wakeUps, wakeUp) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
 
     /// One for the records of a transaction, that knows of the cluster what another one knows.
-    init(_ other: ProducerDriver, in transaction: TransactionIdentity) {
-        cluster = other.cluster
-        configuration = other.configuration
-        partitioning = other.partitioning
-        codec = other.codec
-        self.transaction = transaction
+    convenience init(_ other: ProducerDriver, in transaction: TransactionIdentity) {
+        self.init(
+            cluster: other.cluster, configuration: other.configuration, partitioning: other.partitioning,
+            codec: other.codec, transaction: transaction)
         let known = other.state.withLock { ($0.topics, $0.partitioners, $0.connections) }
-        var core = ProducerCore<Waiter>(
-            configuration: configuration, backoff: cluster.configuration.retryBackoff,
-            transaction: transaction.producer)
-        for node in known.2.keys { core.setReady(node, true) }
-        state = Mutex(State(core: core, topics: known.0, partitioners: known.1, connections: known.2))
-        (wakeUps, wakeUp) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
+        state.withLock { state in
+            (state.topics, state.partitioners, state.connections) = known
+            for node in known.2.keys { state.core.setReady(node, true) }
+        }
     }
 
     private var timers: Timers { cluster.configuration.timers }
