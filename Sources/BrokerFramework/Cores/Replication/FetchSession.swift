@@ -3,7 +3,7 @@ package import BrokerModel
 /// The partitions a consumer or follower fetches from, remembered between its fetches (KIP-227).
 ///
 /// A client names its partitions once; afterwards it sends only what changed and is told only what changed.
-/// A pure value: what a session remembers about a partition changes with `update` and `answered` alone.
+/// A pure value: what a session remembers about a partition changes with `update` and `told` alone.
 package struct FetchSession: Sendable {
     /// How a client names a partition: by the topic's id since version 13, by its name before.
     package struct Key: Hashable, Sendable {

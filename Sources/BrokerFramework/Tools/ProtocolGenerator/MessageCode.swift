@@ -167,18 +167,18 @@ struct MessageCode {
         let signature = isMessage ? "version: Int16" : "version: Int16, flexible: Bool"
         if !isMessage { code.line("@inline(never)") }
         code.block("\(access) init(from reader: inout WireReader, \(signature)) throws(WireError)") { code in
-            if isMessage { flexibility(structure, to: &code) }
+            if isMessage { flexibility(to: &code) }
             reading(structure, to: &code)
         }
         code.line()
         if !isMessage { code.line("@inline(never)") }
         code.block("\(access) func encode(to writer: inout WireWriter, \(signature)) throws(WireError)") { code in
-            if isMessage { flexibility(structure, to: &code) }
+            if isMessage { flexibility(to: &code) }
             writing(structure, to: &code)
         }
     }
 
-    private func flexibility(_ structure: Structure, to code: inout CodeWriter) {
+    private func flexibility(to code: inout CodeWriter) {
         guard everFlexible, !alwaysFlexible, let first = message.firstFlexible else { return }
         code.line("let flexible = version >= \(first)")
     }

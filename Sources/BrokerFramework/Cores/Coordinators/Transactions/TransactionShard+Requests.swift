@@ -143,12 +143,8 @@ extension TransactionShard {
             }
             // Who commits what was aborted has taken too long: clients recover from that as from being shut out.
             let code: ErrorCode = request.committed ? .producerFenced : .invalidTxnState
-            return reply(
-                call,
-                .ended(
-                    isSame
-                        ? EndTxnResponse(producerID: known.producerID, producerEpoch: known.epoch)
-                        : .failure(code)))
+            let same = EndTxnResponse(producerID: known.producerID, producerEpoch: known.epoch)
+            return reply(call, .ended(isSame ? same : .failure(code)))
         }
         guard known.producerID == request.producerID else {
             return reply(call, .ended(.failure(.invalidProducerIdMapping)))

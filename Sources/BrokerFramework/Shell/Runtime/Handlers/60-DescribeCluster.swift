@@ -16,7 +16,7 @@ struct DescribeClusterHandler: APIHandler {
     func handle(_ request: DescribeClusterRequest, _ call: Call<DescribeClusterRequest>) {
         var response = DescribeClusterResponse()
         guard request.endpointType == Self.brokers else {
-            let isControllers = request.endpointType == Self.controllers
+            let isControllers = request.endpointType == DescribeControllersHandler.controllers
             response.errorCode = isControllers ? .mismatchedEndpointType : .unsupportedEndpointType
             response.errorMessage =
                 isControllers
@@ -43,5 +43,4 @@ struct DescribeClusterHandler: APIHandler {
     }
 
     private static let brokers: Int8 = 1
-    private static let controllers: Int8 = 2
 }

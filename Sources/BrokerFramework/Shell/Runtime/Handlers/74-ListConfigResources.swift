@@ -13,19 +13,17 @@ struct ListConfigResourcesHandler: APIHandler {
     }
 
     func handle(_ request: ListConfigResourcesRequest, _ call: Call<ListConfigResourcesRequest>) {
-        var response = ListConfigResourcesResponse()
         guard call.rights.allows(.cluster(.describeConfigs)) else {
-            response.errorCode = .clusterAuthorizationFailed
-            return call.respond(response)
+            return call.respond(ListConfigResourcesResponse(errorCode: .clusterAuthorizationFailed))
         }
         let asked = request.resourceTypes.map { ConfigResource.Kind(rawValue: $0) ?? .unknown }
         guard !asked.contains(.unknown) else {
-            response.errorCode = .unsupportedVersion
-            return call.respond(response)
+            return call.respond(ListConfigResourcesResponse(errorCode: .unsupportedVersion))
         }
         let all: [ConfigResource.Kind] = [.topic, .broker, .brokerLogger, .clientMetrics, .group]
         let kinds = call.version == 0 ? [.clientMetrics] : all.filter { asked.isEmpty || asked.contains($0) }
         let image = metadata.image
+        var response = ListConfigResourcesResponse()
         response.configResources = kinds.flatMap { kind in
             names(of: kind, image).map { .init(resourceName: $0, resourceType: kind.rawValue) }
         }

@@ -92,10 +92,7 @@ package struct BatchAdmission: Sendable {
         header.attributes = header.attributes.with(compression: .none)
         header.baseTimestamp = records.first?.timestamp ?? header.baseTimestamp
         header.maxTimestamp = records.reduce(header.baseTimestamp) { max($0, $1.timestamp) }
-        let payload = builder.payload
-        header.batchLength = Int32(
-            truncatingIfNeeded: RecordBatchHeader.byteCount - RecordBatchHeader.overhead + payload.readableBytes)
-        return try self.batch(in: RecordBatchBuilder.assemble(header: header, payload: payload))
+        return try self.batch(in: RecordBatchBuilder.assemble(header: header, payload: builder.payload))
     }
 
     private func batch(in bytes: ByteBuffer) throws(PartitionError) -> RecordBatch {
