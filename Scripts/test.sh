@@ -6,7 +6,8 @@ cd "$(dirname "$0")/.."
 Scripts/setup.sh tests
 
 # For every build of the tests: nobody reads debug information there.
-export SWIFT_OPTIONS=${SWIFT_OPTIONS--debug-info-format none $(Scripts/precompiled-headers.sh -O0)}
+export RELEASE_OPTIONS='-debug-info-format none'
+export SWIFT_OPTIONS=${SWIFT_OPTIONS-$RELEASE_OPTIONS $(Scripts/debug-options.sh)}
 
 lint() {
     swift format lint --strict --recursive Package.swift Sources Tests Templates Examples

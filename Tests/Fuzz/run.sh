@@ -10,7 +10,7 @@ cd "$(dirname "$0")"
 seconds=${1:-60}
 # SwiftPM leaves `main` to libFuzzer only when it is told of the sanitizer itself.
 sanitize="--sanitize=fuzzer --sanitize=address"
-swift build -c release $sanitize ${SWIFT_OPTIONS-}
+swift build -c release $sanitize ${RELEASE_OPTIONS-}
 [ "$seconds" -gt 0 ] || exit 0
 found=$(mktemp -d)
 trap 'rm -rf "$found"' EXIT
