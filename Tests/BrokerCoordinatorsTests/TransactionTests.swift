@@ -177,6 +177,7 @@ import Testing
         #expect(bench.code(call) == nil)
         bench.advance(1)
         #expect(bench.code(call) == .concurrentTransactions)
+        #expect(bench.code(bench.add([0], next)) == .concurrentTransactions, "nobody waits for it again")
     }
 
     @Test func `a hundred calls wait for one id, and more are told to come again`() throws {

@@ -79,6 +79,12 @@ extension TransactionShard {
     package mutating func add(_ change: TransactionChange, _ call: CallToken, at now: CoordinatorTime) {
         self.now = now
         let id = change.transactionalID
+        // Its markers do not get on, and other brokers ask over connections that all their producers share.
+        if let last = transactions[id], last.isDecided,
+            last.updated.milliseconds <= now.wall.milliseconds - Self.patience
+        {
+            return reply(call, .added(.concurrentTransactions))
+        }
         if mustWait(for: id, .add(change, call)) { return }
         if let code = refusal(of: change) { return reply(call, .added(code)) }
         guard let transaction = transactions[id] else { return reply(call, .added(.invalidProducerIdMapping)) }

@@ -241,7 +241,7 @@ package struct TransactionShard: CoordinatorShard {
     }
 
     /// How long a call is kept waiting for the one before it, in milliseconds: clients ask again after that.
-    private static let patience: Int64 = 1_000
+    static let patience: Int64 = 1_000
     private static let shortWait: Int64 = 100
     private static let maximumWaitingCount = 100
 

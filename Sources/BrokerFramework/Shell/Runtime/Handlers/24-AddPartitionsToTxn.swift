@@ -30,6 +30,8 @@ struct AddPartitionsToTxnHandler: APIHandler {
         guard !transactions.isEmpty else { return call.respond(AddPartitionsToTxnResponse()) }
         let response = AddPartitionsToTxnResponse(
             resultsByTransaction: transactions.map { .init(transactionalID: $0.transactionalID) })
+        // The next is another producer's: those that have to wait do so together.
+        call.letNext()
         let gathering = Gathering(response, left: transactions.count)
         for (index, wanted) in transactions.enumerated() {
             decide(wanted, for: call, unless: { isThere($0) ? nil : .unknownTopicOrPartition }) { code in

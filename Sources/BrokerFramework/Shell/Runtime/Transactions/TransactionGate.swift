@@ -46,14 +46,14 @@ package final class TransactionGate: Sendable {
         if leader == nodeID {
             coordinator.decide(change, adds: adds, for: nil, then: then)
         } else {
-            ask(change, adds: adds, broker: leader, left: patience.longest, then)
+            ask(change, adds: adds, broker: leader, until: timers.deadline(afterMilliseconds: patience.longest), then)
         }
     }
 
-    /// - Parameter left: how long to go on asking while the producer's last transaction still ends, in milliseconds. This broker's
-    ///   own coordinator answers when it has.
+    /// - Parameter deadline: how long to go on asking while the producer's last transaction still ends. This broker's own coordinator
+    ///   answers when it has.
     private func ask(
-        _ change: TransactionChange, adds: Bool, broker: NodeID, left: Int64,
+        _ change: TransactionChange, adds: Bool, broker: NodeID, until deadline: Int64,
         _ then: @escaping @Sendable (Verdict) -> Void
     ) {
         let topics = Dictionary(grouping: change.partitions, by: \.topic)
@@ -72,12 +72,12 @@ package final class TransactionGate: Sendable {
                         partition.partitionErrorCode
                 }
             }
-            guard adds, left > 0, codes.values.contains(.concurrentTransactions) else {
+            guard adds, timers.now() < deadline, codes.values.contains(.concurrentTransactions) else {
                 return then { [codes] in codes[$0] ?? .unknownServerError }
             }
-            let pause = min(max(patience.pause, 1), left)
+            let pause = max(min(patience.pause, patience.longest), 1)
             _ = timers.schedule(afterMilliseconds: pause) { [self] in
-                ask(change, adds: adds, broker: broker, left: left - pause, then)
+                ask(change, adds: adds, broker: broker, until: deadline, then)
             }
         }
     }
