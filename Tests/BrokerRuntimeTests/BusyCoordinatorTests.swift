@@ -43,11 +43,11 @@ struct BusyCoordinatorTests {
         builder.append(timestamp: 1000, key: nil, value: ByteBuffer(repeating: 0, count: 3 << 20))
         var request = TestClient.produceRequest(try builder.build(.gzip), "t", acks: -1)
         request.transactionalID = "x"
-        let before = broker.parts.containment.threads.begunCount
+        let before = broker.parts.containment.codecThreads.begunCount
         let response = try await client.call(request, version: 12)
         #expect(response.responses.first?.partitionResponses.first?.errorCode == ErrorCode.none)
         // Before the coordinator is asked, and after that.
-        #expect(broker.parts.containment.threads.begunCount >= before + 2)
+        #expect(broker.parts.containment.codecThreads.begunCount >= before + 2)
         await broker.stop()
     }
 

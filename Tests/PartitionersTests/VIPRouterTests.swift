@@ -41,6 +41,15 @@ private func router(_ values: [String: String]) throws -> VIPRouter {
         #expect((3..<8).contains(router.partition(for: record("vip"))))
     }
 
+    @Test func `prefixes that begin with one another all count`() throws {
+        let prefixes = ["ca", "ab", "a", "bab", "cab", "bb", "ab"]
+        let router = try router(["prefixes": prefixes.joined(separator: ",")])
+        let letters = ["", "a", "b", "c"]
+        for key in (0..<3).reduce([""], { keys, _ in keys.flatMap { key in letters.map { key + $0 } } }) {
+            #expect((router.partition(for: record(key)) == 0) == prefixes.contains(where: key.hasPrefix), "\(key)")
+        }
+    }
+
     @Test func `a header makes a record important, with any value or only with some`() throws {
         let any = try router(["header": "tier"])
         #expect(any.partition(for: record("k", headers: [("tier", nil)])) == 0)

@@ -47,9 +47,21 @@ final class StickyChoice: Sendable {
     private func choose(
         _ record: PartitionerContext, within range: Range<PartitionIndex>, besides last: PartitionIndex?
     ) -> PartitionIndex {
-        var choices = record.availablePartitions.filter(range.contains)
-        if choices.isEmpty { choices = Array(range) }
-        if choices.count > 1 { choices.removeAll { $0 == last } }
-        return choices[Int(random() % UInt64(choices.count))]
+        let available = record.availablePartitions
+        let first = available.partitioningIndex { $0 >= range.lowerBound }
+        let count = available.partitioningIndex { $0 >= range.upperBound } - first
+        return count > 0
+            ? choose(among: available[first..<first + count], besides: last) : choose(among: range, besides: last)
+    }
+
+    private func choose(among choices: some RandomAccessCollection<PartitionIndex>, besides last: PartitionIndex?)
+        -> PartitionIndex
+    {
+        func choice(_ number: Int) -> PartitionIndex {
+            choices[choices.index(choices.startIndex, offsetBy: number % choices.count)]
+        }
+        let number = Int(random() % UInt64(choices.count))
+        guard choice(number) == last, choices.count > 1 else { return choice(number) }
+        return choice(number + 1 + Int(random() % UInt64(choices.count - 1)))
     }
 }

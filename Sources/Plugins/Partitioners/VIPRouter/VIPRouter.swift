@@ -50,7 +50,8 @@ public struct VIPRouter: ExplainablePartitioner, Plugin {
     }
 
     private let keys: Set<ByteBuffer>
-    private let prefixes: [ByteBuffer]
+    /// Sorted, and none begins with another: a key can only begin with the last that is not greater.
+    private let prefixes: [[UInt8]]
     private let header: String
     private let headerValues: Set<ByteBuffer>
     private let reserved: PartitionIndex
@@ -64,7 +65,10 @@ public struct VIPRouter: ExplainablePartitioner, Plugin {
     /// - Parameter random: 64 random bits.
     public init(_ configuration: Configuration, random: @escaping @Sendable () -> UInt64) {
         keys = Set(configuration.keys.map { ByteBuffer(string: $0) })
-        prefixes = configuration.prefixes.map { ByteBuffer(string: $0) }
+        prefixes = configuration.prefixes.map { Array($0.utf8) }.sorted { $0.lexicographicallyPrecedes($1) }
+            .reduce(into: [[UInt8]]()) { kept, prefix in
+                if kept.last.map({ prefix.starts(with: $0) }) != true { kept.append(prefix) }
+            }
         header = configuration.header
         headerValues = Set(configuration.headerValues.map { ByteBuffer(string: $0) })
         reserved = PartitionIndex(clamping: configuration.partitions)
@@ -98,7 +102,7 @@ public struct VIPRouter: ExplainablePartitioner, Plugin {
     private func importance(of record: PartitionerContext) -> String? {
         if let key = record.key {
             if keys.contains(key) { return "its key is one of the important ones" }
-            if prefixes.contains(where: { Self.begins(key, with: $0) }) { return "its key begins as important ones do" }
+            if hasPrefix(key) { return "its key begins as important ones do" }
         }
         guard !header.isEmpty else { return nil }
         let isMarked = record.headers.contains { header in
@@ -108,8 +112,10 @@ public struct VIPRouter: ExplainablePartitioner, Plugin {
         return isMarked ? "its header '\(header)' makes it important" : nil
     }
 
-    private static func begins(_ key: ByteBuffer, with prefix: ByteBuffer) -> Bool {
-        key.readableBytes >= prefix.readableBytes
-            && key.getSlice(at: key.readerIndex, length: prefix.readableBytes) == prefix
+    private func hasPrefix(_ key: ByteBuffer) -> Bool {
+        key.withUnsafeReadableBytes { key in
+            let next = prefixes.partitioningIndex { key.lexicographicallyPrecedes($0) }
+            return next > 0 && key.starts(with: prefixes[next - 1])
+        }
     }
 }

@@ -244,7 +244,8 @@ package final class ReplicaManager: Sendable {
         return Partition(
             topic: name, id: topic.id, log: log, logs: logs, replica: replica, settings: settings,
             lane: logs.threads.map { elsewhere.lane(of: topic.id, key.partition, $0) }
-                ?? SideLane(containment.threads, isWanted: settings.plugins.seeRecords),
+                ?? SideLane(
+                    containment.threads, isWanted: settings.plugins.seeRecords, otherwise: containment.codecThreads),
             throttle: throttle, flusher: flusher, world: world
         ) { [weak self] partition throws(PartitionError) in
             guard let self else { throw PartitionError(.notLeaderOrFollower) }

@@ -33,7 +33,9 @@ package final class PluginContainment: Sendable {
     private let quarantined: Set<Key>
     private let state = Mutex(State())
     /// Where calls run that a network thread must not wait for.
-    package let threads: SideThreads
+    package let threads = SideThreads()
+    /// For large batches of topics whose records only a codec sees: they wait for no other topic's plug-ins.
+    let codecThreads = SideThreads()
     /// What plug-ins tell of themselves.
     package let metrics: PluginMetrics
 
@@ -46,7 +48,6 @@ package final class PluginContainment: Sendable {
         self.world = world
         self.logger = logger
         self.quarantined = Set(quarantined.map { Key(kind: $0.0, name: $0.1) })
-        threads = SideThreads()
         // Health tells of them before anybody asks for one.
         for (kind, name) in quarantined { _ = monitor(kind, name) }
     }
@@ -92,7 +93,7 @@ package final class PluginContainment: Sendable {
     }
 
     /// All threads on which plug-ins are called.
-    var allThreads: [SideThreads] { [threads] + state.withLock { Array($0.storageThreads.values) } }
+    var allThreads: [SideThreads] { [threads, codecThreads] + state.withLock { Array($0.storageThreads.values) } }
 
     /// Whether a call of that storage has been under way for a second.
     func isWaiting(forStorage name: String) -> Bool {
@@ -141,6 +142,7 @@ package final class PluginContainment: Sendable {
         // Other plug-ins run on a storage's threads, too: for its topics.
         let stuck = monitors.reduce(0) { $0 + ($1.kind == .storage ? 0 : $1.stuckCount) }
         threads.setStuckCount(stuck)
+        codecThreads.setStuckCount(stuck)
         for (name, threads) in state.withLock({ $0.storageThreads }) {
             threads.setStuckCount(stuck + monitor(.storage, name).stuckCount)
         }

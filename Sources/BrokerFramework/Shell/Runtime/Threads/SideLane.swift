@@ -13,7 +13,7 @@ package final class SideLane: Sendable {
         var otherCount = 0
     }
 
-    private let threads: any WorkThreads
+    private let all: (wanted: any WorkThreads, otherwise: any WorkThreads)
     private let state: Mutex<State>
     /// The state's, where reading it costs nothing.
     private let inUse: Atomic<Bool>
@@ -21,11 +21,14 @@ package final class SideLane: Sendable {
     private let stuckAppends = Atomic(false)
     private let stuckOthers = Atomic(false)
 
-    init(_ threads: any WorkThreads, isWanted: Bool) {
-        self.threads = threads
+    /// - Parameter otherwise: the threads while it is not wanted, if those are others.
+    init(_ threads: any WorkThreads, isWanted: Bool, otherwise: (any WorkThreads)? = nil) {
+        all = (threads, otherwise ?? threads)
         state = Mutex(State(isWanted: isWanted))
         inUse = Atomic(isWanted)
     }
+
+    private var threads: any WorkThreads { state.withLock { $0.isWanted } ? all.wanted : all.otherwise }
 
     /// Whether appends must come here, or they would overtake others.
     var isInUse: Bool { inUse.load(ordering: .relaxed) }
