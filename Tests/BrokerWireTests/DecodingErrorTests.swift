@@ -68,6 +68,9 @@ import Testing
         #expect(failure(SaslHandshakeRequest.self, 0, "0005 6161")?.reason == .truncated(needed: 5, available: 2))
         #expect(failure(SaslHandshakeRequest.self, 0, "0002 c328")?.reason == .invalidUTF8)
         #expect(failure(SaslHandshakeRequest.self, 0, "0003 eda080")?.reason == .invalidUTF8)
+        #expect(
+            (try? RequestHeader.decode(ByteBuffer(hex: "0012 0000 00000001 0002 4dfc"), version: 1))?.clientID
+                == "M\u{FFFD}")
     }
 
     @Test func `a compact string cannot be longer than a plain one`() {

@@ -186,3 +186,11 @@ def test_offsets_are_listed_for_a_time_and_for_the_largest_time(broker, admin, t
     assert result(admin.list_offsets({place: OffsetSpec.for_timestamp(base + 1)})).offset == 1
     largest = result(admin.list_offsets({place: OffsetSpec.max_timestamp()}))
     assert (largest.offset, largest.timestamp) == (1, base + 5000)
+
+
+def test_all_that_is_described_of_a_topic_is_taken_back(admin, topic):
+    name = topic()
+    told = {key: entry.value for key, entry in configs(admin, name).items() if entry.value is not None}
+    result(admin.create_topics([NewTopic(fresh(), 1, config=told)]))
+    result(admin.incremental_alter_configs([ConfigResource(ResourceType.TOPIC, name, incremental_configs=[
+        ConfigEntry(key, value, incremental_operation=AlterConfigOpType.SET) for key, value in told.items()])]))

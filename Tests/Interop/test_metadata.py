@@ -244,3 +244,8 @@ def test_too_many_topics_are_not_deleted_at_once(connection, ours):
         pytest.skip("Kafka counts only those that exist")
     topics = [{"name": None, "topic_id": uuid.uuid4().bytes} for _ in range(10_001)]
     assert "At most 10000" in connection.call(DELETE_TOPICS, 6, topics=topics).topics[0].message
+
+
+def test_a_listener_that_is_bound_to_a_name_is_told_by_that_name(start_broker):
+    with start_broker({"listeners": "PLAINTEXT://localhost:0"}).connect() as wire:
+        assert [row.host for row in wire.call(METADATA, 9, topics=[]).brokers] == ["localhost"]

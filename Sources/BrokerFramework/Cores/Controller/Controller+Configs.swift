@@ -211,7 +211,7 @@ extension Controller {
         switch resource.kind {
         case .topic:
             TopicConfig.conflict(
-                changed: next.keys.filter { next[$0] != image.config(of: resource)[$0] },
+                changed: next.keys.filter { next[$0] != image.config(of: resource)[$0] ?? topicDefault($0) },
                 schemas: settings.config.schemas, { next[$0] ?? topicDefault($0) })
         case .group:
             GroupConfigRules.conflict(

@@ -127,7 +127,8 @@ extension Controller {
         }
         let configs = Self.configs(of: topic)
         if let conflict = TopicConfig.conflict(
-            changed: configs.keys, schemas: settings.config.schemas, { configs[$0] ?? topicDefault($0) })
+            changed: configs.keys.filter { configs[$0] != topicDefault($0) }, schemas: settings.config.schemas,
+            { configs[$0] ?? topicDefault($0) })
         {
             throw KafkaError(.invalidConfig, conflict)
         }

@@ -211,7 +211,12 @@ public struct WireReader: ~Copyable {
 
     @inline(never)
     private func text(of bytes: UnsafeRawBufferPointer, _ field: StaticString) throws(WireError) -> String {
-        guard let text = String(validating: bytes, as: UTF8.self), !isUntrusted || text.isStreamSafe else {
+        var text = String(validating: bytes, as: UTF8.self)
+        // These name nothing that could be taken for something else. Kafka puts U+FFFD in, too, which has three bytes.
+        if text == nil, bytes.count <= Int16.max / 3, ["ClientId", "CommittedMetadata"].contains(field.description) {
+            text = String(decoding: bytes, as: UTF8.self)
+        }
+        guard let text, !isUntrusted || text.isStreamSafe else {
             throw failure(.invalidUTF8, field)
         }
         return text

@@ -21,7 +21,9 @@ struct ClientNetwork: Sendable {
             slots: config.int("max.incremental.fetch.session.cache.slots"), world: basis.world)
         let handlers = HandlerList(
             basis: basis, data: data, quorum: quorum,
-            endpoints: Endpoints(nodeID: config.nodeID, advertised: listeners.advertised, metadata: data.metadata),
+            endpoints: Endpoints(
+                nodeID: config.nodeID, listeners: listeners.brokerListeners, advertised: listeners.advertised,
+                metadata: data.metadata),
             sessions: sessions, parked: parked
         ).table()
         let server = basis.server(

@@ -6,7 +6,7 @@ extension ConfigSchemas {
     ///
     /// - Parameters:
     ///   - lookup: what holds for each key, defaults included.
-    ///   - changed: the keys that are set now: an option among them must be one of a plug-in in use.
+    ///   - changed: the keys that get other values now: an option among them must be one of a plug-in in use.
     func problem(changed: some Sequence<String>, _ lookup: (String) -> String?) -> String? {
         if let problem = problems(lookup).first { return problem.message }
         let used = used(lookup)

@@ -76,7 +76,7 @@ public struct TopicConfig: Hashable, Sendable {
     /// What is wrong between the values of several keys; nil if nothing is.
     ///
     /// - Parameters:
-    ///   - changed: the keys that are set now.
+    ///   - changed: the keys that get other values now.
     ///   - lookup: what holds for each key, defaults included.
     public static func conflict(
         changed: some Sequence<String>, schemas: ConfigSchemas, _ lookup: (String) -> String?
