@@ -58,10 +58,9 @@ struct BuildCommand: AsyncParsableCommand {
     func run() async throws {
         var package = BrokerPackage(dependencies: try packages.map { try $0.dependency() })
         Interruption.listen()
-        let place = FileStorageBackend(root: Terminal.variable("TMPDIR") ?? "/tmp")
-        let name = "broker-build-\(getpid())"
-        defer { try? place.remove(name) }
-        let folder = "\(place.root)/\(name)"
+        let place = try TemporaryDirectory(for: "build")
+        defer { place.remove() }
+        let folder = "\(place.path)/broker-build"
         try PackageWriter.write(package.files + versions, to: folder)
         let build = BrokerBuild(
             folder: folder, scratch: scratchPath ?? folder + "/.build", configuration: buildConfiguration,

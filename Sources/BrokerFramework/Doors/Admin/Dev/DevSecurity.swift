@@ -17,12 +17,7 @@ struct DevSecurity: Sendable {
     ///
     /// - Parameter host: where the broker listens.
     init(host: String) throws(CommandFailure) {
-        var template = Array("\(Terminal.variable("TMPDIR") ?? "/tmp")/broker-dev-XXXXXX".utf8CString)
-        guard mkdtemp(&template) != nil else {
-            throw CommandFailure(
-                "Cannot make a folder for keys in \(Terminal.variable("TMPDIR") ?? "/tmp").", kind: .inputOutput)
-        }
-        directory = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        directory = try TemporaryDirectory(for: "dev").path
         var generator = World.system.generator
         passwords = Dictionary(uniqueKeysWithValues: Self.users.map { ($0, Self.password(&generator)) })
         do throws(CommandFailure) {

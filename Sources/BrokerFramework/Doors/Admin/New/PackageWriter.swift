@@ -1,3 +1,4 @@
+internal import BrokerCLibrary
 internal import BrokerPluginAPI
 internal import FileStorage
 internal import NIOCore
@@ -9,26 +10,22 @@ enum PackageWriter {
         guard !["", ".", ".."].contains(name) else {
             throw CommandFailure("'\(path)' cannot be the path of a new package.", kind: .usage)
         }
-        let storage = FileStorageBackend(root: parent)
-        let draft = ".\(name).new"
-        let isThere: Bool
-        do throws(StorageError) {
-            isThere = try storage.list("").contains { $0.name == name }
-            if !isThere {
-                try storage.remove(draft)
-                for file in files {
-                    try storage.file("\(draft)/\(file.path)").write(ByteBuffer(string: file.text), at: 0)
-                }
-                try storage.rename(draft, to: name)
-            }
-        } catch {
-            try? storage.remove(draft)
-            throw CommandFailure("The package cannot be written: \(error.message).", kind: .inputOutput)
-        }
-        if isThere {
+        guard access("\(parent)/\(name)", F_OK) != 0 else {
             throw CommandFailure(
                 "'\(path)' is there already.", kind: .alreadyExists,
                 advice: "Nothing was changed. Choose another name, or another place with --path.")
+        }
+        let storage = FileStorageBackend(root: parent)
+        let draft = ".\(name).new"
+        do throws(StorageError) {
+            try storage.remove(draft)
+            for file in files {
+                try storage.file("\(draft)/\(file.path)").write(ByteBuffer(string: file.text), at: 0)
+            }
+            try storage.rename(draft, to: name)
+        } catch {
+            try? storage.remove(draft)
+            throw CommandFailure("The package cannot be written: \(error.message).", kind: .inputOutput)
         }
     }
 

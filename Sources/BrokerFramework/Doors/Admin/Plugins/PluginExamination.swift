@@ -82,19 +82,17 @@ struct PluginExamination {
 
     /// The exams want empty places, which are removed afterwards.
     private var storageViolations: [Violation] {
-        let place = FileStorageBackend(root: Terminal.variable("TMPDIR") ?? "/tmp")
-        let name = "broker-plugins-check-\(getpid())-\(registration.name)"
-        defer { try? place.remove(name) }
         do {
+            let place = try TemporaryDirectory(for: "plugins-check")
+            defer { place.remove() }
             let provider = try registration.instance(of: (any StorageProvider).self, lookup)
-            let violations = StorageExam(try provider.open("\(place.root)/\(name)")).violations
+            let violations = StorageExam(try provider.open("\(place.path)/0")).violations
             guard provider.isPersistent else { return violations }
             var count = 0
-            defer { try? place.remove("\(name)-\(count)") }
             let crashes = StorageCrashExam {
-                try place.remove("\(name)-\(count)")
+                try FileStorageBackend(root: place.path).remove("\(count)")
                 count += 1
-                let path = "\(place.root)/\(name)-\(count)"
+                let path = "\(place.path)/\(count)"
                 return .init(try provider.open(path)) { _ in try provider.open(path) }
             }
             return violations + crashes.violations

@@ -99,6 +99,7 @@ struct ApplyReassignmentCommand: AsyncParsableCommand {
                 "\(HumanUnits.count(targets.count, "partition")) on the way; see 'broker reassign status'.")
             if watch {
                 try await desk.waitForTheEnd(of: Set(targets.map(\.partition)), patience: .seconds(connection.timeout))
+                Output.note("Done.")
             }
             guard rate != nil else { return }
             if watch { return try await limit.end() }
@@ -168,6 +169,7 @@ struct CancelReassignmentCommand: AsyncParsableCommand {
                 .filter { topics.isEmpty || topics.contains($0.topic) }
             try await ReassignmentDesk(cluster).apply(moves.map { ($0, nil) })
             Output.note("\(HumanUnits.count(moves.count, "partition")) left where they were.")
+            Output.note("If they were throttled, take the limit away: broker reassign unthrottle")
         }
     }
 }

@@ -163,7 +163,7 @@ struct ReassignmentDesk {
             }
             table.write(to: &out)
             out.line(
-                "\(HumanUnits.count(plan.changes.count, "partition")) would change; "
+                "\(HumanUnits.count(plan.changes.count, "partition")) to change; "
                     + "\(HumanUnits.size(plan.copiedByteCount)) to copy.")
         }
     }

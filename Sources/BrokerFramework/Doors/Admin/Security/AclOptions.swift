@@ -31,6 +31,8 @@ struct AclOptions: ParsableArguments {
         var name: String
     }
 
+    var isEmpty: Bool { host == nil && [read, write, group, transaction, operation].allSatisfy(\.isEmpty) }
+
     var subjects: [Subject] {
         get throws(CommandFailure) {
             func all(_ names: [String], _ operation: AclOperation, _ resource: ResourceType) -> [Subject] {
@@ -95,6 +97,8 @@ struct AclOptions: ParsableArguments {
         try await connection.withCluster { cluster in
             try await AdminClient(cluster: cluster).createAcls(entries)
             for entry in entries { Output.note(AclReport.sentence(entry)) }
+            guard !Self.principal(user).hasPrefix("User:") else { return }
+            Output.note("That is a principal of its own type. The user of that name is 'User:\(user)'.")
         }
     }
 

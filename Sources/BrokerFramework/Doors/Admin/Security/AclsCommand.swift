@@ -96,6 +96,11 @@ struct RemoveAclsCommand: AsyncParsableCommand {
     @OptionGroup var answer: NoAnswer
     @OptionGroup var connection: ConnectionOptions
 
+    func validate() throws {
+        guard all, denied || !acls.isEmpty else { return }
+        throw ValidationError("--all takes back everything, denials too. Leave it out to take back only what is named.")
+    }
+
     func run() async throws {
         let named = all ? [] : try acls.entries(denied ? .deny : .allow, user)
         try await connection.withCluster { cluster in

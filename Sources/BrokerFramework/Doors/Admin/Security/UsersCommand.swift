@@ -98,7 +98,7 @@ struct SetUserCommand: AsyncParsableCommand {
 /// `users remove`.
 struct RemoveUserCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "remove", abstract: "Remove a user, who cannot log in any more.",
+        commandName: "remove", abstract: "Remove a user, whose password counts no more.",
         discussion: "Connections that are open stay until they end, or until connections.max.reauth.ms.",
         aliases: ["rm"])
 
@@ -116,6 +116,7 @@ struct RemoveUserCommand: AsyncParsableCommand {
             }
             try await admin.removeUser(name, from: user.iterations.keys)
             Output.note("\(name) is removed. What ACLs say of the name still holds: 'broker acls list --user \(name)'.")
+            Output.note("Open connections and delegation tokens stay good; 'broker acls deny' shuts those out.")
         }
     }
 }

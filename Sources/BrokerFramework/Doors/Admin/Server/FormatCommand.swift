@@ -9,8 +9,8 @@ struct FormatCommand: AsyncParsableCommand {
         commandName: "format", abstract: "Make a data directory ready for a broker.",
         discussion: """
             Writes whose directory it is (meta.properties) and what the cluster's metadata begins with. \
-            'broker start' does this by itself for an empty directory; formatting first is for choosing the \
-            cluster's id.
+            'broker start' does this by itself for an empty directory; format first for a cluster of several \
+            nodes, for its first users, or to choose its id.
 
             EXAMPLES
               broker format --data /var/lib/broker

@@ -15,7 +15,7 @@ struct StartCommand: AsyncParsableCommand {
             Without arguments the broker listens on port 9092 and keeps its data in log.dirs, which is formatted \
             if it is empty. When it is ready it prints one line of JSON to standard output: the node's id, the \
             cluster's id, the listeners with their real ports, where metrics and health are served, and the milliseconds since it was started. Logs go \
-            to standard error. SIGINT or SIGTERM ends it in order, and a start that takes long after 20 s.
+            to standard error. SIGINT or SIGTERM shuts it down cleanly; a start that is under way gets 20 s to end.
 
             Configuration is joined from, the later over the earlier: Kafka's defaults, server.properties, the \
             environment (KAFKA_LOG_RETENTION_MS sets log.retention.ms), --override, and the flags.

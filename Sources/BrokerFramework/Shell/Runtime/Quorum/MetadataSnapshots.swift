@@ -50,7 +50,8 @@ package struct MetadataSnapshots: Sendable {
 
     /// The voters that a snapshot names at its beginning; nil if it names none.
     func voters(in name: MetadataSnapshotName) throws -> VoterSet? {
-        var beginning = RecordBatchSequence(try read(name, at: 0, count: 64 << 10))
+        let length = try read(name, at: 8, count: 4).getInteger(at: 0, as: Int32.self) ?? 0
+        var beginning = RecordBatchSequence(try read(name, at: 0, count: 12 + max(0, Int(length))))
         return try beginning.next().flatMap(QuorumMembership.voters)
     }
 

@@ -105,7 +105,8 @@ package final class Call<Request: WireRequest>: Sender {
             if wait == 0 { arrival.reply.send(frame, regions: regions, pausing: 0) }
             return wait
         }
-        guard let wait, wait > 0 else { return }
+        guard let wait else { return note([.unknownServerError], subjects) }
+        guard wait > 0 else { return }
         encode(response.telling(wait)) { reply.send($0, regions: regions, pausing: wait) }
     }
 
