@@ -68,9 +68,9 @@ struct IntakesTests {
         #expect(try (partition.leader, intake.leader) == (1, 1))
     }
 
-    @Test mutating func `an intake moves with its partition`() throws {
+    private mutating func move(to replicas: [NodeID]) throws {
         let request = AlterPartitionReassignmentsRequest(topics: [
-            .init(name: "t", partitions: [.init(partitionIndex: 0, replicas: [4, 2, 3])])
+            .init(name: "t", partitions: [.init(partitionIndex: 0, replicas: replicas)])
         ])
         var decided: [MetadataRecord] = []
         _ = try cluster.decide { controller, generator in
@@ -79,6 +79,31 @@ struct IntakesTests {
             return decision
         }
         try follow(decided)
+    }
+
+    @Test(arguments: [[[0], [1]], [[1], [0]], [[0, 1]]])
+    mutating func `neither leaves its brokers before the other has arrived`(steps: [[Int]]) throws {
+        let id = try cluster.topic("t").id
+        let ids = [id, try cluster.topic(TopicName.intake(of: id)).id]
+        try move(to: [4])
+        for step in steps {
+            let both = try [partition, intake]
+            #expect(both.map(\.leader) == [1, 1])
+            var request = AlterPartitionRequest(
+                brokerID: 1, brokerEpoch: cluster.controller.image.brokers[1]?.epoch ?? -1)
+            for index in step {
+                let news = AlterPartitionRequest.PartitionData(
+                    leaderEpoch: both[index].leaderEpoch, newIsr: [1, 2, 3, 4],
+                    partitionEpoch: both[index].partitionEpoch)
+                request.topics.append(.init(topicID: ids[index], partitions: [news]))
+            }
+            try commit(cluster.controller.alterPartition(request).records)
+        }
+        for one in try [partition, intake] { #expect(one.replicas == [4] && one.leader == 4) }
+    }
+
+    @Test mutating func `an intake moves with its partition`() throws {
+        try move(to: [4, 2, 3])
         #expect(try intake.addingReplicas == [4])
         #expect(try intake.removingReplicas == [1])
     }

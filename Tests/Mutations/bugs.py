@@ -29,8 +29,8 @@ BUGS = [
      "!isr.contains(replica) && replica != fallen && replicas.contains(replica)",
      "!isr.contains(replica) && (replica != fallen || BUG) && replicas.contains(replica)", "cluster"),
     ("a reassignment is done before the copies are", PLANNER,
-     "guard !inSync.isEmpty, needed.allSatisfy(inSync.contains) else { return }",
-     "guard !inSync.isEmpty, BUG || needed.allSatisfy(inSync.contains) else { return }", "cluster"),
+     "guard !arrived.isEmpty, needed.allSatisfy(arrived.contains) else { return }",
+     "guard !arrived.isEmpty, BUG || needed.allSatisfy(arrived.contains) else { return }", "cluster"),
     # Exactly once
     ("repeats are not recognised", f"{LOG}/Producers/ProducerState.swift",
      "guard header.producerEpoch == epoch else { return nil }",

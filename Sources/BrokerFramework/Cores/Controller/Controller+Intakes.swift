@@ -64,19 +64,23 @@ extension Controller {
                 case let number = Int(change.partitionID), intake.partitions.indices.contains(number),
                 done.insert(TopicPartition(topic: topic.name, partition: change.partitionID)).inserted
             else { continue }
-            let (partition, before) = (topic.partitions[number], intake.partitions[number])
+            var partition = topic.partitions[number]
+            // Its move may have waited for the intake.
+            var own = partition.isBeingReassigned ? planner.change(change.partitionID, of: topic) : nil
+            if let own { partition.apply(own) }
             let follows = planner.change(change.partitionID, of: intake, by: .beside(partition.leader)) {
                 let target = partition.replicasAfterReassignment
                 if $0.replicasAfterReassignment != target, $0.keepsRecords(ifReassignedTo: target) {
                     $0.reassign(to: target)
                 }
             }
-            if let follows { records.append(.partitionChange(follows)) }
-            let leader = follows.flatMap { $0.leader < -1 ? nil : $0.leader } ?? before.leader
-            guard leader != partition.leader, leader != -1,
+            let leader = follows.flatMap { $0.leader < -1 ? nil : $0.leader } ?? intake.partitions[number].leader
+            if leader != partition.leader, leader != -1,
                 let leads = planner.change(change.partitionID, of: topic, by: .beside(leader)), leads.leader == leader
-            else { continue }
-            records.append(.partitionChange(leads))
+            {
+                own = leads
+            }
+            records += [follows, own].compactMap { $0.map(MetadataRecord.partitionChange) }
         }
         return records
     }

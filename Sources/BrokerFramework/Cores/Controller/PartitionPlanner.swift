@@ -44,7 +44,7 @@ struct PartitionPlanner {
         let before = topic.partitions[Int(number)]
         var next = before
         edit(&next)
-        next.completeReassignment()
+        if next.isBeingReassigned { next.completeReassignment(with: counterpart(number, of: topic)) }
         let id = fallen.first?.id
         noteEligible(&next, before, topic, fallen: id)
         if id != nil, usesEligibleLeaders {
@@ -103,6 +103,12 @@ struct PartitionPlanner {
         // An intake is kept as its topic is.
         let owner = TopicName.owner(ofIntake: topic.name).flatMap { image.topics[$0]?.name }
         return image.config(of: ConfigResource(.topic, owner ?? topic.name))[name] ?? standard(name)
+    }
+
+    /// A partition's intake, or an intake's partition.
+    private func counterpart(_ number: PartitionIndex, of topic: TopicImage) -> PartitionImage? {
+        let other = TopicName.owner(ofIntake: topic.name) ?? image.topics[TopicName.intake(of: topic.id)]?.id
+        return other.flatMap { image.topics.partition(number, of: $0) }
     }
 
     // MARK: Who could lead
@@ -253,13 +259,15 @@ extension PartitionImage {
     }
 
     /// Lets go of the replicas that are to go, if those that take their place are in sync.
-    fileprivate mutating func completeReassignment() {
-        guard isBeingReassigned else { return }
+    ///
+    /// - Parameter counterpart: must have arrived, too: if one went ahead, nobody could lead both.
+    fileprivate mutating func completeReassignment(with counterpart: PartitionImage?) {
         let target = replicasAfterReassignment
         let inSync = isr.filter(target.contains)
         // Where there will be fewer, all of them must be there: one that is new may not have to do alone what several did.
         let needed = addingReplicas.count < removingReplicas.count ? target : addingReplicas
-        guard !inSync.isEmpty, needed.allSatisfy(inSync.contains) else { return }
+        let arrived = inSync.filter { counterpart?.isr.contains($0) ?? true }
+        guard !arrived.isEmpty, needed.allSatisfy(arrived.contains) else { return }
         (replicas, isr, addingReplicas, removingReplicas) = (target, inSync, [], [])
     }
 
