@@ -35,14 +35,14 @@ extension GroupAssignmentRequest {
 
     /// What each member has and may keep: no more than its share where all subscribe to the same.
     private func keptPartitions(isHomogeneous: Bool) -> [String: Set<AssignablePartition>] {
-        let count = partitions.count
+        var unclaimed = Set(partitions)
+        let count = unclaimed.count
         let (share, rest) = members.isEmpty ? (0, 0) : count.quotientAndRemainder(dividingBy: members.count)
         var extras = rest
         var kept: [String: Set<AssignablePartition>] = [:]
         for member in members {
-            let own = member.partitions.filter {
-                member.topics.contains($0.topicID) && Int($0.partition) < partitionCounts[$0.topicID] ?? 0
-            }
+            // The leader of a classic group may have given out anything, and twice.
+            let own = member.partitions.filter { member.topics.contains($0.topicID) && unclaimed.remove($0) != nil }
             guard isHomogeneous, own.count > share else {
                 kept[member.id] = own
                 continue
@@ -61,7 +61,8 @@ extension GroupAssignmentRequest {
         _ assignment: inout [String: Set<AssignablePartition>], _ counts: inout [Int], _ subscribers: [TopicID: [Int]]
     ) {
         var moved = true
-        while moved {
+        // Along a chain of subscriptions it could go on for thousands of rounds.
+        for _ in 0..<20 where moved {
             moved = false
             for giver in members.indices.sorted(by: { (counts[$1], $0) < (counts[$0], $1) }) where counts[giver] > 1 {
                 let own = (assignment[members[giver].id] ?? [])
