@@ -119,8 +119,9 @@ final class QuorumController {
     var quorumStatus: QuorumStatus { quorum.status }
     /// Whether no other node could lead.
     var isAlone: Bool { quorum.voters.ids == [settings.config.nodeID] }
-    /// The node that leads the quorum, and where its controller is found; nil if it is not known.
-    var leader: KnownLeader? { quorum.leader }
+    /// The node that leads the quorum, and where its controller is found; nil if it is not known, or this one: what a node sent
+    /// to itself would pass for another's.
+    var leader: KnownLeader? { quorum.leader.flatMap { $0.id == settings.config.nodeID ? nil : $0 } }
 
     /// Lets the quorum do something, and draws the conclusions.
     func tell(_ event: (QuorumDriver) throws -> Void) {
