@@ -14,7 +14,7 @@ from groups import fresh
 from messages import (ALTER_CLIENT_QUOTAS, ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, DELETE_RECORDS, ELECT_LEADERS,
                       DELETE_TOPICS, FETCH, LIST_PARTITION_REASSIGNMENTS, PRODUCE, WRITE_TXN_MARKERS)
 from records import ZSTD, Record, batch
-from talk import OFFSET_OUT_OF_RANGE, fetch, list_offset, place, produce, values
+from talk import OFFSET_OUT_OF_RANGE, epoch_end, fetch, list_offset, place, produce, values
 from test_cluster import PROPERTIES, Node, cluster, leader, nodes_of, start_together, until_known  # noqa: F401
 from wire import framed, request_bytes
 
@@ -433,3 +433,18 @@ def test_what_a_client_asks_about_moves_cannot_end_the_line_to_the_controller(cl
             wire.write(framed(padded))
             assert wire.receive(LIST_PARTITION_REASSIGNMENTS, 0)[1].error == 0
     assert not [node.node for node in cluster.values() if "cannot be read" in node.log(100)]
+
+
+def test_an_epoch_ends_no_earlier_in_the_copy_of_a_compacted_log(cluster):
+    topic = create(cluster, [1], {"cleanup.policy": "compact", "segment.bytes": 1 << 20, "min.insync.replicas": 1})
+    for key in (b"stays", b"again", b"again"):
+        put(cluster[1], topic, b"old", key)
+    cluster[1].kill()
+    cluster[1].start()
+    for key in (b"again", b"rolls", b"last"):
+        put(cluster[1], topic, bytes(600_000), key)
+    CommandLine(cluster[1].executable, cluster[1]).rows("cleanup", "run", "--topic", topic, "--wait")
+    lead(cluster, topic, [2])
+    assert end(cluster, topic, {2}) == 6
+    with cluster[2].connect() as wire:
+        assert epoch_end(wire, topic, 0).end_offset == 3

@@ -44,6 +44,13 @@ package struct LogSlice: Sendable {
         return bytes
     }
 
+    /// Where its first batch begins; nil if there is none. Throws as `region()` does.
+    package func baseOffset() throws(StorageError) -> Offset? {
+        let first = try file?.read(at: Int64(position), count: min(8, byteCount))
+        try checkLease()
+        return first.flatMap { $0.getInteger(at: $0.readerIndex) }
+    }
+
     /// The file is opened by its name, which may have gone to another one before the lease ended.
     private func checkLease() throws(StorageError) {
         if let lease, lease.isReplaced {

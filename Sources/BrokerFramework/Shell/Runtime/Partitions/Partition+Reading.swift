@@ -42,7 +42,8 @@ extension Partition {
                 if wanted.follower != nil, wanted.currentLeaderEpoch >= 0 { throw PartitionError(.unknownLeaderEpoch) }
                 throw PartitionError(.offsetOutOfRange, "The epoch \(wanted.lastFetchedEpoch) is not in this log.")
             }
-            if end.epoch < wanted.lastFetchedEpoch || end.endOffset < wanted.offset {
+            let agrees = end.epoch >= wanted.lastFetchedEpoch && end.endOffset >= wanted.offset
+            if !agrees, wanted.follower != nil || !isHole(end.endOffset, upTo: wanted.offset) {
                 fetched.diverging = .init(epoch: end.epoch, endOffset: end.endOffset)
                 return fetched
             }
@@ -226,8 +227,16 @@ extension Partition {
         // The current epoch may have no record yet.
         if epoch == current { return .init(epoch: current, endOffset: log.logEndOffset) }
         let end = log.endOffset(for: epoch)
-        return .init(epoch: end.epoch, endOffset: end.endOffset)
+        return .init(epoch: end.epoch, endOffset: endOfHole(at: end.endOffset))
     }
+
+    /// Where records go on from `offset`. In a copy of a compacted log an epoch ends where a hole begins, though it may have gone on:
+    /// a consumer who stands in that hole has missed nothing, and must not take the log for truncated.
+    private func endOfHole(at offset: Offset) -> Offset {
+        max(offset, (try? log.read(from: offset, maxBytes: 1, upperBound: .max).baseOffset()) ?? offset)
+    }
+
+    private func isHole(_ start: Offset, upTo end: Offset) -> Bool { start < end && endOfHole(at: start) >= end }
 }
 
 extension FoundOffset {
