@@ -8,6 +8,10 @@ from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic, Resourc
 
 from command_line import CommandLine
 from conftest import create_topic
+from messages import FETCH
+from records import Record, batch
+from talk import place, produce
+from test_hostile_leftovers import ticks
 
 
 def values(broker, topic):
@@ -95,3 +99,19 @@ def test_admin_clients_see_the_storage_and_cannot_change_it(start_broker):
         wrong.result(10)
     assert caught.value.args[0].code() == KafkaError.INVALID_CONFIG
     assert "Did you mean 'file'?" in caught.value.args[0].str()
+
+
+def test_a_fetch_reads_little_more_from_a_storage_than_it_answers(start_broker):
+    broker = start_broker()
+    topic, large = create_topic(broker, storage="memory"), batch([Record(bytes(1_000_000))])
+    with broker.connect(60) as wire:
+        for _ in range(20):
+            assert produce(wire, topic, large).error == 0
+
+        def cost(count):
+            before = ticks(broker)
+            for _ in range(5):
+                wire.call(FETCH, 11, max_bytes=20_000_000, topics=[place(topic, max_bytes=20_000_000)] * count)
+            return ticks(broker) - before
+
+        assert cost(100) < 10 * cost(1) + 50

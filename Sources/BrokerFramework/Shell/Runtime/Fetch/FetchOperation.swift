@@ -125,6 +125,11 @@ final class FetchOperation: Sendable {
         /// Who is in sync with partitions by now.
         var caughtUp: [(partition: Partition, proposal: PartitionReplica.Proposal)] = []
 
+        func fit(_ read: inout FetchRead) {
+            read.maxBytes = min(read.maxBytes, max(0, maxBytes - byteCount))
+            read.minOneBatch = byteCount == 0
+        }
+
         mutating func note(_ result: consuming Result<FetchedPartition, PartitionError>, at index: Int) {
             switch consume result {
             case .success(var fetched):

@@ -47,7 +47,7 @@ package struct PartitionRound<Answers: PartitionAnswers>: Sendable {
             }
         }
         for errand in errands {
-            errand.run { result in
+            errand.run(for: gathering) { result in
                 guard let all = gathering.settle({ $0.note(result, at: errand.position) }) else { return }
                 timer.cancel()
                 then(all)
@@ -63,6 +63,13 @@ package protocol PartitionAnswers: Sendable {
     associatedtype Position: Sendable = RequestPosition
 
     mutating func note(_ result: consuming Result<Work.Answer, PartitionError>, at position: Position)
+
+    /// Fits work that has waited for its turn to what others have answered meanwhile.
+    func fit(_ work: inout Work)
+}
+
+extension PartitionAnswers {
+    package func fit(_ work: inout Work) {}
 }
 
 /// The answer of a round that asks one partition.
@@ -99,10 +106,14 @@ private final class Errand<Answers: PartitionAnswers>: Sendable {
     }
 
     /// - Parameter done: called once, on any thread, unless the errand is given up.
-    func run(_ done: @escaping @Sendable (Result<Answers.Work.Answer, PartitionError>) -> Void) {
+    func run(
+        for gathering: Gathering<Answers>,
+        _ done: @escaping @Sendable (Result<Answers.Work.Answer, PartitionError>) -> Void
+    ) {
         place.run(for: use) { [self] partition in
             let work = state.withLock { $0.work.take() }
-            guard let work else { return }
+            guard var work else { return }
+            gathering.peek { $0.fit(&work) }
             let result = Result { () throws(PartitionError) in
                 var room = Int.max
                 return try work.carryOut(on: try partition.get(), room: &room)

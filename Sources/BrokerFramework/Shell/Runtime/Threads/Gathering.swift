@@ -6,6 +6,9 @@ final class Gathering<Value: Sendable>: Sendable {
 
     init(_ value: Value, left: Int) { state = Mutex((value, left)) }
 
+    /// Looks at the value as it is so far.
+    func peek(_ look: (Value) -> Void) { state.withLock { look($0.value) } }
+
     /// Notes one of them; answers the value after the last.
     func settle(_ note: (inout Value) -> Void) -> Value? {
         state.withLock { state in
