@@ -52,6 +52,14 @@ def test_a_request_that_names_more_than_ten_thousand_topics_is_refused_as_a_whol
     assert {answer.error for answer in answers} == {POLICY_VIOLATION}
 
 
+def test_a_request_with_more_than_a_megabyte_of_configs_is_refused_as_a_whole(connection):
+    rows = [{"name": f"no such {number}", "configs": [{"name": "partitioner.vip.keys", "value": "a," * 15_000}]}
+            for number in range(40)]
+    answers = (connection.call(CREATE_TOPICS, 5, topics=rows).topics
+               + connection.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=[{"type": 2, **row} for row in rows]).responses)
+    assert {answer.error for answer in answers} == {POLICY_VIOLATION}
+
+
 def test_a_registration_may_have_more_elements_than_a_client_s_request(start_broker):
     """After a crash it has some for each log."""
     port = free_port()

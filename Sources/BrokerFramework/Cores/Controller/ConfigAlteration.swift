@@ -17,7 +17,10 @@ package protocol ConfigAlteration: ControllerRequest {
 extension ConfigAlteration {
     package var excess: KafkaError? {
         let most = Controller.maximumPartitionsPerRequest
-        guard alterations.count > most else { return nil }
+        guard alterations.count > most else {
+            let topics = alterations.filter { $0.type == ConfigResource.Kind.topic.rawValue }
+            return Controller.excess(ofTopicConfigs: topics.flatMap(\.changes).map(\.value))
+        }
         return KafkaError(.policyViolation, "The configs of at most \(most) resources can be changed at once.")
     }
 

@@ -32,7 +32,7 @@ extension Controller {
                 guard room > 0 else {
                     throw KafkaError(.policyViolation, "These have very long configs: change fewer of them at a time.")
                 }
-                room -= base.values.reduce(0) { $0 + max(0, $1.utf8.count - 256) }
+                room -= base.values.reduce(0) { $0 + max(0, $1.utf8.count - 32) }
                 let next = try next(of: resource, from: base, changes)
                 let change = try change(resource, to: next)
                 if let judge, resource.kind == .topic, let topic = image.topics[resource.name],
@@ -115,6 +115,13 @@ extension Controller {
 
     // MARK: Judging
 
+    /// Plug-ins are made of them to judge them, half a second for a megabyte, while the quorum waits.
+    static func excess(ofTopicConfigs values: [String?]) -> KafkaError? {
+        guard values.reduce(0, { $0 + ($1?.utf8.count ?? 0) }) > 1 << 20 else { return nil }
+        return KafkaError(
+            .policyViolation, "One request can set 1 MiB of topics' configs: name fewer topics at a time.")
+    }
+
     /// What a record's string can hold.
     private static let maximumValueByteCount = Int(Int16.max)
 
@@ -125,7 +132,10 @@ extension Controller {
                 throw KafkaError(.unknownTopicOrPartition, "The topic '\(resource.name.excerpt)' does not exist.")
             }
         case .broker:
-            guard resource.name.isEmpty || NodeID(resource.name).map(image.isRegistered) == true else {
+            guard
+                resource.name.isEmpty
+                    || NodeID(resource.name).map({ image.isRegistered($0) && "\($0)" == resource.name }) == true
+            else {
                 throw KafkaError(.invalidRequest, "There is no broker \(resource.name.excerpt).")
             }
         case .group, .clientMetrics:

@@ -250,7 +250,8 @@ extension CreateTopicsRequest: ControllerRequest {
     package static var strictQuotaVersion: Int16? { 6 }
 
     package var excess: KafkaError? {
-        topics.count > Controller.maximumPartitionsPerRequest ? Controller.excessive : nil
+        guard topics.count <= Controller.maximumPartitionsPerRequest else { return Controller.excessive }
+        return Controller.excess(ofTopicConfigs: topics.flatMap(\.configs).map(\.value))
     }
 
     package func actions(in image: MetadataImage) -> [AuthorizableAction] {
