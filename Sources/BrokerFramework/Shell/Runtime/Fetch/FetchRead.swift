@@ -32,7 +32,7 @@ package struct FetchRead: Sendable {
 }
 
 extension FetchRead: PartitionWork {
-    package var use: RecordUse { .asTheyAre }
+    package var use: RecordUse { follower == nil ? .asTheyAre : .replicating }
 
     package func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) -> FetchedPartition {
         try partition.read(self)

@@ -227,7 +227,7 @@ package final class Partition: Sendable {
     /// Whether work may be done on the thread of who asks, and not only on the lane.
     func mayBeTouchedAnywhere(for use: RecordUse) -> Bool {
         switch use {
-        case .asTheyAre: true
+        case .asTheyAre, .replicating: true
         // What plug-ins look at first, or what comes after such, would overtake it.
         case .appending: !lane.isInUse
         case .lookingInside: !settings.plugins.codecs.takesCustom

@@ -18,6 +18,8 @@ package enum RecordUse: Sendable {
     case appending
     /// They are taken or left as they are.
     case asTheyAre
+    /// A follower takes them as they are. That goes first: its one fetch is for other topics, too, whose producers wait for it.
+    case replicating
     /// They are looked into, for which they may have to be decompressed.
     case lookingInside
 }

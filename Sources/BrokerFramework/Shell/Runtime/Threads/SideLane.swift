@@ -51,11 +51,12 @@ package final class SideLane: Sendable {
     func run(_ use: RecordUse, _ work: @escaping @Sendable () -> Void) {
         guard use == .appending else {
             state.withLock { $0.otherCount += 1 }
-            return threads.run { [self] in
+            let counted: @Sendable () -> Void = { [self] in
                 work()
                 state.withLock { $0.otherCount -= 1 }
                 stuckOthers.store(false, ordering: .relaxed)
             }
+            return use == .replicating ? threads.runFirst(counted) : threads.run(counted)
         }
         inTurn(work)
     }
