@@ -1,4 +1,5 @@
 """What was tried against logins, TLS and ACLs, and must not work again."""
+import contextlib
 import re
 import shutil
 import socket
@@ -370,6 +371,24 @@ def test_a_header_name_of_endless_marks_is_refused(secure):
         assert produce(admin, "t", batch([Record(headers=[(MARKS.encode(), b"")])])).error != 0
 
 
+@contextlib.contextmanager
+def console(port, node=1):
+    """A page from elsewhere; gives a function that tells whether a request of it is answered."""
+    request = framed(request_bytes(API_VERSIONS, 0, 1, {}))
+
+    def answers():
+        with contextlib.suppress(ConnectionError):
+            page.sendall(bytes([0x82, 0x80 | len(request), 0, 0, 0, 0]) + request)
+            return page.recv(10_000)[:1] == b"\x82"
+
+    with socket.create_connection(("127.0.0.1", port), 15) as page:
+        page.sendall(b"GET /console/kafka?node=%d HTTP/1.1\r\nHost: far.example\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+                     b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: x\r\n\r\n" % node)
+        with contextlib.suppress(ConnectionError):
+            page.recv(1000)
+        yield answers
+
+
 def test_the_console_is_no_way_around_acls_that_name_hosts(secure):
     broker = secure(http_listener="127.0.0.1:0")
 
@@ -379,9 +398,11 @@ def test_the_console_is_no_way_around_acls_that_name_hosts(secure):
             return int(opened.recv(100).split()[1])
 
     assert status() == 200
-    with broker.connect() as admin:
+    with broker.connect() as admin, console(broker.ready["http"]["port"]) as answers:
+        assert answers()
         allow(admin, "alice", TOPIC, "*", DENY, host="192.0.2.9")
-    until(lambda: status() == 401, 3, what="the refusal")
+        until(lambda: status() == 401, 3, what="the refusal")
+        assert not answers()
     # What another authorizer goes by is not known.
     broker = secure(http_listener="127.0.0.1:0", authorizer="deny-all")
     assert status() == 401
@@ -396,16 +417,8 @@ def test_the_console_of_a_node_with_logins_does_not_lead_to_one_without(executab
     nodes = [Node(executable, node, {node: controller}, template=template) for node, template in ((1, guarded), (2, unguarded))]
 
     def answers(node):
-        with socket.create_connection(("127.0.0.1", door), 15) as page:
-            page.sendall(b"GET /console/kafka?node=%d HTTP/1.1\r\nHost: far.example\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
-                         b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: x\r\n\r\n" % node)
-            request = framed(request_bytes(API_VERSIONS, 0, 1, {}))
-            try:
-                page.recv(1000)
-                page.sendall(bytes([0x82, 0x80 | len(request), 0, 0, 0, 0]) + request)
-                return page.recv(1) == b"\x82"
-            except ConnectionError:
-                return False
+        with console(door, node) as ask:
+            return ask()
 
     try:
         start_together(nodes)

@@ -82,8 +82,8 @@ struct ConsoleDoor: Sendable {
         return (own, told?.host ?? own.host)
     }
 
-    /// Connects a page with the broker it asks for, until one of them has enough.
-    func open(_ request: HTTPRequest, _ page: any Channel) -> EventLoopFuture<Void> {
+    /// Connects a page with the broker it asks for, until one of them has enough, or the rules admit it no more.
+    func open(_ request: HTTPRequest, _ page: any Channel, _ rules: AccessRules) -> EventLoopFuture<Void> {
         // What comes before the broker is there must wait.
         try? page.syncOptions?.setOption(.autoRead, value: false)
         let node = request.query["node"].flatMap { NodeID($0) } ?? nodeID
@@ -96,11 +96,11 @@ struct ConsoleDoor: Sendable {
                     try broker.pipeline.syncOperations.addHandler(Relay(to: page))
                 }
             }
-        return bootstrap.connect(host: endpoint.host, port: endpoint.port).flatMapThrowing { [isReadOnly] broker in
+        return bootstrap.connect(host: endpoint.host, port: endpoint.port).flatMapThrowing { broker in
             // The page may have gone meanwhile.
             page.closeFuture.whenComplete { _ in broker.close(promise: nil) }
             try page.pipeline.syncOperations.addHandler(
-                Relay(to: broker) { !isReadOnly || Self.changesNothing($0) })
+                Relay(to: broker) { rules.admit(request, to: self) && (!isReadOnly || Self.changesNothing($0)) })
             try page.syncOptions?.setOption(.autoRead, value: true)
         }.flatMapError { _ in page.close() }
     }

@@ -26,7 +26,7 @@ struct OperationsServer: Sendable {
         let door = WebSocketDoor { request in
             request.path == "/console/kafka" && operations.console.map { rules.admit(request, to: $0) } ?? false
         } opened: { request, channel in
-            operations.console?.open(request, channel) ?? channel.close()
+            operations.console?.open(request, channel, rules) ?? channel.close()
         }
         let server = HTTPServer(protect: { try encryption?.endpoint.protect($0, host: nil) }, door: door) {
             request, eventLoop in
