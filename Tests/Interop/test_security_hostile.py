@@ -483,3 +483,14 @@ def test_a_foreign_page_whose_name_leads_here_sees_no_metrics(secure):
 
     assert [status("/metrics", host) for host in ("localhost", "127.0.0.1", "[::1]", "127.0.0.1.example")] == [200, 200, 200, 401]
     assert status("/livez", "far.example") == 200
+
+
+def test_a_slip_in_the_protocol_of_the_controllers_does_not_make_it_plaintext(executable):
+    template = PROPERTIES.replace("broker,controller", "broker").replace(",CONTROLLER://{controller}", "")
+    template += "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_TLS\n"
+    node = Node(executable, 2, {2: ""}, template=template.replace("{voters}", f"1@127.0.0.1:{free_port()}"))
+    try:
+        with pytest.raises(AssertionError, match="gives CONTROLLER the protocol SASL_TLS"):
+            node.start()
+    finally:
+        node.discard()

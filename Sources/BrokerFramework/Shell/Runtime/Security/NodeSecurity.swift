@@ -42,6 +42,8 @@ struct NodeSecurity: Sendable {
             var brokers = try Self.outbound(
                 config.interBrokerListener ?? listeners.first { $0 != config.controllerListener },
                 "sasl.mechanism.inter.broker.protocol", config, plugins, &clients)
+            // It has no such listener, so nothing else finds a slip there, after which it would obey whoever answers.
+            if !config.isController { _ = try Self.securityProtocol(of: config.controllerListener, config) }
             var controllers = try Self.outbound(
                 config.controllerListener, "sasl.mechanism.controller.protocol", config, plugins, &clients)
             // A node tries again all the time.
