@@ -162,7 +162,9 @@ export class Cluster {
     for (const { errorCode } of answer.groups) if (errorCode) this.doubts.add(`Offsets are missing here: ${errors[errorCode]}`);
     for (const { groupId, topics } of answer.groups) {
       const assigned = new Set(described.get(groupId)?.people?.flatMap(({ has }) => has.map(([name]) => name)));
-      for (const name of assigned) if (!topics.some((topic) => topic.name === name)) topics.push({ name, partitions: [] });
+      // Members write what they like into their assignments.
+      const isNew = (name) => /^[\w.-]{1,249}$/.test(name) && !topics.some((topic) => topic.name === name);
+      for (const name of assigned) if (isNew(name)) topics.push({ name, partitions: [] });
     }
     const names = new Set(answer.groups.flatMap((group) => group.topics.map((topic) => topic.name)));
     const topics = names.size > 0 ? await this.topics([...names], false) : new Map();
