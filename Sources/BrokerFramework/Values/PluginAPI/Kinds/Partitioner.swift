@@ -6,7 +6,8 @@ public import NIOCore
 /// Called by the producer once for each such record, in the order in which records are handed in, from any thread and
 /// from several at a time: one that remembers something guards it itself. It must not block.
 public protocol Partitioner: Sendable {
-    /// A number from 0 up to, not including, the context's partition count. Any other makes the record fail.
+    /// A number from 0 up to, not including, the context's partition count. Any other makes the record fail in a producer;
+    /// where the broker routes, its key is hashed instead.
     func partition(for record: PartitionerContext) -> PartitionIndex
 }
 
