@@ -256,6 +256,11 @@ def test_two_that_begin_anew_on_empty_directories_do_not_empty_the_third(executa
         subprocess.run([executable, "format", node.properties, "--cluster-id", "three"], check=True, capture_output=True)
     start_together(emptied)
     kept.launch()
-    # Whoever leads then, the others have committed something else.
-    until(lambda: not all(node.alive() for node in cluster.values()), 30, what="a node to give up")
-    assert any(b"precious" in file.read_bytes() for file in kept.data.glob("__cluster_metadata-0/*.log"))
+
+    def has_it(node):
+        return any(b"precious" in file.read_bytes() for file in node.data.glob("__cluster_metadata-0/*.log"))
+
+    # If it is elected before the others' first checkpoint, they copy from it, and may go on.
+    until(lambda: not all(node.alive() for node in cluster.values()) or all(map(has_it, emptied)), 30,
+          what="a node that gives up, or the topic on all")
+    assert has_it(kept)
