@@ -25,12 +25,11 @@ templates: setup
 interop: setup
 	Scripts/test.sh interop alone
 
-# Lives of a broker's directory, with every fault there is: LIVES of them, from the seed FIRST on.
-simulate: export SWIFT_DETERMINISTIC_HASHING = 1
+# LIVES lives of a broker and a fifth as many of a cluster, with every fault there is, from the seed FIRST on.
+simulate: LIVES ?= 10000
 simulate: setup
-	BROKER_LIFE_COUNT=$(or $(LIVES),10000) BROKER_LIFE_FIRST=$(or $(FIRST),0) $(SWIFT) test --disable-xctest --filter BrokerRuntimeTests.LifeTests
-	BROKER_CLUSTER_COUNT=$$(($(or $(LIVES),10000) / 5)) BROKER_CLUSTER_FIRST=$(or $(FIRST),0) \
-	    $(SWIFT) test --skip-build --disable-xctest --filter BrokerRuntimeTests.ClusterLifeTests
+	Scripts/build-static.sh Simulation
+	SWIFT_DETERMINISTIC_HASHING=1 .build-dist/release/Simulation --brokers $(LIVES) --clusters $$(($(LIVES) / 5)) --first $(or $(FIRST),0)
 
 # Three real nodes that are killed, frozen, cut off and started anew for MINUTES, with clients at work. Needs root.
 chaos: dist

@@ -161,7 +161,7 @@ let frameworkTargets: [Target] = [
         ],
         path: "Sources/BrokerFramework/Doors/Umbrella", swiftSettings: strict),
 
-    framework("Tools/TestKit", ["BrokerPluginAPI", nioCore, nioPosix]),
+    framework("Tools/TestKit", ["BrokerPrimitives", "BrokerWire", "BrokerPluginAPI", nioCore, nioPosix]),
     .executableTarget(
         name: "ProtocolGenerator", path: "Sources/BrokerFramework/Tools/ProtocolGenerator", swiftSettings: strict),
 
@@ -236,7 +236,15 @@ let testTargets: [Target] = [
             "BrokerCLibrary", "BrokerWorld", "BrokerCommitLog", "BrokerMetrics", "BrokerHTTP", "BrokerWire",
             "BrokerTestKit", "BrokerTesting", "BrokerClient", "Codecs", "Authorizers", "DefaultPlugins", "FileStorage",
             "MemoryStorage", "Partitioners", nioCore, nioEmbedded, logging,
-        ], resources: [.copy("ClusterLife/Scenarios")]),
+        ]),
+    .executableTarget(
+        name: "Simulation",
+        dependencies: values + [
+            "BrokerMetadata", "BrokerController", "BrokerReplication", "BrokerCLibrary", "BrokerWorld",
+            "BrokerCommitLog", "BrokerNetwork", "BrokerWire", "BrokerRuntime", "BrokerTestKit", "BrokerTesting",
+            "Authorizers", "Codecs", "DefaultPlugins", nioCore, nioPosix, logging, argumentParser,
+        ], path: "Tests/Simulation", swiftSettings: strict),
+    tests("Simulation", ["BrokerModel", "BrokerTestKit"], resources: [.copy("Scenarios")]),
     tests(
         "BrokerClient",
         values + [

@@ -29,7 +29,7 @@ swift_test() {
     rm -f "$log"
 }
 
-simulations='BrokerRuntimeTests.(Cluster)?LifeTests'
+simulations='^SimulationTests\.'
 
 # No more at a time than there are threads for them: tests that only compute would leave none to one that waits for an answer.
 units() {
@@ -38,7 +38,10 @@ units() {
 
 # Lives of log directories and of clusters, with every fault there is.
 lives() {
-    SWIFT_DETERMINISTIC_HASHING=1 BROKER_LIFE_COUNT=400 BROKER_CLUSTER_COUNT=200 swift_test --filter "$simulations"
+    export SWIFT_DETERMINISTIC_HASHING=1
+    swift_test --filter "$simulations"
+    Scripts/build-static.sh Simulation
+    .build-dist/release/Simulation --brokers 400 --clusters 200
 }
 
 # Templates and examples, outside the repository.

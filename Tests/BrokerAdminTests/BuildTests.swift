@@ -159,8 +159,8 @@ import Testing
                 """)
     }
 
-    @Test func `a release is built as Scripts/dist.sh builds one`() throws {
-        let script = try String(contentsOf: Self.root.appending(path: "Scripts/dist.sh"), encoding: .utf8)
+    @Test func `a release is built as Scripts/build-static.sh builds one`() throws {
+        let script = try String(contentsOf: Self.root.appending(path: "Scripts/build-static.sh"), encoding: .utf8)
         let options = script.matches(of: /-X(?:swiftc|linker) [-\w=]+/).flatMap { $0.output.split(separator: " ") }
         #expect(BuildConfiguration.release.options == ["-c", "release"] + options.map(String.init))
     }

@@ -1,3 +1,4 @@
+import BrokerTestKit
 import BrokerMetadata
 import BrokerModel
 import BrokerNetwork

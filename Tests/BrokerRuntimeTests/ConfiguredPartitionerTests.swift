@@ -1,3 +1,4 @@
+import BrokerTestKit
 import BrokerClient
 import BrokerModel
 import BrokerPluginAPI

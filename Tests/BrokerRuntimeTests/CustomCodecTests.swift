@@ -1,3 +1,4 @@
+import BrokerTestKit
 import BrokerClient
 import BrokerMetadata
 import BrokerModel

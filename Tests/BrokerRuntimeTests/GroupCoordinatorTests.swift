@@ -1,3 +1,4 @@
+import BrokerTestKit
 import BrokerCoordinators
 import BrokerModel
 import BrokerPluginAPI

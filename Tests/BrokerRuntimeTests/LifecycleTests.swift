@@ -1,3 +1,4 @@
+import BrokerTestKit
 import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel

@@ -1,3 +1,4 @@
+import BrokerTestKit
 import BrokerModel
 import BrokerPrimitives
 import BrokerRuntime

@@ -1,3 +1,4 @@
+import BrokerTestKit
 import BrokerController
 import BrokerMetadata
 import BrokerPluginAPI

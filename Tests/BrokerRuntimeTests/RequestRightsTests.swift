@@ -1,3 +1,4 @@
+import BrokerTestKit
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerRuntime

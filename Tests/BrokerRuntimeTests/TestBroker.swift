@@ -62,43 +62,10 @@ func get(_ path: String, of broker: Broker) async throws -> String {
     return String(buffer: answer)
 }
 
-/// Speaks the protocol over a raw connection, one request at a time or several ahead.
-final class TestClient {
-    private let connection: RawConnection
-    private var nextCorrelationID: Int32 = 0
-
-    init(_ broker: Broker) async throws {
-        connection = try await RawConnection.open(port: try #require(broker.listeners.first).port)
+extension TestClient {
+    convenience init(_ broker: Broker) async throws {
+        try await self.init(port: try #require(broker.listeners.first).port)
     }
-
-    /// Sends a request; answers the correlation id to expect.
-    @discardableResult
-    func send(_ request: some WireRequest, version: Int16) async throws -> Int32 {
-        nextCorrelationID += 1
-        let encoded = try FrameEncoder.request(
-            request, version: version, correlationID: nextCorrelationID, clientID: "test", spliceThreshold: .max)
-        try await connection.send(encoded.bytes)
-        return nextCorrelationID
-    }
-
-    func receive<Response: WireResponse>(_ type: Response.Type, version: Int16, id: Int32) async throws -> Response {
-        var frame = try #require(await connection.frame())
-        let header = try ResponseHeader.decode(
-            consuming: &frame, version: Response.apiKey.responseHeaderVersion(version))
-        #expect(header.correlationID == id)
-        return try Response.decode(frame, version: version)
-    }
-
-    func call<Request: WireRequest>(_ request: Request, version: Int16) async throws -> Request.Response {
-        let id = try await send(request, version: version)
-        return try await receive(Request.Response.self, version: version, id: id)
-    }
-
-    func sendRaw(_ bytes: ByteBuffer) async throws { try await connection.send(bytes) }
-
-    func ends() async -> Bool { await connection.ends() }
-
-    // MARK: What tests need often
 
     func create(_ topic: String, partitions: Int32 = 1, configs: [(String, String)] = []) async throws {
         let response = try await call(

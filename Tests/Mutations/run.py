@@ -18,9 +18,10 @@ ROOT = pathlib.Path(__file__).parents[2]
 COPY = pathlib.Path(os.environ.get("MUTATIONS_COPY", ROOT / ".build/mutations"))
 MOST = int(os.environ.get("MUTATIONS_LIVES", 500))
 SIMULATIONS = {
-    "cluster": ("BrokerRuntimeTests.ClusterLifeTests/.*nothing", {"BROKER_CLUSTER_COUNT": str(MOST)}, r"^seed (\d+):"),
-    "life": ("BrokerRuntimeTests.LifeTests", {"BROKER_LIFE_COUNT": str(4 * MOST)}, r"^seed (\d+):"),
-    "quorum": ("BrokerConsensusTests.SimulationTests", {"SIM_SEEDS": str(MOST)}, r"seed (\d+)"),
+    "cluster": ["Simulation", "--clusters", str(MOST)],
+    "life": ["Simulation", "--brokers", str(4 * MOST)],
+    # Not by way of `swift test`, which leaves them running when it is killed.
+    "quorum": ["BrokerFrameworkPackageTests.xctest", "--filter", "SimulationTests", "--testing-library", "swift-testing"],
 }
 SWITCH = """private import Glibc
 
@@ -33,18 +34,16 @@ public func hasBug(_ number: Int) -> Bool { chosen == number }
 
 # Optimising everything else would take a quarter of an hour.
 LEAN = """
-let needed = Set(["BrokerRuntimeTests", "BrokerConsensusTests"])
 package.products = []
-package.targets.removeAll { $0.isTest ? !needed.contains($0.name) : %s.contains($0.name) }
+package.targets.removeAll { $0.isTest ? $0.name != "BrokerConsensusTests" : %s.contains($0.name) }
 """ % json.dumps(["broker", "BrokerFramework", "BrokerAdmin", "BrokerPluginTesting", "ProtocolGenerator", "BrokerTLS", "SASLScram",
                   "SASLOAuthBearer"])
-LEFT_OUT = re.compile(r"Tests/BrokerRuntimeTests/(?!Life/|ClusterLife/|TestBroker|Support|FreePort)")
 
 
 def prepare():
     """Makes the copy what the repository is now, with all bugs put in, and builds it."""
     names = subprocess.check_output(["git", "ls-files", "-co", "--exclude-standard"], cwd=ROOT, text=True).splitlines()
-    files = {name: (ROOT / name).read_bytes() for name in names if (ROOT / name).is_file() and not LEFT_OUT.match(name)}
+    files = {name: (ROOT / name).read_bytes() for name in names if (ROOT / name).is_file()}
     files["Sources/BrokerFramework/Values/Primitives/Bugs.swift"] = SWITCH.encode()
     files["Package.swift"] += LEAN.encode()
     for number, (what, path, before, after, _) in enumerate(BUGS):
@@ -68,17 +67,16 @@ def prepare():
 
 def find(number):
     """What the simulation says that finds the bug; None if all lives go well."""
-    tests, variables, sign = SIMULATIONS[BUGS[number][-1]]
-    # Not by way of `swift test`, which leaves them running when it is killed.
+    program, *arguments = SIMULATIONS[BUGS[number][-1]]
     process = subprocess.Popen(
-        [".build/release/BrokerFrameworkPackageTests.xctest", "--filter", tests, "--testing-library", "swift-testing"], cwd=COPY,
+        [f".build/release/{program}", *arguments], cwd=COPY,
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace", start_new_session=True,
-        env={**os.environ, **variables, "BROKER_BUG": str(number), "BROKER_LIFE_FAILURES": "1", "SWIFT_DETERMINISTIC_HASHING": "1"})
+        env={**os.environ, "SIM_SEEDS": str(MOST), "BROKER_BUG": str(number), "SWIFT_DETERMINISTIC_HASHING": "1"})
     said = []
     try:
         for line in process.stdout:
             said.append(line)
-            if found := re.search(sign, line):
+            if found := re.search(r"seed (\d+)", line):
                 return f"seed {found.group(1)}: {line.strip()[:160]}"
         # A process that ends in the middle has found something, too.
         if process.wait() and not any("Test run with" in line for line in said):

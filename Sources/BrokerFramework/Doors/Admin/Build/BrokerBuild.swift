@@ -8,7 +8,7 @@ enum BuildConfiguration: String, ExpressibleByArgument, CaseIterable {
     /// Builds sooner, and needs the system's libraries.
     case debug
 
-    /// What Swift is told; `Scripts/dist.sh` has the same, and says why.
+    /// What Swift is told; `Scripts/build-static.sh` has the same, and says why.
     var options: [String] {
         #if os(Linux)
             let standalone = [

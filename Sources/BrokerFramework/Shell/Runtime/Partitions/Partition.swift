@@ -3,7 +3,7 @@ import BrokerMetadata
 package import BrokerModel
 internal import BrokerPluginAPI
 internal import BrokerPrimitives
-internal import BrokerReplication
+package import BrokerReplication
 internal import BrokerWorld
 package import NIOCore
 internal import Synchronization
@@ -80,6 +80,7 @@ package final class Partition: Sendable {
     }
 
     package var settings: TopicSettings { state.withLock { $0.settings } }
+    package var replica: PartitionReplica { state.withLock { $0.replica } }
     package var leaderEpoch: LeaderEpoch { state.withLock { $0.replica.partition.leaderEpoch } }
 
     /// The log asks for it at the last moment: the lead may move while a batch is judged.

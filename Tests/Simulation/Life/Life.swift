@@ -14,7 +14,7 @@ import NIOCore
 import NIOPosix
 import Synchronization
 
-@testable import BrokerRuntime
+import BrokerRuntime
 
 /// Lives the life of a broker's directory: a real broker on a simulated disk, in virtual time, through a real client.
 ///
@@ -197,7 +197,7 @@ final class Life {
         }
         quietSince = clock.now
         clock.attach { [weak broker] in await broker?.settle() }
-        if let broker { client = try await TestClient(broker) }
+        if let broker { client = try await TestClient(port: broker.listeners[0].port) }
         guard fault != nil else { return }
         // What a start leaves to do afterwards may still meet the fault.
         await broker?.settle()

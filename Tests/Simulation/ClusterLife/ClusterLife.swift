@@ -14,7 +14,7 @@ import Codecs
 import Logging
 import NIOCore
 
-@testable import BrokerRuntime
+import BrokerRuntime
 
 /// What only one event loop touches.
 final class OnLoop<Value>: @unchecked Sendable {

@@ -4,7 +4,7 @@ import BrokerPluginAPI
 import BrokerTestKit
 import DefaultPlugins
 
-@testable import BrokerRuntime
+import BrokerRuntime
 
 extension ClusterLife {
     /// A machine with its disk, whatever process runs on it.

@@ -3,35 +3,22 @@ import BrokerTestKit
 import Foundation
 import Testing
 
+@testable import Simulation
+
 /// Whatever happens to the nodes of a cluster and between them, what was acknowledged is there once and in order.
 struct ClusterLifeTests {
-    @Test func `whatever happens to a cluster, nothing that was acknowledged is lost`() async throws {
-        @Sendable func scenario(_ steps: [ClusterStep], _ seed: Int) -> ClusterScenario {
-            var scenario = ClusterScenario.random(seed)
-            scenario.steps = steps
-            return scenario
-        }
-        await RandomLives.live("BROKER_CLUSTER", standard: 10) {
-            ClusterScenario.random($0).steps
-        } _: { steps, seed in
-            try await ClusterLife.live(scenario(steps, seed))
-        } keep: { steps, seed in
-            let file = ClusterScenario.directory.appending(path: "seed-\(seed).txt")
-            try scenario(steps, seed).text.write(to: file, atomically: true, encoding: .utf8)
-            print("It is kept as \(file.path)")
-        }
-    }
+    private static let directory = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scenarios")
 
     /// All of them, or those whose names begin with `BROKER_CLUSTER_SCENARIO`.
     private static func scenarios() throws -> [String] {
         let chosen = ProcessInfo.processInfo.environment["BROKER_CLUSTER_SCENARIO"] ?? ""
-        return try FileManager.default.contentsOfDirectory(atPath: ClusterScenario.directory.path).filter {
+        return try FileManager.default.contentsOfDirectory(atPath: Self.directory.path).filter {
             $0.hasPrefix(chosen)
         }
     }
 
     @Test(arguments: try scenarios()) func `what went wrong once goes well`(file: String) async throws {
-        let text = try String(contentsOf: ClusterScenario.directory.appending(path: file), encoding: .utf8)
+        let text = try String(contentsOf: Self.directory.appending(path: file), encoding: .utf8)
         try await ClusterLife.live(try ClusterScenario(text))
     }
 

@@ -5,7 +5,7 @@ import BrokerModel
 import BrokerReplication
 import Synchronization
 
-@testable import BrokerRuntime
+import BrokerRuntime
 
 /// What somebody knows of a partition who looks into every node after every event.
 struct PartitionView {
@@ -61,7 +61,7 @@ struct ClusterView {
         for broker in brokers {
             if broker.metadata.image.offset > image?.offset ?? -1 { image = broker.metadata.image }
             for partition in broker.partitions.all {
-                let core = partition.state.withLock { $0.replica }
+                let core = partition.replica
                 all.append(PartitionView.Replica(partition: partition, core: core))
                 summary = summary &* 1_000_003 &+ core.summary
             }

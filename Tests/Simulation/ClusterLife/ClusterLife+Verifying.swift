@@ -5,7 +5,7 @@ import BrokerModel
 import BrokerPrimitives
 import NIOCore
 
-@testable import BrokerRuntime
+import BrokerRuntime
 
 /// What must be so when all faults have ended.
 extension ClusterLife {

@@ -1,9 +1,7 @@
 import BrokerModel
 import BrokerTestKit
-import Foundation
-import Testing
 
-/// All that decides the life of a cluster. Those that once went wrong lie in `Scenarios`, shortened to the steps that matter.
+/// All that decides the life of a cluster. Those that once went wrong lie in `SimulationTests/Scenarios`, shortened to the steps that matter.
 struct ClusterScenario: Hashable, Sendable {
     var seed: UInt64
     var shape = ClusterShape()
@@ -20,8 +18,6 @@ struct ClusterScenario: Hashable, Sendable {
 // MARK: Files
 
 extension ClusterScenario {
-    static let directory = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scenarios")
-
     /// The seed, the shape, and a line for each step.
     var text: String {
         (["seed \(seed)", "\(shape)"] + steps.map { "\($0)" }).map { $0.replacing(/(\w+\.)+/, with: "") + "\n" }
@@ -30,7 +26,7 @@ extension ClusterScenario {
 
     init(_ text: String) throws {
         let lines = text.split(separator: "\n").map(Line.init)
-        try #require(lines.count >= 2)
+        guard lines.count >= 2 else { throw ClusterLife.Violation(description: "the seed or the shape is missing") }
         self.init(
             seed: try lines[0].number(0),
             shape: try ClusterShape(
@@ -52,7 +48,7 @@ extension ClusterScenario {
         }
 
         func number<Number: BinaryInteger>(_ index: Int) throws -> Number {
-            try #require(index < numbers.count, "\(words)")
+            guard index < numbers.count else { throw ClusterLife.Violation(description: "\(words) lacks a number") }
             return Number(numbers[index])
         }
 

@@ -1,6 +1,5 @@
 import BrokerPluginAPI
 import BrokerTestKit
-import Testing
 
 /// A life that once lost what was acknowledged, or served it no more, with the few steps that it took.
 struct LifeAccident: Sendable {
@@ -145,8 +144,4 @@ struct LifeAccident: Sendable {
         ]
         return .createTopic(0, partitions: 1, configs: standard.merging(configs) { $1 })
     }
-}
-
-extension LifeAccident: CustomTestStringConvertible {
-    var testDescription: String { name }
 }

@@ -1,0 +1,19 @@
+import ArgumentParser
+
+/// An executable, so that it can be made of the optimised modules that are shipped.
+@main struct Simulate: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Takes brokers and clusters through random lives, and sees that nothing acknowledged is lost.",
+        discussion: "With SWIFT_DETERMINISTIC_HASHING=1 a seed always gives the same life.")
+
+    @Option(help: "How many lives of one broker and its disk.") var brokers = 0
+    @Option(help: "How many lives of a cluster.") var clusters = 0
+    @Option(help: "The first seed.") var first = 0
+    @Option(help: "After so many that went wrong no more are begun.") var failures = 3
+
+    func run() async throws {
+        guard brokers > 0 || clusters > 0 else { throw ValidationError("Say how many: --brokers, --clusters or both.") }
+        if brokers > 0 { try await RandomLives.ofBrokers.run(first..<first + brokers, failures: failures) }
+        if clusters > 0 { try await RandomLives.ofClusters.run(first..<first + clusters, failures: failures) }
+    }
+}
