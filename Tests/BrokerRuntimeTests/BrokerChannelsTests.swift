@@ -12,14 +12,14 @@ import Testing
 
 @Suite(.timeLimit(.minutes(2)))
 struct BrokerChannelsTests {
-    @Test func `a request that waits at another broker holds up no other`() async throws {
+    @Test func `requests that wait for one topic at another broker hold up none for another`() async throws {
         let broker = try await TestBroker().start()
         let client = try await TestClient(broker)
         try await client.create("t")
         let channels = broker.parts.data.channels
         func isAnswered() async -> Bool {
             await withCheckedContinuation { continuation in
-                channels.ask(MetadataRequest(topics: []), of: broker.nodeID) {
+                channels.ask(MetadataRequest(topics: []), of: broker.nodeID, about: ["other"]) {
                     continuation.resume(returning: $0 != nil)
                 }
             }
@@ -27,10 +27,10 @@ struct BrokerChannelsTests {
         #expect(await isAnswered())
         var fetch = TestClient.fetchRequest("t", offset: 0, maxWait: 100_000)
         fetch.topics[0].topicID = try #require(broker.metadata.image.topics["t"]).id
-        channels.ask(fetch, of: broker.nodeID) { _ in }
-        while broker.waitingFetchCount == 0, !Task.isCancelled { await Task.yield() }
+        for _ in 0..<64 { channels.ask(fetch, of: broker.nodeID, about: ["t"]) { _ in } }
+        while broker.waitingFetchCount < 64, !Task.isCancelled { await Task.yield() }
         #expect(await isAnswered())
-        #expect(broker.waitingFetchCount == 1)
+        #expect(broker.waitingFetchCount == 64)
         await broker.stop()
     }
 
@@ -46,7 +46,8 @@ struct BrokerChannelsTests {
             metadata: broker.metadata, listener: broker.parts.data.config.file.interBrokerListener,
             configuration: configuration)
         await withCheckedContinuation { continuation in
-            channels.ask(MetadataRequest(topics: []), of: broker.nodeID) { _ in continuation.resume() }
+            channels.ask(MetadataRequest(topics: []), of: broker.nodeID, about: ["other"]) { _ in continuation.resume()
+            }
         }
         let socket = try #require(opened.withLock { $0 } as? any SocketOptionProvider)
         let linger: (isOn: CInt, seconds: CInt) = try await socket.unsafeGetSocketOption(

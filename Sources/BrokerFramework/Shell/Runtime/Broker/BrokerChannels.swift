@@ -8,7 +8,8 @@ internal import Synchronization
 /// The way to the other brokers, for what this one asks of them now and then. Safe on any thread.
 ///
 /// Answers come in the order of a connection's requests, and one may wait long for replicas. So requests that are under way together
-/// get a connection each, as far as there are any, and arrive in any order. Connections are opened when they are first needed.
+/// get a connection each, as far as there are any, and arrive in any order. One topic gets only some of them: it may be stuck.
+/// Connections are opened when they are first needed.
 package final class BrokerChannels: Sendable {
     private typealias Use = @Sendable (OutboundConnection?) -> Void
 
@@ -18,10 +19,12 @@ package final class BrokerChannels: Sendable {
         var waiting: [Use] = []
         /// The requests that are not answered.
         var load = 0
+        /// What they, and others since it was last idle, may wait for.
+        var topics: Set<String> = []
     }
 
-    /// To each broker.
-    private static let lineCount = 16
+    /// To each broker, and for each topic there.
+    private static let (lineCount, share) = (64, 16)
 
     private struct State {
         var lines: [NodeID: [Line]] = [:]
@@ -68,13 +71,20 @@ package final class BrokerChannels: Sendable {
 
     /// Sends a request.
     ///
-    /// - Parameter then: gets the answer, on any thread; nil if there is none.
+    /// - Parameters:
+    ///   - topics: those that the answer may wait for.
+    ///   - then: gets the answer, on any thread; nil if there is none.
     package func ask<Request: WireRequest>(
-        _ request: Request, of broker: NodeID, then: @escaping @Sendable (Request.Response?) -> Void
+        _ request: Request, of broker: NodeID, about topics: Set<String>,
+        then: @escaping @Sendable (Request.Response?) -> Void
     ) {
         let number = state.withLock { state -> Int in
-            var lines = state.lines.removeValue(forKey: broker) ?? Array(repeating: Line(), count: Self.lineCount)
-            let number = lines.indices.min { lines[$0].load < lines[$1].load } ?? 0
+            var lines = state.lines.removeValue(forKey: broker) ?? []
+            if lines.count < Self.lineCount, lines.allSatisfy({ $0.load > 0 }) { lines.append(Line()) }
+            let own = lines.indices.filter { lines[$0].load > 0 && !lines[$0].topics.isDisjoint(with: topics) }
+            let choice = own.count < Self.share ? Array(lines.indices) : own
+            let number = choice.min { lines[$0].load < lines[$1].load } ?? 0
+            if lines[number].load == 0 { lines[number].topics = topics } else { lines[number].topics.formUnion(topics) }
             lines[number].load += 1
             state.lines[broker] = lines
             return number

@@ -83,7 +83,7 @@ package final class GroupLags: Sendable {
                 .init(
                     name: topic, partitions: partitions.map { .init(partitionIndex: $0.partition, timestamp: latest) })
             })
-        channels.ask(request, of: leader) { [self] response in
+        channels.ask(request, of: leader, about: Set(request.topics.map(\.name))) { [self] response in
             let now = partitions.world.monotonicMilliseconds
             state.withLock { state in
                 state.asked.remove(leader)

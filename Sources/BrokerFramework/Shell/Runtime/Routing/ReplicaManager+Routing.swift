@@ -89,7 +89,7 @@ extension ReplicaManager {
         if leader == nodeID || leader == -1 { return take(batch, of: topic, then: then) }
         let request = PlaceRecordsRequest(
             topicID: topic, partitionIndex: batch.partition, records: .bytes(batch.bytes))
-        channels.ask(request, of: leader) { answer in
+        channels.ask(request, of: leader, about: [metadata.image.topics[topic]?.name ?? ""]) { answer in
             guard let answer else {
                 return then(
                     PartitionError(.networkException, "Broker \(leader), which leads a partition, does not answer."))

@@ -62,7 +62,7 @@ package final class TransactionGate: Sendable {
                 transactionalID: change.transactionalID, producerID: change.producerID, producerEpoch: change.epoch,
                 verifyOnly: !adds, topics: topics.map { .init(name: $0, partitions: $1.map(\.partition)) })
         ])
-        channels.ask(request, of: broker) { [self] response in
+        channels.ask(request, of: broker, about: [TopicName.transactionState]) { [self] response in
             guard let response else { return then { _ in .networkException } }
             guard response.errorCode == .none else { return then { _ in response.errorCode } }
             var codes: [TopicPartition: ErrorCode] = [:]

@@ -85,7 +85,7 @@ package final class TransactionMarkerSender: Sendable {
                 topics: topics.map { .init(name: $0, partitionIndexes: $1.map(\.partition)) },
                 coordinatorEpoch: errand.epoch, transactionVersion: Int8(clamping: markers.version))
         ])
-        channels.ask(request, of: broker) { response in
+        channels.ask(request, of: broker, about: Set(topics.keys)) { response in
             var codes: [TopicPartition: ErrorCode] = [:]
             for topic in response?.markers.first?.topics ?? [] {
                 for partition in topic.partitions {
