@@ -306,6 +306,8 @@ def test_a_listeners_own_authorities_do_not_give_way_to_the_file_of_all(secure, 
     ({"listener.security.protocol.map": "PLAINTEXT :SSL"}, "each listener once"),
     ({"listener.security.protocol.map": "CONTROLLER:SSL;PLAINTEXT:SSL"}, "each listener once"),
     ({"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,PLAINTEXT:SSL"}, "each listener once"),
+    ({"principal.builder.class": "com.example.Groups"}, "names a Java class"),
+    ({"create.topic.policy.class.name": "com.example.Names"}, "names a Java class"),
     ({"inter.broker.listener.name": "SSL"}, "not among listeners")])
 def test_what_was_meant_to_be_secured_does_not_start_open(start_broker, settings, words):
     with pytest.raises(AssertionError, match=words):

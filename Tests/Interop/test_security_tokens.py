@@ -111,6 +111,7 @@ def wrong(issuer):
         "without a beginning": issuer.token("alice", iat=None),
         "without an end": issuer.token("alice", exp=None),
         "of the future": issuer.token("alice", nbf=now + 600),
+        "of the future, in words": issuer.token("alice", nbf=str(now + 600)),
         "without a user": issuer.token("alice", sub=None),
         "nonsense": "x",
         "with a number too large in its header": issuer.token("alice", {"alg": "RS512", "kid": "one", "x": 1e19}),

@@ -43,7 +43,7 @@ struct TokenClaims: Decodable {
         }
         guard now < expiry + skew else { throw Self.refusal("it has expired") }
         guard let issued = numbers["iat"] else { throw Self.refusal("it does not say since when it is good") }
-        guard (numbers["nbf"] ?? 0) <= now + skew, issued <= now + skew else {
+        guard texts["nbf"] == nil, (numbers["nbf"] ?? 0) <= now + skew, issued <= now + skew else {
             throw Self.refusal("it is not good yet")
         }
         guard let user = texts[wanted.subjectClaim], !user.isEmpty else {

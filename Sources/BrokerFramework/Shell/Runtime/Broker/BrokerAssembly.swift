@@ -164,6 +164,15 @@ struct BrokerAssembly {
                 "authorizer.class.name names '\(name)', which this broker was not assembled with. "
                     + "Leave it empty, and choose one of the broker's own with authorizer.")
         }
+        let guards = [
+            "builder.class", "server.callback.handler.class", "jwt.validator.class", "policy.class.name",
+        ]
+        for (name, value) in config.values
+        where guards.contains(where: name.hasSuffix) && !value.isEmpty && !value.hasPrefix("org.apache.kafka.") {
+            throw BrokerStartError(
+                "\(name) names a Java class, without which this broker would allow what that refuses. Choose a plug-in in its place ('broker plugins list'), and remove the key."
+            )
+        }
     }
 
     /// Kafka lets passwords and authorities be changed while it runs, and goes by that rather than by its file from then on.

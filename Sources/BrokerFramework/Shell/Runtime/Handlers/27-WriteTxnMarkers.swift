@@ -20,7 +20,8 @@ struct WriteTxnMarkersHandler: APIHandler {
 
     func handle(_ request: WriteTxnMarkersRequest, _ call: Call<WriteTxnMarkersRequest>) {
         // Administrators end transactions that hang.
-        let isAllowed = call.rights.allows(.cluster(.clusterAction)) || call.rights.allows(.cluster(.alter))
+        let isOfNode = call.rights.allows(.cluster(.clusterAction))
+        let isAllowed = isOfNode || call.rights.allows(.cluster(.alter))
         let response = WriteTxnMarkersResponse(
             markers: request.markers.map { marker in
                 .init(
@@ -46,7 +47,11 @@ struct WriteTxnMarkersHandler: APIHandler {
                         let done = gathering.settle {
                             $0.markers[number].topics[topicIndex].partitions[index].errorCode = code
                         }
-                        if let done { call.respond(done) }
+                        if let done {
+                            call.respond(
+                                done, changing: isOfNode ? nil : { request.markers.map { "producer \($0.producerID)" } }
+                            )
+                        }
                     }
                 }
             }

@@ -42,10 +42,13 @@ struct NodeSecurity: Sendable {
             var brokers = try Self.outbound(
                 config.interBrokerListener ?? listeners.first { $0 != config.controllerListener },
                 "sasl.mechanism.inter.broker.protocol", config, plugins, &clients)
-            // It has no such listener, so nothing else finds a slip there, after which it would obey whoever answers.
-            if !config.isController { _ = try Self.securityProtocol(of: config.controllerListener, config) }
+            let isAlone =
+                config.isController && !listeners.contains(config.controllerListener)
+                && config.list("controller.quorum.voters").count <= 1
+                && config.list("controller.quorum.bootstrap.servers").isEmpty
             var controllers = try Self.outbound(
-                config.controllerListener, "sasl.mechanism.controller.protocol", config, plugins, &clients)
+                isAlone ? nil : config.controllerListener, "sasl.mechanism.controller.protocol", config, plugins,
+                &clients)
             // A node tries again all the time.
             let complaints = RateLimit(1, perMilliseconds: 10_000, world)
             let complain: @Sendable (OutboundError) -> Void = { error in
@@ -112,8 +115,8 @@ struct NodeSecurity: Sendable {
         _ clients: inout [Encryption]
     ) throws(PluginError) -> OutboundSecurity {
         var security = OutboundSecurity()
-        // A node that is alone may have no listener for others.
-        guard let listener, let kind = try? securityProtocol(of: listener, config) else { return security }
+        guard let listener else { return security }
+        let kind = try securityProtocol(of: listener, config)
         if kind.usesTLS {
             let encryption = Encryption(try provider(plugins, listener).client(config.tlsSettings(of: listener)))
             clients.append(encryption)
