@@ -6,10 +6,9 @@ struct ScramServer: SASLServer {
     private enum Stage {
         case first
         /// - Parameters:
-        ///   - header: what the client has said of channel binding.
         ///   - nonces: what the client may repeat.
         ///   - spoken: what both have said, which the proof is for.
-        case final(Login, header: String, nonces: [String], spoken: String)
+        case final(Login, nonces: [String], spoken: String)
         case over
     }
 
@@ -50,9 +49,9 @@ struct ScramServer: SASLServer {
         }
         switch stage {
         case .first: return try begin(text)
-        case .final(let login, let header, let nonces, let spoken):
+        case .final(let login, let nonces, let spoken):
             stage = .over
-            return try end(text, login, header, nonces, spoken)
+            return try end(text, login, nonces, spoken)
         case .over: throw refusal
         }
     }
@@ -70,7 +69,7 @@ struct ScramServer: SASLServer {
         let answer = "r=\(both),s=\(ScramMessage.base64(login.credential.salt)),i=\(login.credential.iterations)"
         // Before version 2.6.1 librdkafka says its own part twice.
         stage = .final(
-            login, header: "\(parts[0]),\(parts[1]),", nonces: [both, nonce + both], spoken: "\(parts[2]),\(answer)")
+            login, nonces: [both, nonce + both], spoken: "\(parts[2]),\(answer)")
         return .challenge(Array(answer.utf8))
     }
 
@@ -81,12 +80,12 @@ struct ScramServer: SASLServer {
         }
     }
 
-    /// `c=biws,r=nonce,p=proof`.
+    /// `c=biws,r=nonce,p=proof`. As in Kafka, `c` need not repeat the header, which franz-go does not: nothing goes by that.
     private func end(
-        _ text: String, _ login: Login, _ header: String, _ nonces: [String], _ spoken: String
+        _ text: String, _ login: Login, _ nonces: [String], _ spoken: String
     ) throws(PluginError) -> SASLReply {
         let credential = login.credential
-        guard let message = ScramMessage(text), message.value("c", at: 0) == ScramMessage.base64(Array(header.utf8)),
+        guard let message = ScramMessage(text), message.value("c", at: 0) != nil,
             message.value("r", at: 1).map(nonces.contains) == true,
             let proof = message.last("p").flatMap(ScramMessage.bytes),
             proof.count == credential.storedKey.count, let mark = text.range(of: ",p=")

@@ -102,7 +102,7 @@ extension ConfigSchema {
             "remote.storage.enable", .boolean, "false", hasEffect: false,
             documentation: "Whether old segments move to remote storage. There is none here: only false is accepted."),
         ConfigDefinition(
-            "retention.bytes", .long, "-1", .range(-1...Int64.max), synonyms: [ConfigSynonym("log.retention.bytes")],
+            "retention.bytes", .long, "-1", synonyms: [ConfigSynonym("log.retention.bytes")],
             documentation: "The size of a partition above which its oldest segments are deleted; -1 for no limit."),
         ConfigDefinition(
             "retention.ms", .long, "604800000", .range(-1...Int64.max),
