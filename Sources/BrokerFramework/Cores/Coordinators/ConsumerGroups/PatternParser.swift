@@ -9,8 +9,8 @@ struct PatternParser {
     /// Whether every character means itself, as between `\Q` and `\E`.
     private var isQuoted = false
     private var depth = 0
-    /// Of all repetitions, also of those that others take away again.
-    private var repeatedStepCount = 0
+    /// Of all groups and repetitions, also of those that others take away again.
+    private var copiedStepCount = 0
 
     init(_ pattern: String) { self.pattern = Array(pattern.unicodeScalars) }
 
@@ -77,6 +77,8 @@ struct PatternParser {
             guard isQuoted || next != "|" && next != ")" else { break }
             let atom = try atom()
             let repeated = endsQuotation() || !isQuoted ? try repeated(atom) : atom
+            copiedStepCount += repeated.count
+            guard copiedStepCount <= 20 * NamePattern.maximumStepCount else { throw problem("it repeats too much") }
             steps += Self.shifted(repeated, by: steps.count)
             try check(steps)
         }
@@ -159,8 +161,6 @@ struct PatternParser {
         // Whether as much or as little as possible: the whole name is matched in any case.
         _ = take("?")
         try check(steps)
-        repeatedStepCount += steps.count
-        guard repeatedStepCount <= 20 * NamePattern.maximumStepCount else { throw problem("repeats too much") }
         // Elsewhere `a++` means something else.
         if try repeatedOnce([]) != nil { throw problem("what is repeated is repeated again") }
         return steps
@@ -184,6 +184,7 @@ struct PatternParser {
 
     private static func times(_ steps: [Step], _ least: Int, _ most: Int?) -> [Step]? {
         guard (most ?? least) * max(1, steps.count) <= NamePattern.maximumStepCount else { return nil }
+        if steps.isEmpty { return [] }
         var all: [Step] = []
         for _ in 0..<least { all += shifted(steps, by: all.count) }
         guard let most else { return all + shifted(any(steps), by: all.count) }

@@ -11,7 +11,10 @@ struct OffsetForLeaderEpochHandler: APIHandler {
         request.topics.map { .topic(.describe, $0.topic) }
     }
 
-    func isQuick(_ request: OffsetForLeaderEpochRequest) -> Bool { true }
+    /// A batch of each partition may have to be looked at.
+    func isQuick(_ request: OffsetForLeaderEpochRequest) -> Bool {
+        request.topics.reduce(0) { $0 + $1.partitions.count } <= FetchOperation.cheapPartitionCount
+    }
 
     func handle(_ request: OffsetForLeaderEpochRequest, _ call: Call<OffsetForLeaderEpochRequest>) {
         var round = PartitionRound(Answers(request))
