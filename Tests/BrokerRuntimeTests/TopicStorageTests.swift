@@ -80,6 +80,20 @@ struct TopicStorageTests {
         return builder.build()
     }
 
+    @Test func `a large batch that is asked for first comes, though a plain topic answers sooner`() async throws {
+        let broker = try await brokers.start()
+        let client = try await TestClient(broker)
+        _ = try await create(client, "own", "shelf")
+        try await client.create("plain")
+        for topic in ["own", "plain"] { _ = try await client.produce(producerBatch(9).build(), to: topic) }
+        var request = TestClient.fetchRequest("own", offset: 0)
+        request.maxBytes = 1
+        request.topics += TestClient.fetchRequest("plain", offset: 0).topics
+        let response = try await client.call(request, version: 12)
+        #expect(try response.responses[0].partitions[0].values.count == 9)
+        await broker.stop()
+    }
+
     @Test func `a topic in memory leaves nothing on the disk and begins empty, with a new epoch, after a restart`()
         async throws
     {

@@ -119,22 +119,31 @@ final class FetchOperation: Sendable {
         /// How many bytes of records may be answered, and how many are.
         var maxBytes = 0
         var byteCount = 0
+        var firstWithRecords = Int.max
         /// Whether there is something that must not wait: an error, a diverging log, or the rest of an older segment.
         var mustAnswer = false
 
         /// Who is in sync with partitions by now.
         var caughtUp: [(partition: Partition, proposal: PartitionReplica.Proposal)] = []
 
-        func fit(_ read: inout FetchRead) {
+        func fit(_ read: inout FetchRead, at index: Int) {
             read.maxBytes = min(read.maxBytes, max(0, maxBytes - byteCount))
-            read.minOneBatch = byteCount == 0
+            read.minOneBatch = index < firstWithRecords
+        }
+
+        private mutating func dropRecords() {
+            for index in answers.indices { answers[index].partition?.records = .none }
+            byteCount = 0
         }
 
         mutating func note(_ result: consuming Result<FetchedPartition, PartitionError>, at index: Int) {
             switch consume result {
             case .success(var fetched):
+                if fetched.records.byteCount > 0 { firstWithRecords = min(firstWithRecords, index) }
                 // Partitions that are read at the same time do not know of each other.
-                if byteCount > 0, fetched.records.byteCount > maxBytes - byteCount { fetched.records = .none }
+                if byteCount > 0, fetched.records.byteCount > maxBytes - byteCount {
+                    if index == firstWithRecords { dropRecords() } else { fetched.records = .none }
+                }
                 byteCount += fetched.records.byteCount
                 if fetched.diverging != nil || fetched.preferredReplica != nil || fetched.isFollowed {
                     mustAnswer = true

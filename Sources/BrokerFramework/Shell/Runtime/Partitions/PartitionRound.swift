@@ -65,11 +65,11 @@ package protocol PartitionAnswers: Sendable {
     mutating func note(_ result: consuming Result<Work.Answer, PartitionError>, at position: Position)
 
     /// Fits work that has waited for its turn to what others have answered meanwhile.
-    func fit(_ work: inout Work)
+    func fit(_ work: inout Work, at position: Position)
 }
 
 extension PartitionAnswers {
-    package func fit(_ work: inout Work) {}
+    package func fit(_ work: inout Work, at position: Position) {}
 }
 
 /// The answer of a round that asks one partition.
@@ -113,7 +113,7 @@ private final class Errand<Answers: PartitionAnswers>: Sendable {
         place.run(for: use) { [self] partition in
             let work = state.withLock { $0.work.take() }
             guard var work else { return }
-            gathering.peek { $0.fit(&work) }
+            gathering.peek { $0.fit(&work, at: position) }
             let result = Result { () throws(PartitionError) in
                 var room = Int.max
                 return try work.carryOut(on: try partition.get(), room: &room)
