@@ -69,6 +69,10 @@ def test_a_drain_names_what_it_cannot_copy_and_a_second_one_adds_no_replica(clus
     until(lambda: commands.rows("cluster", "describe")[0]["partitions"]["lacking"], what="no leader")
     assert f"{topic}-0 has no leader" in commands.fails("cluster", "drain", 2, "--timeout", 2)
     assert commands.rows("cluster", "drain", 2, "--dry-run")[0]["changes"] == []
+    commands.ask("configs", "set", "--topic", topic, "unclean.leader.election.enable=true")
+    with cluster[1].connect() as wire:
+        until(lambda: topic not in [one.name for one in wire.call(LIST_PARTITION_REASSIGNMENTS, 0, topics=None).topics],
+              what="the end of the move, without any client")
 
 
 def test_replicas_are_moved_off_a_dead_broker_at_a_rate(cluster, tmp_path):
@@ -448,3 +452,10 @@ def test_an_epoch_ends_no_earlier_in_the_copy_of_a_compacted_log(cluster):
     assert end(cluster, topic, {2}) == 6
     with cluster[2].connect() as wire:
         assert epoch_end(wire, topic, 0).end_offset == 3
+
+
+def test_waiting_until_all_are_in_sync_ends_well_only_with_all_nodes(cluster):
+    commands = CommandLine(cluster[1].executable, cluster[1])
+    commands.ask("cluster", "describe", "--until-in-sync", "--timeout", 40)
+    cluster[3].stop()
+    commands.fails("cluster", "describe", "--until-in-sync", "--timeout", 2)

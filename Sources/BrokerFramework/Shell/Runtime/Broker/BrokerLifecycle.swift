@@ -116,6 +116,9 @@ final class BrokerLifecycle: Sendable {
         // The session that this broker had before must end first. It begins anew with each controller that takes over.
         let deadline = timers.deadline(
             afterMilliseconds: min(timeoutMilliseconds, sessionMilliseconds.multipliedCapped(by: 3)))
+        if answer.errorCode == .duplicateBrokerRegistration {
+            logger.warning("another process has this node.id in the cluster; waiting for its session to end")
+        }
         while answer.errorCode == .duplicateBrokerRegistration, timers.now() < deadline {
             await timers.pause(milliseconds: 250)
             answer = try await controller.submit(registration, within: timeoutMilliseconds)

@@ -1,4 +1,5 @@
 import BrokerCommitLog
+internal import BrokerController
 package import BrokerMetadata
 package import BrokerModel
 internal import BrokerPluginAPI
@@ -338,6 +339,11 @@ package final class ReplicaManager: Sendable {
                 _ = state.withLock { $0.remove(Key(topic: id, partition: partition.topic.partition)) }
                 partition.leave()
             }
+        }
+        // The move ends when its leader says that it has recovered, which a partition that nobody has touched does not.
+        for (number, image) in topic.partitions.enumerated()
+        where image.leader == nodeID && image.leaderRecoveryState == 1 && image.isBeingReassigned {
+            workers.run { try? self.place(of: id, PartitionIndex(number)).run(for: .asTheyAre) { _ in } }
         }
         followLeaders(of: topic)
         storages.deleteMoved(topic)
