@@ -5,6 +5,13 @@ import BrokerWire
 import Testing
 
 struct BrokerConfigTests {
+    @Test(arguments: ["ms", "minutes", "hours"]) func `a retention of nothing is refused for a whole broker`(
+        unit: String
+    ) throws {
+        #expect(throws: BrokerConfigError.self) { try BrokerConfig(layers: [["log.retention.\(unit)": "0"]]) }
+        _ = try BrokerConfig(layers: [["log.retention.hours": "0"], ["log.retention.\(unit)": "-1"]])
+    }
+
     @Test func `later layers win over earlier ones`() throws {
         let config = try BrokerConfig(layers: [["num.partitions": "3", "node.id": "5"], ["num.partitions": "7"]])
         #expect(config.int("num.partitions") == 7)

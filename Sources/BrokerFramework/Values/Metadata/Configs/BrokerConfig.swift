@@ -52,6 +52,9 @@ public struct BrokerConfig: Sendable {
         if lookup(PluginKind.authorizer.prefix) == "allow-all", values["super.users"]?.isEmpty == false {
             self.warnings.append("super.users is set, and everybody may do everything: ACLs count with authorizer=acl.")
         }
+        if problems.isEmpty, topicLookup([:], file)("retention.ms") == "0" {
+            problems.append("log.retention.hours or .minutes is 0, which would keep no record; -1 is for no limit.")
+        }
         if problems.isEmpty, let problem = schemas.problems(topicLookup([:], file)).first {
             problems.append(problem.message)
         }

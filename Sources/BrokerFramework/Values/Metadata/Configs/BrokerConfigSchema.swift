@@ -28,6 +28,12 @@ extension ConfigSchema {
                     twin.rule = .range(range.lowerBound...Int64(Int32.max))
                 }
             }
+            if synonym.name == "log.retention.ms" {
+                // Who means "no limit" by 0 would lose the records of every topic.
+                twin.check = { [twin] in
+                    twin.problem(with: $0) == nil && Int($0) != 0 ? nil : "above 0, or -1 for no limit"
+                }
+            }
             twin.documentation += " The default of the topic config \(definition.name)."
             return twin
         }
