@@ -57,7 +57,7 @@ clients() {
 }
 
 # Real clients against the broker.
-interop() { clients -n 2 -m 'not alone'; }
+interop() { clients -n 3 --dist worksteal -m 'not alone'; }
 
 # Those of them that need the machine for themselves.
 alone() { clients -m alone; }
