@@ -13,36 +13,18 @@ struct TimeSpan: ExpressibleByArgument, Hashable, Sendable {
 
     /// Weeks and days, then behind a `T` hours, minutes and seconds; each at most once, in this order.
     private static func iso(_ text: String) -> Int64? {
-        var rest = text.dropFirst()
-        var left: [(Character, Int64)] = [("W", 604_800_000), ("D", 86_400_000)]
-        var total: Int64 = 0
-        var isEmpty = true
-        var isTime = false
-        while !rest.isEmpty {
-            if rest.first == "T", !isTime {
-                isTime = true
-                left = [("H", 3_600_000), ("M", 60_000), ("S", 1_000)]
-                rest.removeFirst()
-                isEmpty = true
-                continue
+        let parts = text.dropFirst().split(separator: "T", maxSplits: 1, omittingEmptySubsequences: false)
+        var short = ""
+        for (part, units) in zip(parts, ["WD", "HMS"]) {
+            var rest = part
+            for unit in units {
+                let count = rest.prefix(while: { $0.isNumber }).count
+                guard count > 0, rest.dropFirst(count).first == unit else { continue }
+                short += rest.prefix(count + 1).lowercased()
+                rest = rest.dropFirst(count + 1)
             }
-            guard let end = rest.firstIndex(where: { !$0.isNumber }),
-                let unit = left.firstIndex(where: { $0.0 == rest[end] }),
-                let span = count(rest[..<end], of: left[unit].1)
-            else { return nil }
-            let (sum, isTooLong) = total.addingReportingOverflow(span)
-            guard !isTooLong else { return nil }
-            total = sum
-            left.removeSubrange(...unit)
-            rest = rest[rest.index(after: end)...]
-            isEmpty = false
+            guard rest.isEmpty else { return nil }
         }
-        return isEmpty ? nil : total
-    }
-
-    private static func count(_ digits: Substring, of length: Int64) -> Int64? {
-        guard let number = Int64(digits), number >= 0 else { return nil }
-        let (span, isTooLong) = number.multipliedReportingOverflow(by: length)
-        return isTooLong ? nil : span
+        return text.last == "T" ? nil : HumanUnits.milliseconds(short)
     }
 }
