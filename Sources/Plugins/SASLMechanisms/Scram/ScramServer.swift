@@ -68,8 +68,7 @@ struct ScramServer: SASLServer {
         let both = nonce + ScramMessage.nonce()
         let answer = "r=\(both),s=\(ScramMessage.base64(login.credential.salt)),i=\(login.credential.iterations)"
         // Before version 2.6.1 librdkafka says its own part twice.
-        stage = .final(
-            login, nonces: [both, nonce + both], spoken: "\(parts[2]),\(answer)")
+        stage = .final(login, nonces: [both, nonce + both], spoken: "\(parts[2]),\(answer)")
         return .challenge(Array(answer.utf8))
     }
 

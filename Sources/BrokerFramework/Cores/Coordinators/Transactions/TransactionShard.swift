@@ -70,10 +70,7 @@ package struct TransactionShard: CoordinatorShard {
 
     package var nextDeadline: Int64? { timers.nextDeadline }
 
-    package mutating func takeEffects() -> [CoordinatorEffect<Self>] {
-        defer { effects = [] }
-        return effects
-    }
+    package mutating func takeEffects() -> [CoordinatorEffect<Self>] { exchange(&effects, with: []) }
 
     package static func valueVersion(of record: TransactionCoordinatorRecord) -> Int16 { 1 }
 

@@ -245,10 +245,9 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     /// Answers whoever waits, and takes no more requests.
     package func stop() {
         let slots = state.withLock { state in
-            defer { state.slots = [:] }
             state.isStarted = false
             state.unopenable = []
-            return state.slots
+            return exchange(&state.slots, with: [:])
         }
         for slot in slots.values { carryOut(slot.end(with: .notCoordinator, at: now), slot) }
     }

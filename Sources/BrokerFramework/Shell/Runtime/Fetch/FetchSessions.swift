@@ -112,9 +112,7 @@ package final class FetchSessions: Sendable {
     private func begin(
         _ requests: [FetchSession.Request], of peer: UInt64, usesTopicIDs: Bool, isPrivileged: Bool, now: Int64
     ) -> Plan {
-        guard requests.count <= Self.maximumPartitionCount else {
-            return Plan(requests: requests)
-        }
+        guard requests.count <= Self.maximumPartitionCount else { return Plan(requests: requests) }
         var generator = world.generator
         var made: Entry?
         let id = state.withLock { state in

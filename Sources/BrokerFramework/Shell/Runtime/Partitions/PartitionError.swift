@@ -66,8 +66,6 @@ package struct PartitionError: Error, Sendable {
         self.init(.invalidTxnState, "The partition is not part of the producer's transaction.")
         detail = .verification(batch)
     }
-}
 
-extension PartitionError {
     init(_ error: LogError) { self.init(error.code, "\(error)") }
 }

@@ -23,7 +23,7 @@ package enum PartitionPlace: Sendable {
         }
     }
 
-    /// Does the work on this thread; nil if that is for another one, by `run(_:_:)`.
+    /// Does the work on this thread; nil if that is for another one, by `run(for:_:)`.
     func attempt<Work: PartitionWork>(_ work: Work, room: inout Int) -> Result<Work.Answer, PartitionError>? {
         if case .here(let partition) = self, partition.mayBeTouchedAnywhere(for: work.use) {
             do { return .success(try work.carryOut(on: partition, room: &room)) } catch {

@@ -106,8 +106,7 @@ package final class ReplicaFetchers: Sendable {
     package func stop() {
         let fetchers = state.withLock { state in
             state.isStopped = true
-            defer { state.fetchers = [:] }
-            return Array(state.fetchers.values)
+            return Array(exchange(&state.fetchers, with: [:]).values)
         }
         for fetcher in fetchers { fetcher.stop() }
     }
