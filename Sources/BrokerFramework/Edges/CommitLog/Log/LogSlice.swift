@@ -10,7 +10,7 @@ package struct LogSlice: Sendable {
     package let position: Int
     package let byteCount: Int
     /// Whether the reader has more to read in a later segment.
-    package var isFollowed = false
+    package var hasMoreBehind = false
     private let file: (any StorageFile)?
     private let lease: SegmentLease?
 

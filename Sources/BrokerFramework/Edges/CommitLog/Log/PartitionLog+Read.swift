@@ -78,7 +78,7 @@ extension PartitionLog {
             }
             if state.withLock({ $0.generation != plan.generation }) { continue }
             if var slice {
-                slice.isFollowed = plan.nextSegment < upperBound
+                slice.hasMoreBehind = plan.nextSegment < upperBound
                 return slice
             }
             wanted = plan.nextSegment

@@ -145,7 +145,7 @@ final class FetchOperation: Sendable {
                     if index == firstWithRecords { dropRecords() } else { fetched.records = .none }
                 }
                 byteCount += fetched.records.byteCount
-                if fetched.diverging != nil || fetched.preferredReplica != nil || fetched.isFollowed {
+                if fetched.diverging != nil || fetched.preferredReplica != nil || fetched.hasMoreBehind {
                     mustAnswer = true
                 }
                 if let proposal = fetched.proposal { caughtUp.append((fetched.partition, proposal)) }

@@ -84,7 +84,7 @@ package struct FetchedPartition: Sendable {
     /// Where the consumer should read instead.
     var preferredReplica: NodeID?
     /// Whether more can be read in a later segment: to wait adds nothing to these records.
-    var isFollowed = false
+    var hasMoreBehind = false
     /// Only for `readCommitted`.
     package var aborted: [AbortedTransaction]?
     /// What the reader saw of what it waits for: the log's end for a follower, the high watermark for a consumer.

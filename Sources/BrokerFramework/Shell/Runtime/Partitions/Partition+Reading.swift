@@ -65,7 +65,7 @@ extension Partition {
                 from: wanted.offset, maxBytes: wanted.maxBytes, upperBound: limit,
                 minimumOneBatch: wanted.minOneBatch)
             if slice.isEmpty { return fetched }
-            fetched.isFollowed = slice.isFollowed
+            fetched.hasMoreBehind = slice.hasMoreBehind
             if isThrottled { _ = throttle.note(slice.byteCount) }
             if wanted.isolation == .readCommitted {
                 let end = max(wanted.offset, min(limit, log.offset(behind: slice)))
