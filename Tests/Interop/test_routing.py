@@ -1,4 +1,5 @@
 """`partitioner.mode=route`: the topic's partitioner decides, whoever produces, and each record is there once."""
+import pathlib
 import random
 import threading
 
@@ -240,3 +241,18 @@ def test_routers_that_wait_do_not_all_keep_their_records_in_memory(start_broker)
         assert {row.error for row in answer.topics[0].partitions} == {0}
         until(lambda: sum(end_offset(wire, name, index) for index in range(40)) == 40, 120, what="all to arrive")
     assert broker.peak_rss() < 450 << 20
+
+
+def test_damage_in_an_intake_holds_up_nothing_that_comes_later(start_broker):
+    broker = start_broker()
+    name = create_topic(broker, **ROUTED)
+    with broker.connect() as wire:
+        for value in b"first", b"second", b"third":
+            assert produce(wire, name, batch([Record(value, b"k")] * 3)).error == 0
+    broker.stop()
+    (segment,) = pathlib.Path(broker.directory).glob("**/__intake*/*.log")
+    segment.write_bytes(segment.read_bytes().replace(b"second", b"sec0nd"))
+    with broker.start().connect() as wire:
+        assert produce(wire, name, batch([Record(b"later", b"k")])).error == 0
+    until(lambda: [value for _, value in read_all(broker, name, 0)][8:] == ["third", "later"], what="each record once")
+    assert "an intake is damaged" in broker.log()

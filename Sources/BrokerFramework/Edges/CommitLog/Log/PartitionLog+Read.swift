@@ -85,6 +85,32 @@ extension PartitionLog {
         }
     }
 
+    /// The next batches from `start` on that are not damaged; `passing` hears why some before them were left out. May block.
+    package func soundBatches(
+        from start: Offset, maxBytes: Int, upperBound: Offset, passing: (_ reason: String) -> Void
+    ) throws(LogError) -> [RecordBatch] {
+        do {
+            let batches = try read(from: start, maxBytes: maxBytes, upperBound: upperBound).batches()
+            if !batches.isEmpty || start >= upperBound { return batches }
+        } catch {
+            guard case .corrupt = error else { throw error }
+        }
+        // What a damaged batch says of its end does not count.
+        var tried: (segment: Offset, position: Int) = (-1, -1)
+        for offset in start..<upperBound {
+            do {
+                let slice = try read(from: offset, maxBytes: 1, upperBound: upperBound)
+                if tried == (slice.segmentBaseOffset, slice.position) { continue }
+                tried = (slice.segmentBaseOffset, slice.position)
+                if let batch = try slice.batches().first { return [batch] }
+            } catch {
+                guard case .corrupt(_, let reason) = error else { throw error }
+                if offset == start { passing(reason) }
+            }
+        }
+        return []
+    }
+
     private func plan(_ offset: Offset, upperBound: Offset, isFirst: Bool) throws(LogError) -> ReadPlan? {
         try state.withLock { state throws(LogError) in
             try state.checkUsable()

@@ -392,7 +392,11 @@ final class Router: Sendable {
             try add(newest, to: &records, room)
             return records
         }
+        var next = position
         try visit(from: position, to: intake.log.logEndOffset) { batch throws(PartitionError) in
+            // A decision spans no damage: another replica has records there, or a decision.
+            guard records.batches.isEmpty || batch.header.baseOffset == next else { return false }
+            next = batch.header.nextOffset
             let attributes = batch.header.attributes
             if attributes.contains(.control) { return true }
             // What comes together to a partition has one codec.
@@ -426,7 +430,7 @@ final class Router: Sendable {
         return records.byteCount < limit
     }
 
-    /// Hands over batch after batch until `body` answers that it has enough.
+    /// Hands over batch after batch until `body` answers that it has enough. Damage costs its own records, and holds up no others.
     private func visit(
         from start: Offset, to end: Offset, _ body: (RecordBatch) throws(PartitionError) -> Bool
     ) throws(PartitionError) {
@@ -434,7 +438,12 @@ final class Router: Sendable {
         while offset < end {
             let batches: [RecordBatch]
             do throws(LogError) {
-                batches = try intake.log.read(from: offset, maxBytes: Self.readByteCount, upperBound: end).batches()
+                batches = try intake.log.soundBatches(from: offset, maxBytes: Self.readByteCount, upperBound: end) {
+                    reason in
+                    logger.error(
+                        "an intake is damaged; records there that had not reached their partitions are lost",
+                        metadata: ["sentTo": "\(source)", "offset": "\(offset)", "reason": "\(reason)"])
+                }
             } catch { throw PartitionError(error) }
             guard let last = batches.last, last.header.nextOffset > offset else { return }
             for batch in batches where batch.header.nextOffset > offset {
