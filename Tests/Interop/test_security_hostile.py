@@ -232,17 +232,28 @@ def test_a_key_store_that_is_the_trust_store_does_not_trust_its_issuer(secure, a
         certified(broker, authority, "/CN=admin").call(API_VERSIONS, 0)
 
 
-def signed(directory, name, extension, by=None):
+def signed(directory, name, extension, by=None, key="ec -pkeyopt ec_paramgen_curve:P-256"):
     """A PEM file with a key and its certificate, which that of another such file has signed, or itself."""
     whole, request, extensions = (directory / f"{name}.{kind}" for kind in ("pem", "csr", "ext"))
     extensions.write_text(extension)
-    openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", whole, "-out", request,
+    openssl("req", "-newkey", *key.split(), "-nodes", "-keyout", whole, "-out", request,
             "-subj", f"/CN={name}")
     signer = ("-CA", by, "-CAkey", by, "-CAcreateserial") if by else ("-signkey", whole)
     # Without extensions it is of version 1.
     openssl("x509", "-req", "-in", request, *signer, *(("-extfile", extensions) if extension else ()), "-out", request)
     whole.write_text(whole.read_text() + request.read_text())
     return whole
+
+
+@pytest.mark.parametrize("key", ["ed25519", "ec -pkeyopt ec_paramgen_curve:P-521"])
+def test_a_listener_names_its_authorities_and_takes_the_keys_that_java_takes(secure, authority, tmp_path, key):
+    root = signed(tmp_path, "root", "basicConstraints=CA:TRUE")
+    broker = secure(ssl_truststore_location=root, ssl_client_auth="required")
+    client = signed(tmp_path, "alice", "basicConstraints=CA:FALSE", root, key)
+    assert certified(broker, authority, identity=client).call(API_VERSIONS, 0).error == 0
+    said = subprocess.run(["openssl", "s_client", "-connect", f"127.0.0.1:{broker.ports['SSL']}", "-cert", client], input="",
+                          capture_output=True, text=True).stdout
+    assert re.search(r"CA names\nCN ?= ?root", said)
 
 
 def test_a_client_whose_own_certificate_is_trusted_signs_nobody_in(secure, authority, tmp_path):

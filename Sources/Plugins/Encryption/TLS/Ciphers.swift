@@ -28,6 +28,12 @@ enum Ciphers {
         }
         configuration.minimumTLSVersion = versions.contains("TLSv1.2") ? .tlsv12 : .tlsv13
         configuration.maximumTLSVersion = versions.contains("TLSv1.3") ? .tlsv13 : .tlsv12
+        // BoringSSL by itself takes neither P-521 nor Ed25519, which Java does.
+        configuration.curves = [.x25519_MLKEM768, .x25519, .secp256r1, .secp384r1, .secp521r1]
+        configuration.verifySignatureAlgorithms = [
+            .ecdsaSecp256R1Sha256, .ecdsaSecp384R1Sha384, .ecdsaSecp521R1Sha512, .ed25519, .rsaPssRsaeSha256,
+            .rsaPssRsaeSha384, .rsaPssRsaeSha512, .rsaPkcs1Sha256, .rsaPkcs1Sha384, .rsaPkcs1Sha512, .rsaPkcs1Sha1,
+        ]
         guard !settings.cipherSuites.isEmpty else { return }
         var chosen: [NIOTLSCipher] = []
         for name in settings.cipherSuites where !always.contains(name) {

@@ -116,6 +116,8 @@ struct Material {
                 case .requested: .optionalVerification
                 case .required: .noHostnameVerification
                 }
+            // Java chooses among its keys by these names, and takes 32 KiB of them at most.
+            configuration.sendCANameList = authorities.count <= 100
             guard settings.clientAuthentication == .none || !authorities.isEmpty else {
                 throw .reject(
                     "ssl.client.auth=\(settings.clientAuthentication.rawValue) needs the authorities that clients' certificates "
