@@ -49,6 +49,20 @@ import Testing
         }
     }
 
+    @Test func `who joins in the classic way while an empty group of the newer one is deleted is answered`() {
+        let bench = GroupBench()
+        var consumer = BenchConsumer(id: "a")
+        bench.heartbeat(&consumer, topics)
+        bench.leave(consumer)
+        bench.holdsWrites = true
+        _ = bench.delete("g")
+        let join = bench.join("g", version: 3)
+        bench.holdsWrites = false
+        bench.decide(nil)
+        bench.advance(10)
+        #expect(bench.joined(join)?.errorCode == ErrorCode.none)
+    }
+
     @Test(arguments: [false, true])
     func `an application is brought from one protocol to the other process by process, and back`(
         isCooperative: Bool

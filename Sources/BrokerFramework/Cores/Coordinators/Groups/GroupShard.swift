@@ -72,6 +72,8 @@ package struct GroupShard: CoordinatorShard {
             measure(key.groupID)
         case .consumerGroupMetadata(let key, _): replay(record, of: key.groupID)
         case .consumerGroupMemberMetadata(let key, _): replay(record, of: key.groupID)
+        // The group goes with it, and a classic one may have taken its id while that was written.
+        case .consumerGroupTargetAssignmentMetadata(_, nil): break
         case .consumerGroupTargetAssignmentMetadata(let key, _): replay(record, of: key.groupID)
         case .consumerGroupTargetAssignmentMember(let key, _): replay(record, of: key.groupID)
         case .consumerGroupCurrentMemberAssignment(let key, _): replay(record, of: key.groupID)
