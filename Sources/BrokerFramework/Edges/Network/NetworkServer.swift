@@ -52,6 +52,7 @@ package final class NetworkServer: Sendable {
     private let handshakeTurns: [ObjectIdentifier: LoopTurns]
     private let nextPeerID = Atomic<UInt64>(1)
     private let open = Mutex<[ObjectIdentifier: any Channel]>([:])
+    private let securities = Mutex<[String: ListenerSecurity]>([:])
     private let listening = Mutex<[any Channel]>([])
 
     /// - Parameters:
@@ -87,10 +88,15 @@ package final class NetworkServer: Sendable {
     package func limitConnections(to maximum: ConnectionMaximum) { counts.limit(to: maximum) }
 
     /// Listens on `host` and `port` for the listener `name`; an empty host means every address, port 0 any free port.
-    /// Answers the port.
+    /// Answers the port. A listener that is opened again keeps the protection that it had.
     package func listen(
         name: String, host: String, port: Int, security: ListenerSecurity = .plaintext
     ) async throws -> Int {
+        let security = securities.withLock { known in
+            let kept = known[name] ?? security
+            known[name] = kept
+            return kept
+        }
         let bootstrap = ServerBootstrap(group: group)
             // Kafka's 50 makes bursts of connections wait for seconds; more costs nothing.
             .serverChannelOption(.backlog, value: Int32(clamping: max(config.backlog, 1024)))

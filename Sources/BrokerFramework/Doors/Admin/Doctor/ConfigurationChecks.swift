@@ -54,6 +54,9 @@ enum ConfigurationChecks {
         func risk(_ isThere: Bool, _ summary: String, _ advice: String) {
             if isThere { findings.append(.warn("config.risk", summary, advice: advice)) }
         }
+        risk(
+            config.text("authorizer") == "allow-all" && config.values["super.users"]?.isEmpty == false,
+            "super.users is set, and everybody may do everything.", "ACLs count with authorizer=acl.")
         let topic = TopicConfig(topic: "", image: MetadataImage(), config: config)
         let largest = Int64(topic.maxMessageBytes)
         risk(

@@ -31,6 +31,12 @@ struct AclOptions: ParsableArguments {
         var name: String
     }
 
+    /// The host as a broker spells a client's; nil if it is no address that one can have.
+    var address: String? {
+        let address = host.flatMap { try? SocketAddress(ipAddress: $0, port: 0) }?.ipAddress
+        return address?.hasPrefix("::ffff:") == true ? nil : address
+    }
+
     var isEmpty: Bool { host == nil && [read, write, group, transaction, operation].allSatisfy(\.isEmpty) }
 
     var subjects: [Subject] {
@@ -89,10 +95,12 @@ struct AclOptions: ParsableArguments {
         _ permission: AccessControlEntry.Permission, _ user: String, _ connection: ConnectionOptions
     ) async throws {
         let entries = try entries(permission, user)
-        if let host, host != "*", (try? SocketAddress(ipAddress: host, port: 0)) == nil {
+        if let host, host != "*", address == nil {
             throw CommandFailure(
                 "--from '\(host)' is no IP address, and would match no client.", kind: .usage,
-                advice: "Names and networks are not understood: give the command once for each address.")
+                advice:
+                    "Names, networks and IPv4 behind ::ffff: are not understood: give the command once for each address."
+            )
         }
         try await connection.withCluster { cluster in
             try await AdminClient(cluster: cluster).createAcls(entries)

@@ -30,8 +30,12 @@ struct ExplainAclsCommand: AsyncParsableCommand {
             let explanation = AclExplanation(
                 entries, settings: settings,
                 client: RequestContext(
-                    principal: AclOptions.principal(user), host: acls.host ?? "an address", listener: "", clientID: nil)
+                    principal: AclOptions.principal(user), host: acls.address ?? "an address", listener: "",
+                    clientID: nil)
             )
+            if acls.host == nil, entries.contains(where: { $0.host != "*" }) {
+                Output.note("Some ACLs are for one address, and count here only with --from.")
+            }
             var out = Output()
             for subject in subjects {
                 guard let operation = subject.operation else {

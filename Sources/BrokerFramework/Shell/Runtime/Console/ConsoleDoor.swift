@@ -54,6 +54,7 @@ struct ConsoleDoor: Sendable {
         hasOwnRules =
             !(plugins.authorizer is any AclAuthorizer || plugins.authorizer.allowsEverything)
             || config.text(PluginKind.principalBuilder.prefix) ?? Self.builderByLogin != Self.builderByLogin
+            || config.int("max.connections.per.ip") == 0
     }
 
     /// Whether those who use it log in, and gain nothing by coming from the broker's address.
