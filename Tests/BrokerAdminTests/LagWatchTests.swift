@@ -40,6 +40,8 @@ struct LagWatchTests {
         let open = PartitionLag(committed: nil, startOffset: 3, endOffset: 7)
         #expect(watch.look([done], memberCount: 0, at: 0) == .caughtUp)
         #expect(watch.look([done, open], memberCount: 0, at: 0) == .unread)
+        let leaderless = PartitionLag(committed: CommittedOffset(1), startOffset: nil, endOffset: nil)
+        #expect(watch.look([done, leaderless], memberCount: 0, at: 0) == .unknown)
         #expect(watch.look([done, open], memberCount: 1, at: 0) == nil)
     }
 

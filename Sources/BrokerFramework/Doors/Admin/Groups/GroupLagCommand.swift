@@ -16,6 +16,7 @@ struct GroupLagCommand: AsyncParsableCommand {
               advancing   reads at least as fast as records come
               behind      reads, but more comes than it reads: add members, or make them faster
               stalled     has members, and none has committed anything for 6 s
+              unknown     a partition has no leader, or is gone
               unread      has no members
 
             EXAMPLES
@@ -90,6 +91,7 @@ extension LagWatch.Verdict {
         case .advancing: "advancing"
         case .behind: "behind"
         case .stalled: "stalled"
+        case .unknown: "unknown"
         }
     }
 
@@ -101,6 +103,7 @@ extension LagWatch.Verdict {
         case .advancing(let seconds?): "advancing: through in about \(seconds + 1) s"
         case .behind(let pace): "behind: \(pace) records/s more come than it reads"
         case .stalled: "stalled: its members commit nothing"
+        case .unknown: "unknown: a partition has no leader, or is gone"
         }
     }
 }

@@ -13,6 +13,8 @@ struct LagWatch: Sendable {
         case behind(recordsPerSecond: Int64)
         /// Has members and commits nothing.
         case stalled
+        /// The end of a partition is not known.
+        case unknown
     }
 
     /// A group's offsets at a time, summed up over its partitions.
@@ -40,9 +42,10 @@ struct LagWatch: Sendable {
         var look = Look(time: now)
         var rest: Offset = 0
         for lag in lags {
+            guard let end = lag.endOffset else { return .unknown }
             // Clients may commit any number, but have not read beyond the end.
-            look.read += min(max(lag.committed?.offset ?? 0, lag.startOffset ?? 0), lag.endOffset ?? 0)
-            look.written += lag.endOffset ?? 0
+            look.read += min(max(lag.committed?.offset ?? 0, lag.startOffset ?? 0), end)
+            look.written += end
             rest += lag.lag ?? 0
         }
         if rest == 0 { return .caughtUp }

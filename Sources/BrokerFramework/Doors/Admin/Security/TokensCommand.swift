@@ -12,7 +12,7 @@ struct TokensCommand: AsyncParsableCommand {
             delegation.token.secret.key, for those who have logged in themselves.
 
             EXAMPLES
-              broker tokens create --lifetime 2d > job.properties
+              broker tokens create --lifetime 2d >> job.properties
               broker tokens list
               broker tokens renew 0JnL9kQvRB2gm4N1wVx0Ew
               broker tokens revoke 0JnL9kQvRB2gm4N1wVx0Ew

@@ -49,6 +49,10 @@ struct AlterTopicCommand: AsyncParsableCommand {
             var changes: [String: ConfigChange] = [:]
             for setting in config { changes[setting.key] = .set(setting.value) }
             for key in reset { changes[key] = .delete }
+            // Nothing is changed if a part of it cannot be.
+            if let partitions, !changes.isEmpty {
+                try await admin.createPartitions(topic: name, total: partitions, validateOnly: true)
+            }
             if !changes.isEmpty { try await admin.alterConfigs(.topic(name), changes, validateOnly: dryRun) }
             if let partitions {
                 try await tell(of: partitions, cluster)

@@ -73,8 +73,8 @@ package enum LogDirectoryFormat {
                 self = .unknown
             } else {
                 throw BrokerStartError(
-                    "Format the first node of a cluster with --standalone, and each other one with --no-initial-controllers and "
-                        + "the same --cluster-id: controller.quorum.bootstrap.servers names several, and this node among them."
+                    "Format the first node of a cluster with --standalone; the others need no formatting. "
+                        + "controller.quorum.bootstrap.servers names several, and this node among them."
                 )
             }
         }
