@@ -16,6 +16,15 @@ struct ProducerStateTests {
             attributes: transactional ? .transactional : [], tag: UInt64(truncatingIfNeeded: sequence))
     }
 
+    @Test func `full indexes do not make each batch copy what is known of many producers`() throws {
+        let log = try open(MemoryStorageBackend(), smallSegments { $0.segmentIndexBytes = 4 })
+        for producer in 0..<1_000 { try log.append(idempotent(0, producer: ProducerID(producer))) }
+        let before = try log.segments().count
+        for _ in 0..<3 { try log.append(batch()) }
+        #expect(before > 900)
+        #expect(try log.segments().count <= before + 1)
+    }
+
     @Test
     func `what a router brings is new however many elections have been since its last, and known when it is repeated`()
         throws

@@ -123,13 +123,14 @@ struct LogState: ~Copyable, Sendable {
         if active.relative(lastOffset) > Offset(Int32.max) { return true }
         // The other reasons can wait until it takes no fsync.
         if awaitsFlush { return false }
+        // Each roll copies what is known of the producers, and clients can bring those reasons about: of many, one copy waits for the
+        // disk at a time.
+        if !pendingSnapshots.isEmpty, producers.producers.count >= 1_000 { return false }
         if active.offsetIndex?.entries.count ?? 0 >= configuration.maximumOffsetIndexEntries { return true }
         if active.timeIndex?.entries.count ?? 0 >= configuration.maximumTimeIndexEntries { return true }
         let age: Int64 =
             if let first = active.rollTimestamp, first >= 0 { maxTimestamp - first } else { now - active.created }
-        guard age > configuration.segmentMilliseconds &- jitter else { return false }
-        // Each roll copies what is known of the producers, and clients choose the times: of many, one copy waits for the disk at a time.
-        return pendingSnapshots.isEmpty || producers.producers.count < 1_000
+        return age > configuration.segmentMilliseconds &- jitter
     }
 
     /// How much earlier this segment rolls: spread by its place, the same after a restart.
