@@ -25,8 +25,10 @@ package struct ConfiguredPartitioner: Hashable, Sendable {
 
     /// What a producer chooses by. Where the brokers place every record, it need not have the topic's partitioner.
     package func instance(forProducerWith plugins: PluginSet) throws(ClientError) -> any Partitioner {
-        let isLeftToBrokers = values["partitioner.mode"] == "route" && name.flatMap { plugins[.partitioner, $0] } == nil
-        return try instance(from: plugins, named: isLeftToBrokers ? plugins.all(.partitioner).first?.name : nil)
+        do { return try instance(from: plugins) } catch {
+            guard values["partitioner.mode"] == "route" else { throw error }
+            return try instance(from: plugins, named: plugins.all(.partitioner).first?.name)
+        }
     }
 
     /// An instance with the topic's options.
