@@ -54,7 +54,8 @@ struct ReplicasAgree: Invariant {
     func flaw(in view: PartitionView) -> String? {
         for replica in view.replicas {
             if let batch = replica.newlyCommitted.first(where: { view.batches[$0.baseOffset] != $0 }) {
-                return "\(replica.core.id) has another batch at \(batch.baseOffset)"
+                return
+                    "\(replica.core.id) has \(batch) in place of \(String(describing: view.batches[batch.baseOffset]))"
             }
         }
         return nil
