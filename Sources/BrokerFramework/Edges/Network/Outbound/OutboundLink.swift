@@ -37,7 +37,8 @@ final class OutboundLink: Sendable {
                 then(.failure(OutboundError(.connectionFailed, "cannot connect to \(address): there is no such port")))
             }
         }
-        let bootstrap = ClientBootstrap(group: configuration.group)
+        let loop = configuration.group.next()
+        let bootstrap = ClientBootstrap(group: loop)
             .connectTimeout(.limited(milliseconds: configuration.connectTimeoutMilliseconds))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.socketOption(.so_keepalive), value: 1)
@@ -65,7 +66,7 @@ final class OutboundLink: Sendable {
         // What is no name need not be looked up.
         let connected =
             (try? SocketAddress(ipAddress: host, port: port)).map { bootstrap.connect(to: $0) }
-            ?? bootstrap.connect(host: host, port: port)
+            ?? bootstrap.resolver(Lookup(host, port: port, on: loop)).connect(host: host, port: port)
         connected.flatMapThrowing { channel in
             let handler = try channel.pipeline.syncOperations.handler(type: OutboundHandler.self)
             return OutboundLink(
@@ -192,6 +193,29 @@ final class OutboundLink: Sendable {
                     .malformedResponse, "\(address) sent an answer that does not parse: \(error)", underlying: error))
         }
     }
+}
+
+/// In place of SwiftNIO's resolver, where the attempts to reach a node whose name is gone would pile up before all others.
+private struct Lookup: Resolver, Sendable {
+    private let found: EventLoopFuture<[SocketAddress]>
+
+    init(_ host: String, port: Int, on loop: any EventLoop) {
+        let promise = loop.makePromise(of: [SocketAddress].self)
+        HostNames.system.lookUp(host) {
+            promise.succeed($0.compactMap { try? SocketAddress(ipAddress: $0, port: port) })
+        }
+        found = promise.futureResult
+    }
+
+    func initiateAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> {
+        found.map { $0.filter { $0.protocol == .inet } }
+    }
+
+    func initiateAAAAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> {
+        found.map { $0.filter { $0.protocol == .inet6 } }
+    }
+
+    func cancelQueries() {}
 }
 
 extension TimeAmount {

@@ -1,0 +1,43 @@
+internal import BrokerCLibrary
+internal import Dispatch
+internal import Synchronization
+
+/// Finds the addresses of hosts. A name that takes long holds up no other, and has one thread however often it is asked for.
+package final class HostNames: Sendable {
+    package static let system = HostNames(addresses(of:))
+
+    private let find: @Sendable (String) -> [String]
+    private let waiting = Mutex<[String: [@Sendable ([String]) -> Void]]>([:])
+
+    /// - Parameter find: may block.
+    package init(_ find: @escaping @Sendable (String) -> [String]) { self.find = find }
+
+    /// - Parameter then: gets the addresses as text, on another thread; none if the name does not resolve.
+    package func lookUp(_ host: String, then: @escaping @Sendable ([String]) -> Void) {
+        let isFirst = waiting.withLock { waiting in
+            waiting[host, default: []].append(then)
+            return waiting[host]?.count == 1
+        }
+        guard isFirst else { return }
+        // Unlike the global queues, one of its own always gets a thread.
+        DispatchQueue(label: "names").async { [self] in
+            let addresses = find(host)
+            for tell in waiting.withLock({ $0.removeValue(forKey: host) }) ?? [] { tell(addresses) }
+        }
+    }
+
+    private static func addresses(of host: String) -> [String] {
+        var hints = addrinfo()
+        hints.ai_protocol = CInt(IPPROTO_TCP)
+        var list: UnsafeMutablePointer<addrinfo>?
+        guard getaddrinfo(host, nil, &hints, &list) == 0, let list else { return [] }
+        defer { freeaddrinfo(list) }
+        return sequence(first: list.pointee) { $0.ai_next?.pointee }.compactMap { entry -> String? in
+            var text = [CChar](repeating: 0, count: 128)
+            guard getnameinfo(entry.ai_addr, entry.ai_addrlen, &text, 128, nil, 0, NI_NUMERICHOST) == 0 else {
+                return nil
+            }
+            return String(validating: text.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
+        }
+    }
+}

@@ -1,0 +1,27 @@
+import BrokerWorld
+import Dispatch
+import Testing
+
+@Suite(.timeLimit(.minutes(2)))
+struct HostNamesTests {
+    private func addresses(of host: String, _ names: HostNames) async -> [String] {
+        await withCheckedContinuation { continuation in names.lookUp(host) { continuation.resume(returning: $0) } }
+    }
+
+    @Test func `the machine knows itself`() async {
+        #expect(await addresses(of: "localhost", .system).contains("127.0.0.1"))
+    }
+
+    @Test func `a name that takes long holds up no other, and is looked up once for all who wait`() async {
+        let answer = DispatchSemaphore(value: 0)
+        let names = HostNames { host in
+            if host == "slow" { answer.wait() }
+            return [host]
+        }
+        let (heard, tell) = AsyncStream<[String]>.makeStream()
+        for _ in 0..<100 { names.lookUp("slow") { tell.yield($0) } }
+        #expect(await addresses(of: "quick", names) == ["quick"])
+        answer.signal()
+        for await addresses in heard.prefix(100) { #expect(addresses == ["slow"]) }
+    }
+}
