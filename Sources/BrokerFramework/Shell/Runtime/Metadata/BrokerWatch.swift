@@ -26,9 +26,9 @@ package final class BrokerWatch: Sendable {
         var away: [Life: Int64] = [:]
         /// Those whose processes have ended.
         var gone: Set<Life> = []
-        /// Those that have not taken any connection yet, and since when that is tried, in nanoseconds. Kafka's brokers register first
-        /// and listen then.
-        var expected: [Life: Int64] = [:]
+        /// Those that have taken a connection. Others' refusals mean nothing: Kafka's brokers register first and listen then, and
+        /// from a controller their address may lead elsewhere.
+        var reached: Set<Life> = []
         /// Until when clients are still told of those that are fenced now, in nanoseconds.
         var left: [NodeID: Int64] = [:]
         var whenGone: (@Sendable (Life) -> Void)?
@@ -110,8 +110,7 @@ package final class BrokerWatch: Sendable {
             state.pulses = state.pulses.filter { watched[$0.key] != nil }
             state.gone = state.gone.filter { watched[$0] != nil }
             state.away = state.away.filter { watched[$0.key] != nil }
-            state.expected = state.expected.filter { watched[$0.key] != nil }
-            for life in new { state.expected[life] = timers.now() }
+            state.reached.formIntersection(watched.keys)
             isAnyAway.store(!state.away.isEmpty, ordering: .relaxed)
             return new
         }
@@ -177,14 +176,14 @@ package final class BrokerWatch: Sendable {
                     state.connections[life] = connection
                     state.away[life] = nil
                     state.gone.remove(life)
-                    state.expected[life] = nil
+                    state.reached.insert(life)
                 }
                 let known = ObjectIdentifier(connection)
                 connection.whenClosed { [weak self] in self?.closed(known, to: life) }
             case .failure(let error):
-                let (isWatched, expectedSince) = state.withLock { ($0.watched[life] != nil, $0.expected[life]) }
+                let (isWatched, wasReached) = state.withLock { ($0.watched[life] != nil, $0.reached.contains(life)) }
                 guard isWatched else { return }
-                if error.isRefused, timers.now() - (expectedSince ?? 0) > Self.longestBeginning { noteGone(life) }
+                if error.isRefused, wasReached { noteGone(life) }
                 _ = timers.schedule(afterMilliseconds: pause) { [weak self] in
                     self?.connect(to: life, pause: min(2 * pause, Self.longestPause))
                 }
@@ -193,8 +192,6 @@ package final class BrokerWatch: Sendable {
     }
 
     private static let longestPause: Int64 = 500
-    /// How long a broker that has registered may take until it listens, in nanoseconds.
-    private static let longestBeginning: Int64 = 5_000_000_000
 
     /// - Parameter connection: one that another has taken the place of says nothing.
     private func closed(_ connection: ObjectIdentifier, to life: Life) {
