@@ -61,7 +61,8 @@ struct BrokerData: Sendable {
             fetchers: ReplicaFetchers(
                 self.config, metadata: metadata, flusher: flusher, threads: threads, world: world, logger: logger),
             channels: routes, workers: threads.workers,
-            routers: threads.areShared ? threads.workers : containment.threads, containment: containment, world: world,
+            routers: threads.areShared ? threads.workers : containment.routerThreads, containment: containment,
+            world: world,
             timers: threads.timers, logger: logger)
         let groupSettings = GroupSettings(config)
         groupMemory = CoordinatorMemory(of: "groups and their offsets", config, logger: logger)

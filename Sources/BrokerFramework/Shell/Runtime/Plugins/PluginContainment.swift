@@ -36,6 +36,8 @@ package final class PluginContainment: Sendable {
     package let threads = SideThreads()
     /// For large batches of topics whose records only a codec sees: they wait for no other topic's plug-ins.
     let codecThreads = SideThreads()
+    /// For routers: batches on `threads` may wait for them.
+    let routerThreads = SideThreads()
     /// What plug-ins tell of themselves.
     package let metrics: PluginMetrics
 
@@ -93,7 +95,9 @@ package final class PluginContainment: Sendable {
     }
 
     /// All threads on which plug-ins are called.
-    var allThreads: [SideThreads] { [threads, codecThreads] + state.withLock { Array($0.storageThreads.values) } }
+    var allThreads: [SideThreads] {
+        [threads, codecThreads, routerThreads] + state.withLock { Array($0.storageThreads.values) }
+    }
 
     /// Whether a call of that storage has been under way for a second.
     func isWaiting(forStorage name: String) -> Bool {
@@ -141,8 +145,7 @@ package final class PluginContainment: Sendable {
         }
         // Other plug-ins run on a storage's threads, too: for its topics.
         let stuck = monitors.reduce(0) { $0 + ($1.kind == .storage ? 0 : $1.stuckCount) }
-        threads.setStuckCount(stuck)
-        codecThreads.setStuckCount(stuck)
+        for threads in [threads, codecThreads, routerThreads] { threads.setStuckCount(stuck) }
         for (name, threads) in state.withLock({ $0.storageThreads }) {
             threads.setStuckCount(stuck + monitor(.storage, name).stuckCount)
         }

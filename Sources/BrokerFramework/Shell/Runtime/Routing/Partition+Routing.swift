@@ -20,8 +20,8 @@ extension Partition {
             isAcknowledged: false)
     }
 
-    /// What comes after the topic's partitioner chose no more must not overtake what came before. On the lane, where nobody
-    /// else is held up.
+    /// What comes after the topic's partitioner chose no more must not overtake what came before. On the lane, whose
+    /// threads neither routers nor plain topics need.
     func waitForRouters() throws(PartitionError) {
         guard state.withLock({ $0.isSettling }) else { return }
         let deadline = world.monotonicMilliseconds + Self.longestSettling
