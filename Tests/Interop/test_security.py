@@ -196,6 +196,7 @@ def test_keys_and_authorities_may_be_in_pkcs12(start_broker, authority, tool, tm
         subprocess.run(["keytool", "-importcert", "-noprompt", "-alias", "a", "-file", authority.certificate, "-keystore", trusted,
                         "-storepass", "secret"], check=True, capture_output=True)
         copy = tmp_path / "copy.p12"
+        copy.write_bytes(trusted.read_bytes())  # The authority stands before the key, as in Kafka's recipe.
         subprocess.run(["keytool", "-importkeystore", "-srckeystore", own, "-srcstorepass", "secret", "-destkeystore", copy,
                         "-deststorepass", "secret"], check=True, capture_output=True)
         own = copy

@@ -256,6 +256,13 @@ def test_a_listener_names_its_authorities_and_takes_the_keys_that_java_takes(sec
     assert re.search(r"CA names\nCN ?= ?root", said)
 
 
+@pytest.mark.parametrize("between", [" ", ""])
+def test_the_lines_of_a_certificate_may_be_joined(secure, authority, between):
+    broker = secure(ssl_truststore_location="", ssl_client_auth="required",
+                    ssl_truststore_certificates=authority.certificate.read_text().replace("\n", between))
+    assert certified(broker, authority, "/CN=alice").call(API_VERSIONS, 0).error == 0
+
+
 def test_a_client_whose_own_certificate_is_trusted_signs_nobody_in(secure, authority, tmp_path):
     root = signed(tmp_path, "root", "basicConstraints=CA:TRUE")
     clients = [signed(tmp_path, "alice", "subjectKeyIdentifier=hash"), signed(tmp_path, "bob", "basicConstraints=CA:FALSE", root),

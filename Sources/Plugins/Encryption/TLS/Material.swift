@@ -29,8 +29,8 @@ struct Material {
                     "ssl.keystore.certificate.chain and ssl.keystore.key belong together; one of them is missing.")
             }
             return (
-                try Self.certificates(Array(certificates.utf8), "ssl.keystore.certificate.chain"),
-                try Self.key(Array(key.utf8), store.keyPassword, "ssl.keystore.key")
+                try Self.certificates(pem(certificates), "ssl.keystore.certificate.chain"),
+                try Self.key(pem(key), store.keyPassword, "ssl.keystore.key")
             )
         }
         let bytes = try FileBytes.read(path, for: "ssl.keystore.location")
@@ -44,7 +44,7 @@ struct Material {
             guard let key = file.key, !file.certificates.isEmpty else {
                 throw .reject("\(path) has no private key, or no certificate for it.")
             }
-            return (file.certificates, key)
+            return (file.chain, key)
         case .jks: throw StoreFormat.refusalOfJKS(path)
         case nil: throw .reject("\(path) is neither PEM nor PKCS #12.")
         }
@@ -54,7 +54,7 @@ struct Material {
         _ store: TLSSettings.Store, isServer: Bool
     ) throws(PluginError) -> [NIOSSLCertificate] {
         guard let path = store.path else {
-            return try certificates(Array((store.certificates ?? "").utf8), "ssl.truststore.certificates")
+            return try certificates(pem(store.certificates ?? ""), "ssl.truststore.certificates")
         }
         let bytes = try FileBytes.read(path, for: "ssl.truststore.location")
         switch StoreFormat(bytes) {
@@ -68,6 +68,16 @@ struct Material {
         case .jks: throw StoreFormat.refusalOfJKS(path)
         case nil: throw .reject("\(path) is neither PEM nor PKCS #12.")
         }
+    }
+
+    /// With the lines that BoringSSL wants: in a file of properties, or in the environment, they are joined.
+    private static func pem(_ text: String) -> [UInt8] {
+        guard !text.contains(where: \.isNewline) else { return Array(text.utf8) }
+        let lines = text.split(separator: "-----").flatMap { piece -> [String] in
+            piece.hasPrefix("BEGIN ") || piece.hasPrefix("END ")
+                ? ["-----\(piece)-----\n"] : piece.split(whereSeparator: \.isWhitespace).map { "\($0)\n" }
+        }
+        return Array(lines.joined().utf8)
     }
 
     private static func pkcs12(

@@ -18,6 +18,13 @@ struct PKCS12File {
     private(set) var certificates: [NIOSSLCertificate] = []
     private(set) var key: NIOSSLPrivateKey?
     private var entries: [NIOSSLCertificate] = []
+    /// Where the key's own certificate is; Java writes entries in any order.
+    private var own = 0
+
+    /// The key's certificate and its issuers.
+    var chain: [NIOSSLCertificate] {
+        Array(certificates[own...]) + certificates[..<own].filter { !entries.contains($0) }
+    }
 
     /// Those that are not there only as the issuers of a key's certificate, whom Java does not trust either.
     var trusted: [NIOSSLCertificate] { key == nil ? certificates : entries }
@@ -39,6 +46,7 @@ struct PKCS12File {
             certificates.append(certificate)
             for attribute in (try? bag.child(2).parts) ?? [] {
                 let name: ASN1ObjectIdentifier = try attribute.child(0).identifier
+                if name == .localKeyID { own = certificates.count - 1 }
                 if name == .localKeyID || name == .trustedKeyUsage { return entries.append(certificate) }
             }
         case .keyBag: key = try NIOSSLPrivateKey(bytes: Array(value.encodedBytes), format: .der)
