@@ -160,10 +160,11 @@ export class Cluster {
   async progress(groups, node, described = new Map()) {
     const answer = await this.ask("OffsetFetch", { groups: groups.map((groupId) => ({ groupId, topics: null })) }, node);
     for (const { errorCode } of answer.groups) if (errorCode) this.doubts.add(`Offsets are missing here: ${errors[errorCode]}`);
+    const there = described.size > 0 ? await this.topics() : new Map();
     for (const { groupId, topics } of answer.groups) {
       const assigned = new Set(described.get(groupId)?.people?.flatMap(({ has }) => has.map(([name]) => name)));
       // Members write what they like into their assignments.
-      const isNew = (name) => /^[\w.-]{1,249}$/.test(name) && !topics.some((topic) => topic.name === name);
+      const isNew = (name) => there.has(name) && !topics.some((topic) => topic.name === name);
       for (const name of assigned) if (isNew(name)) topics.push({ name, partitions: [] });
     }
     const names = new Set(answer.groups.flatMap((group) => group.topics.map((topic) => topic.name)));
