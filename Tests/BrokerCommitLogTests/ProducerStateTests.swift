@@ -16,13 +16,14 @@ struct ProducerStateTests {
             attributes: transactional ? .transactional : [], tag: UInt64(truncatingIfNeeded: sequence))
     }
 
-    @Test func `full indexes do not make each batch copy what is known of many producers`() throws {
-        let log = try open(MemoryStorageBackend(), smallSegments { $0.segmentIndexBytes = 4 })
-        for producer in 0..<1_000 { try log.append(idempotent(0, producer: ProducerID(producer))) }
-        let before = try log.segments().count
-        for _ in 0..<3 { try log.append(batch()) }
-        #expect(before > 900)
-        #expect(try log.segments().count <= before + 1)
+    @Test(arguments: [(1, 17), (1_000, 2)])
+    func `few rolls that clients bring about wait for the disk, and one with many producers`(
+        producers: Int, segments: Int
+    ) throws {
+        let log = try open(MemoryStorageBackend(), LogConfiguration())
+        for producer in 0..<producers { try log.append(idempotent(0, producer: ProducerID(producer))) }
+        for month in 1...40 as ClosedRange<Int64> { try log.append(batch(timestamp: Timestamp(month * 2_600_000_000))) }
+        #expect(try log.segments().count == segments)
     }
 
     @Test

@@ -121,16 +121,20 @@ struct LogState: ~Copyable, Sendable {
         let limit = min(configuration.segmentBytes, Int(Int32.max))
         if active.size > limit - byteCount { return true }
         if active.relative(lastOffset) > Offset(Int32.max) { return true }
-        // The other reasons can wait until it takes no fsync.
-        if awaitsFlush { return false }
-        // Each roll copies what is known of the producers, and clients can bring those reasons about: of many, one copy waits for the
-        // disk at a time.
-        if !pendingSnapshots.isEmpty, producers.producers.count >= 1_000 { return false }
-        if active.offsetIndex?.entries.count ?? 0 >= configuration.maximumOffsetIndexEntries { return true }
-        if active.timeIndex?.entries.count ?? 0 >= configuration.maximumTimeIndexEntries { return true }
         let age: Int64 =
             if let first = active.rollTimestamp, first >= 0 { maxTimestamp - first } else { now - active.created }
-        return age > configuration.segmentMilliseconds &- jitter
+        let isDue =
+            active.offsetIndex?.entries.count ?? 0 >= configuration.maximumOffsetIndexEntries
+            || active.timeIndex?.entries.count ?? 0 >= configuration.maximumTimeIndexEntries
+            || age > configuration.segmentMilliseconds &- jitter
+        return isDue && isRollCheap
+    }
+
+    /// Clients can make a roll due with every batch. It waits while it takes an fsync, while many segments wait for theirs, and while
+    /// a large copy of what is known of the producers does.
+    private var isRollCheap: Bool {
+        !awaitsFlush && sealed.count - segmentIndex(for: recoveryPoint) < 16
+            && (pendingSnapshots.isEmpty || producers.producers.count < 1_000)
     }
 
     /// How much earlier this segment rolls: spread by its place, the same after a restart.
