@@ -42,7 +42,10 @@ final class Download: ChannelInboundHandler {
         let name: String? = (try? SocketAddress(ipAddress: host, port: 0)) == nil ? host : nil
         let head = HTTPRequestHead(
             version: .http1_1, method: .GET, uri: url.query.map { "\(path)?\($0)" } ?? path,
-            headers: ["host": host, "accept": "application/json", "connection": "close"])
+            headers: [
+                "host": host + (url.port.map { ":\($0)" } ?? ""), "user-agent": "broker", "accept": "application/json",
+                "connection": "close",
+            ])
         var configuration = TLSConfiguration.makeClientConfiguration()
         if !authoritiesPath.isEmpty { configuration.trustRoots = .file(authoritiesPath) }
         let tls = scheme == "https" ? try NIOSSLContext(configuration: configuration) : nil
