@@ -39,7 +39,7 @@ struct BrokerWatchTests {
         try image.apply(.registerBroker(registration), to: &delta)
         let clock = VirtualClock(start: nil)
         let watch = BrokerWatch(
-            nodeID: 9, listener: "PLAINTEXT",
+            nodeID: 9,
             configuration: OutboundConfiguration(clientID: "test", softwareName: "test", softwareVersion: "1"),
             timers: clock.timers)
         watch.metadataChanged(delta, image)

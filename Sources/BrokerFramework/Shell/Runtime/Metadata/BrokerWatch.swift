@@ -47,7 +47,7 @@ package final class BrokerWatch: Sendable {
     private let isAnyAway = Atomic(false)
 
     /// - Parameters:
-    ///   - listener: the name of the listener that brokers use among themselves; nil for the first one.
+    ///   - listener: the name of the listener that brokers use among themselves; nil where none is chosen.
     ///   - longestSilence: how long a broker may say nothing at most, in milliseconds, whatever is usual; nil if nobody asks.
     package init(
         nodeID: NodeID, listener: String? = nil, configuration: OutboundConfiguration, timers: Timers,

@@ -10,12 +10,13 @@ extension BrokerConfig {
         do throws(JaasConfigError) { return try JaasConfig(text).options } catch { throw .reject(error.message) }
     }
 
-    /// The listener that brokers use among themselves; nil for the first one that each has.
+    /// The listener that brokers use among themselves; nil where none is chosen.
     var interBrokerListener: String? {
         if let name = text("inter.broker.listener.name"), !name.isEmpty { return name.uppercased() }
         guard let wanted = values["security.inter.broker.protocol"] else { return nil }
         let names = list("listeners").compactMap { $0.split(separator: ":").first?.uppercased() }
-        return names.first { $0 != controllerListener && (try? securityProtocol(of: $0))?.name == wanted }
+        let fitting = names.filter { $0 != controllerListener && (try? securityProtocol(of: $0))?.name == wanted }
+        return fitting.contains(wanted) ? wanted : fitting.first
     }
 
     /// Whether other nodes log in at this one's controller as users whom the cluster keeps.

@@ -53,9 +53,13 @@ public struct BrokerImage: Hashable, Sendable {
 
     /// Where others find it.
     ///
-    /// - Parameter listener: the name of the listener that brokers use among themselves; nil for the first one.
+    /// - Parameter listener: the name of the listener that brokers use among themselves; nil where none is chosen.
     package func endpoint(on listener: String?) -> Endpoint? {
-        endpoints.first { $0.name == listener } ?? endpoints.first
+        // Kafka's default is the one named PLAINTEXT; here not in place of one that is protected.
+        let standard = endpoints.first {
+            $0.name == "PLAINTEXT" && $0.securityProtocol == 0 && endpoints[0].securityProtocol == 0
+        }
+        return endpoints.first { $0.name == listener } ?? standard ?? endpoints.first
     }
 
     init(_ record: RegisterBrokerRecord) {
