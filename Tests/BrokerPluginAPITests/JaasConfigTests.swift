@@ -2,6 +2,10 @@ import BrokerPluginAPI
 import Testing
 
 struct JaasConfigTests {
+    @Test func `blanks may stand around the sign, and be missing behind a quote`() throws {
+        #expect(try JaasConfig(#"M required a = "1" b="2"c="3";"#).options == ["a": "1", "b": "2", "c": "3"])
+    }
+
     @Test func `a user in a comment is not taken for an option, nor a password for a comment`() throws {
         #expect(throws: JaasConfigError.self) { try JaasConfig(#"M required /*user_x="y" user_old="z"*/;"#) }
         #expect(throws: JaasConfigError.self) { try JaasConfig(#"M required user_x="y"// user_old="z";"#) }

@@ -25,6 +25,10 @@ public struct JaasConfig: Sendable {
         var word = ""
         var quote: Character?
         while let next = text.first {
+            if quote == nil, next.isWhitespace {
+                text = text.drop(while: \.isWhitespace)
+                if text.first == "=" || word.last == "=" && (text.first == "\"" || text.first == "'") { continue }
+            }
             if quote == nil, next == ";" || next.isWhitespace { return word }
             // Taken for options, it would let in whom it was meant to keep out.
             guard quote != nil || !text.hasPrefix("/*") && !text.hasPrefix("//") else {
@@ -32,6 +36,7 @@ public struct JaasConfig: Sendable {
             }
             text.removeFirst()
             if next == quote {
+                if word.contains("=") { return word }
                 quote = nil
             } else if quote == nil, next == "\"" || next == "'" {
                 quote = next
