@@ -79,3 +79,9 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} has few file descriptors left; raise LimitNOFILE."}
+      - alert: RoutingStands
+        expr: >-
+          kafka_server_replicamanager_unroutedrecords > 0 and resets(kafka_server_replicamanager_unroutedrecords[5m]) == 0
+        for: 10m
+        labels: {severity: critical}
+        annotations: {summary: "Acknowledged records on {{ $labels.instance }} do not reach their partitions; see its log."}

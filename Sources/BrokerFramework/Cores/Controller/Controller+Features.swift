@@ -62,6 +62,7 @@ extension Controller {
         guard let own = supported.first(where: { $0.name == update.feature }) else {
             // Kafka's tool names all features of a release, also those that are off.
             if level == 0, (image.features[update.feature] ?? 0) == 0 { return false }
+            if level == 0, upgrade != .upgrade { return true }
             throw Self.invalid(update, "This controller does not know the feature.")
         }
         guard (own.minimum...own.maximum).contains(level) else {

@@ -40,7 +40,13 @@ struct ClusterToJoin {
         let connection = try? await OutboundConnection.open(
             host: server.host, port: server.port, configuration: configuration)
         let question = DescribeClusterRequest(endpointType: DescribeControllersHandler.controllers)
-        guard let answer = try? await connection?.send(question, within: 1...2), answer.errorCode == .none else {
+        guard let answer = try? await connection?.send(question, within: 1...2) else { return nil }
+        guard answer.errorCode == .none else {
+            if answer.errorCode == .clusterAuthorizationFailed {
+                logger.warning(
+                    "the cluster refuses this node: name its user in super.users",
+                    metadata: ["server": "\(server.address)"])
+            }
             return nil
         }
         return answer.clusterID.isEmpty ? nil : answer.clusterID

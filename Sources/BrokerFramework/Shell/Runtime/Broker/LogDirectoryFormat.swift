@@ -73,7 +73,7 @@ package enum LogDirectoryFormat {
                 self = .unknown
             } else {
                 throw BrokerStartError(
-                    "Format the first node of a cluster with --standalone; the others need no formatting. "
+                    "Format the first node of a new cluster with --standalone. A node that joins needs no formatting, but a running cluster that lets it in. "
                         + "controller.quorum.bootstrap.servers names several, and this node among them."
                 )
             }
