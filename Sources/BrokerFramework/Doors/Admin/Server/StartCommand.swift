@@ -1,4 +1,5 @@
 import ArgumentParser
+import BrokerCLibrary
 import BrokerMetadata
 import BrokerRuntime
 import BrokerWorld
@@ -83,8 +84,10 @@ struct StartCommand: AsyncParsableCommand {
             config: config, plugins: try BrokerPlugins(config, logger: logger), isEphemeral: ephemeral,
             formats: !noFormat,
             logger: logger)
+        // A terminal that is closed ends it in order, unless nohup says to go on.
+        let hangUp: [UnixSignal] = signal(SIGHUP, SIG_IGN) == nil ? [.sighup] : []
         let group = ServiceGroup(
-            services: [service], gracefulShutdownSignals: [.sigterm, .sigint], logger: logger)
+            services: [service], gracefulShutdownSignals: [.sigterm, .sigint] + hangUp, logger: logger)
         try await group.run()
     }
 }
