@@ -13,10 +13,12 @@ package struct GroupJoin: Sendable {
     package var newMemberID: String
     /// For groups whose partitions the broker shares out.
     package var topics: SubscribableTopics
+    /// Whether it is too large to be kept as it came while a change of its group is written down.
+    var isLarge: Bool
 
     package init(
         request: JoinGroupRequest, version: Int16, client: GroupClient, call: CallToken, newMemberID: String,
-        topics: SubscribableTopics = .none
+        topics: SubscribableTopics = .none, isLarge: Bool = false
     ) {
         self.request = request
         self.version = version
@@ -24,6 +26,7 @@ package struct GroupJoin: Sendable {
         self.call = call
         self.newMemberID = newMemberID
         self.topics = topics
+        self.isLarge = isLarge
     }
 
     /// From version 4 on a member must come back with the id it was given before it counts (KIP-394).

@@ -274,9 +274,6 @@ package struct GroupShard: CoordinatorShard {
 
     // MARK: Membership
 
-    /// Whether what is asked of a group has to wait, as it came, until a change is written down.
-    package func isChanging(_ id: String) -> Bool { context.isChanging(id) }
-
     /// Answers later, with `.join`.
     package mutating func join(_ join: GroupJoin, at now: CoordinatorTime) {
         context.now = now
@@ -288,7 +285,9 @@ package struct GroupShard: CoordinatorShard {
         guard context.settings.sessionTimeouts.contains(join.request.sessionTimeoutMs) else {
             return refuse(.invalidSessionTimeout)
         }
-        guard !context.isChanging(id) else { return context.wait(for: id, .join(join)) }
+        guard !context.isChanging(id) else {
+            return join.isLarge ? refuse(.coordinatorLoadInProgress) : context.wait(for: id, .join(join))
+        }
         if let group = consumerGroups[id], !group.members.isEmpty { return self.join(join, group) }
         guard groups[id] != nil || join.request.memberID.isEmpty else { return refuse(.unknownMemberId) }
         if let code = refusal(of: (groups[id] ?? ClassicGroup(id: id)).byteCount(after: join), for: id) {

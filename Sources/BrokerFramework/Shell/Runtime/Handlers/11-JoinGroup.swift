@@ -40,8 +40,8 @@ struct JoinGroupHandler: APIHandler {
             shard.join(
                 GroupJoin(
                     request: request, version: call.version, client: client, call: token, newMemberID: newMemberID,
-                    topics: SubscribableTopics(metadata.image)), at: now)
-            if !shard.isChanging(request.groupID) { call.releaseFrame() }
+                    topics: SubscribableTopics(metadata.image), isLarge: call.byteCount > 16 << 10), at: now)
+            call.releaseFrame()
         } answer: { reply in
             if case .join(let response) = reply { call.respond(response) }
         } refusal: {
