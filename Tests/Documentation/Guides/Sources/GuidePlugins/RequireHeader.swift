@@ -24,6 +24,7 @@ public struct RequireHeader: RecordInterceptor, Plugin {
             throw .reject("it has no header '\(header)'")
         }
         var noted = record
+        noted.headers.removeAll { $0.key == "sent-by" }
         noted.headers.append(Record.Header(key: "sent-by", value: ByteBuffer(string: context.client.principal)))
         return noted
     }
