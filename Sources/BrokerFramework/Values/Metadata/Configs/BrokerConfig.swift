@@ -53,7 +53,7 @@ public struct BrokerConfig: Sendable {
             self.warnings.append("super.users is set, and everybody may do everything: ACLs count with authorizer=acl.")
         }
         if problems.isEmpty, topicLookup([:], file)("retention.ms") == "0" {
-            problems.append("log.retention.hours or .minutes is 0, which would keep no record; -1 is for no limit.")
+            problems.append("0 for 'log.retention.hours' or 'log.retention.minutes' keeps nothing; -1 is no limit.")
         }
         if problems.isEmpty, let problem = schemas.problems(topicLookup([:], file)).first {
             problems.append(problem.message)
