@@ -23,7 +23,7 @@ package final class ReplicaFetchers: Sendable {
     struct Surroundings: Sendable {
         let nodeID: NodeID
         let metadata: MetadataCache
-        /// The listener that brokers use among themselves; nil for the first one.
+        /// The listener that brokers use among themselves; nil where none is chosen.
         let listener: String?
         let limits: Limits
         let backoffMilliseconds: Int64

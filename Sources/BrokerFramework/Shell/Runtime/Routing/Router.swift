@@ -430,7 +430,7 @@ final class Router: Sendable {
         return records.byteCount < limit
     }
 
-    /// Hands over batch after batch until `body` answers that it has enough. Damage costs its own records, and holds up no others.
+    /// Hands over batch after batch until `body` answers that it has enough. What is found damaged is passed over.
     private func visit(
         from start: Offset, to end: Offset, _ body: (RecordBatch) throws(PartitionError) -> Bool
     ) throws(PartitionError) {
