@@ -162,7 +162,7 @@ extension TransactionShard {
         case .empty, .completeCommit, .completeAbort:
             if raisesEpoch, !request.committed { break }
             let isSame = !raisesEpoch && known.state == (request.committed ? .completeCommit : .completeAbort)
-            return reply(call, .ended(.failure(isSame ? .none : .invalidTxnState)))
+            return reply(call, .ended(isSame ? EndTxnResponse() : .failure(.invalidTxnState)))
         case .prepareCommit, .prepareAbort: return reply(call, .ended(.failure(.concurrentTransactions)))
         }
         let next = known.decided(
@@ -170,7 +170,7 @@ extension TransactionShard {
             successor: raisesEpoch && known.areEpochsUsedUp ? fresh : nil, at: now.wall)
         let after = next.completed(at: now.wall)
         let answer =
-            raisesEpoch ? EndTxnResponse(producerID: after.producerID, producerEpoch: after.epoch) : .failure(.none)
+            raisesEpoch ? EndTxnResponse(producerID: after.producerID, producerEpoch: after.epoch) : EndTxnResponse()
         change(id, to: next, reply: .ended(answer), call)
     }
 }

@@ -5,7 +5,7 @@ package import BrokerModel
 package struct CoordinatorErrand<Shard: CoordinatorShard>: Sendable {
     package typealias News = @Sendable (inout Shard, CoordinatorTime) -> Void
 
-    package let errand: Shard.Errand
+    package let wanted: Shard.Errand
     /// The leader epoch of the shard's partition.
     package let epoch: LeaderEpoch
     private let tell: @Sendable (News?) -> LeaderEpoch?
@@ -13,16 +13,16 @@ package struct CoordinatorErrand<Shard: CoordinatorShard>: Sendable {
     /// Nil if the shard is gone.
     ///
     /// - Parameter tell: lets the shard hear what has come of it; answers its epoch, if it is still there.
-    init?(_ errand: Shard.Errand, tell: @escaping @Sendable (News?) -> LeaderEpoch?) {
+    init?(_ wanted: Shard.Errand, tell: @escaping @Sendable (News?) -> LeaderEpoch?) {
         guard let epoch = tell(nil) else { return nil }
-        self.errand = errand
+        self.wanted = wanted
         self.epoch = epoch
         self.tell = tell
     }
 
     /// The same in the shard's epoch of now: another broker may have led in between, unnoticed, and partitions refuse what is older
     /// than its markers. Nil if one has taken over, and does the same.
-    package var renewed: CoordinatorErrand? { CoordinatorErrand(errand, tell: tell) }
+    package var renewed: CoordinatorErrand? { CoordinatorErrand(wanted, tell: tell) }
 
     package func report(_ news: @escaping News) { _ = tell(news) }
 }

@@ -88,7 +88,7 @@ package struct CoordinatorTopic: Sendable {
 
 extension TopicsImage {
     /// The partition of a coordinator's topic in which a group or a transactional id is kept.
-    func place(of key: String, in topic: String) -> TopicPartition {
+    func home(of key: String, in topic: String) -> TopicPartition {
         let count = self[topic]?.partitions.count ?? 0
         return TopicPartition(topic: topic, partition: CoordinatorPartitioning.partition(of: key, count: count))
     }

@@ -72,7 +72,7 @@ struct FindCoordinatorHandler: APIHandler {
         guard call.rights.allows(action) else { return refuse(action.refusal, "Not authorized.") }
         if let failure { return refuse(failure.code, failure.message) }
         let image = metadata.image
-        guard let partition = image.topics.partition(image.topics.place(of: key, in: kind.topic.name)),
+        guard let partition = image.topics.partition(image.topics.home(of: key, in: kind.topic.name)),
             let broker = image.brokers[partition.leader],
             let address = endpoints.address(of: broker, for: call.peer)
         else { return refuse(.coordinatorNotAvailable, "The coordinator is not available.") }

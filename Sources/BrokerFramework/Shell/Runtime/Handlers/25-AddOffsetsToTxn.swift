@@ -27,7 +27,7 @@ struct AddOffsetsToTxnHandler: APIHandler {
         }
         groups.ensure { [self] failure in
             if let failure { return call.respond(AddOffsetsToTxnResponse(errorCode: failure.code)) }
-            let place = metadata.image.topics.place(of: request.groupID, in: groups.name)
+            let place = metadata.image.topics.home(of: request.groupID, in: groups.name)
             let change = TransactionChange(
                 transactionalID: request.transactionalID, producerID: request.producerID, epoch: request.producerEpoch,
                 partitions: [place], version: 0)

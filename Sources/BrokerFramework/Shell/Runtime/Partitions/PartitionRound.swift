@@ -10,7 +10,7 @@ package struct PartitionRound<Answers: PartitionAnswers>: Sendable {
 
     package var answers: Answers
     private var room: Int
-    private var errands: [Errand<Answers>] = []
+    private var visits: [Visit<Answers>] = []
 
     /// - Parameter room: how many bytes may be decompressed on this thread.
     package init(_ answers: Answers, room: Int = .max) {
@@ -29,26 +29,26 @@ package struct PartitionRound<Answers: PartitionAnswers>: Sendable {
             if let result = place.attempt(work, room: &room) {
                 answers.note(result, at: position)
             } else {
-                errands.append(Errand(work, to: place, for: position))
+                visits.append(Visit(work, to: place, for: position))
             }
         } catch { answers.note(.failure(error), at: position) }
     }
 
     /// Whether all answers are there.
-    package var isComplete: Bool { errands.isEmpty }
+    package var isComplete: Bool { visits.isEmpty }
 
     /// Calls `then` once, with all answers: at once on this thread if they are there, or later on any.
     package func finish(_ timers: Timers, then: @escaping @Sendable (Answers) -> Void) {
         if isComplete { return then(answers) }
-        let gathering = Gathering(answers, left: errands.count)
-        let timer = timers.schedule(afterMilliseconds: Self.patienceMilliseconds) { [errands] in
-            for errand in errands where errand.giveUp() {
-                if let all = gathering.settle({ $0.note(.failure(.stuck), at: errand.position) }) { then(all) }
+        let gathering = Gathering(answers, left: visits.count)
+        let timer = timers.schedule(afterMilliseconds: Self.patienceMilliseconds) { [visits] in
+            for visit in visits where visit.giveUp() {
+                if let all = gathering.settle({ $0.note(.failure(.stuck), at: visit.position) }) { then(all) }
             }
         }
-        for errand in errands {
-            errand.run(for: gathering) { result in
-                guard let all = gathering.settle({ $0.note(result, at: errand.position) }) else { return }
+        for visit in visits {
+            visit.run(for: gathering) { result in
+                guard let all = gathering.settle({ $0.note(result, at: visit.position) }) else { return }
                 timer.cancel()
                 then(all)
             }
@@ -86,7 +86,7 @@ package struct RequestPosition: Sendable {
 }
 
 /// Work on its way to a partition that is touched on other threads.
-private final class Errand<Answers: PartitionAnswers>: Sendable {
+private final class Visit<Answers: PartitionAnswers>: Sendable {
     private struct State {
         /// Nil once it has begun, or was given up.
         var work: Answers.Work?
@@ -105,7 +105,7 @@ private final class Errand<Answers: PartitionAnswers>: Sendable {
         state = Mutex(State(work: work))
     }
 
-    /// - Parameter done: called once, on any thread, unless the errand is given up.
+    /// - Parameter done: called once, on any thread, unless the visit is given up.
     func run(
         for gathering: Gathering<Answers>,
         _ done: @escaping @Sendable (Result<Answers.Work.Answer, PartitionError>) -> Void

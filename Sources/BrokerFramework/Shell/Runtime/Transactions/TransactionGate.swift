@@ -39,7 +39,7 @@ package final class TransactionGate: Sendable {
     ///   - then: called once, on any thread.
     package func ask(_ change: TransactionChange, adds: Bool, then: @escaping @Sendable (Verdict) -> Void) {
         let topics = metadata.image.topics
-        let place = topics.place(of: change.transactionalID, in: coordinator.topic)
+        let place = topics.home(of: change.transactionalID, in: coordinator.topic)
         guard let leader = topics.partition(place)?.leader, leader >= 0 else {
             return then { _ in .coordinatorNotAvailable }
         }

@@ -36,7 +36,7 @@ package final class TransactionMarkerSender: Sendable {
     }
 
     package func send(_ errand: Errand) {
-        let partitions = errand.errand.partitions
+        let partitions = errand.wanted.partitions
         guard partitions.count > Self.mostNarrow else { return send(errand, to: partitions, pause: Self.shortestPause) }
         // Not on an event loop: each may have to be opened, or to get its directory.
         wide.inTurn { [self] in
@@ -58,7 +58,7 @@ package final class TransactionMarkerSender: Sendable {
             let rest = gathering.settle { rest in if !code.endsMarker { rest.insert(partition) } }
             if let rest { finish(errand, rest, pause: pause) }
         }
-        let markers = errand.errand
+        let markers = errand.wanted
         for (leader, wanted) in places {
             if leader == nodeID {
                 let end = TransactionEnd(
@@ -77,7 +77,7 @@ package final class TransactionMarkerSender: Sendable {
         _ broker: NodeID, _ errand: Errand, _ partitions: [TopicPartition],
         _ settle: @escaping @Sendable (TopicPartition, ErrorCode) -> Void
     ) {
-        let markers = errand.errand
+        let markers = errand.wanted
         let topics = Dictionary(grouping: partitions, by: \.topic)
         let request = WriteTxnMarkersRequest(markers: [
             .init(
@@ -97,7 +97,7 @@ package final class TransactionMarkerSender: Sendable {
     }
 
     private func finish(_ errand: Errand, _ rest: Set<TopicPartition>, pause: Int64) {
-        let markers = errand.errand
+        let markers = errand.wanted
         if rest.isEmpty { return errand.report { shard, now in shard.delivered(markers, at: now) } }
         _ = timers.schedule(afterMilliseconds: pause) { [weak self] in
             self?.retries.inTurn { [weak self] in
