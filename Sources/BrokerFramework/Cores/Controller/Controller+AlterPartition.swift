@@ -68,7 +68,7 @@ extension Controller {
             Set(isr).count == isr.count
         else { throw KafkaError(.invalidRequest, "The replicas in sync must be replicas, the leader among them.") }
         let isRecovering = wanted.leaderRecoveryState != 0
-        guard !isRecovering || isr.count == 1 && partition.leaderRecoveryState == 1 else {
+        guard !isRecovering || isr.count == 1 && partition.isLeaderRecovering else {
             throw KafkaError(.invalidRequest, "A leader that recovers is alone in sync.")
         }
         for broker in wanted.newIsrWithEpochs where !partition.isr.contains(broker.brokerID) {
@@ -76,7 +76,7 @@ extension Controller {
                 throw KafkaError(.ineligibleReplica, "Broker \(broker.brokerID) has started anew.")
             }
         }
-        guard isr.allSatisfy({ partition.isr.contains($0) || isLive($0) }) else {
+        guard isr.allSatisfy({ partition.isr.contains($0) || image.brokers[$0]?.isLive == true }) else {
             throw KafkaError(.ineligibleReplica, "A broker that is fenced or stops cannot come in sync.")
         }
         return (known, partition)

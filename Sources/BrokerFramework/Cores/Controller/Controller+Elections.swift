@@ -105,10 +105,6 @@ private enum ElectionKind: Int8 {
 }
 
 extension Controller {
-    func isLive(_ broker: NodeID) -> Bool {
-        image.brokers[broker].map { !$0.isFenced && !$0.isInControlledShutdown } ?? false
-    }
-
     func partition(
         _ number: PartitionIndex, of topic: String
     ) throws(KafkaError) -> (topic: TopicImage, partition: PartitionImage) {

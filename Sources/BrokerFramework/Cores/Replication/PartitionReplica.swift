@@ -192,7 +192,7 @@ package struct PartitionReplica: Sendable {
         guard proposedISR == nil else { return nil }
         let isr = partition.isr.filter { !lagging.contains($0) }
         // Whoever leads after an unclean election tells that it does.
-        return isr.count < partition.isr.count || partition.leaderRecoveryState == 1 ? propose(isr) : nil
+        return isr.count < partition.isr.count || partition.isLeaderRecovering ? propose(isr) : nil
     }
 
     /// These brokers are alive: nobody waits for followers on the others who need not.

@@ -231,9 +231,8 @@ final class FetchOperation: Sendable {
         let epoch = replica.brokerEpoch
         return FetchRead.Follower(
             id: replica.id,
-            isEligible: broker.map {
-                !$0.isFenced && !$0.isInControlledShutdown && (epoch == -1 || epoch == $0.epoch)
-            } ?? false, isSuperseded: epoch != -1 && epoch < broker?.epoch ?? -1)
+            isEligible: broker.map { $0.isLive && (epoch == -1 || epoch == $0.epoch) } ?? false,
+            isSuperseded: epoch != -1 && epoch < broker?.epoch ?? -1)
     }
 
     // MARK: Waiting

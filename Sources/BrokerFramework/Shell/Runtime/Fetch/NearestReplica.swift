@@ -33,7 +33,7 @@ final class NearestReplica: Sendable {
     ) -> NodeID? {
         guard replicas.count > 1 else { return nil }
         let offered = replicas.compactMap { replica -> ReadableReplica? in
-            guard let broker = image.brokers[replica.id], !broker.isFenced, !broker.isInControlledShutdown,
+            guard let broker = image.brokers[replica.id], broker.isLive,
                 endpoints.address(of: broker, for: peer) != nil
             else { return nil }
             return ReadableReplica(id: replica.id, rack: broker.rack, logEndOffset: replica.logEnd)

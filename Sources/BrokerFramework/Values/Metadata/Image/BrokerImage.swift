@@ -48,6 +48,9 @@ public struct BrokerImage: Hashable, Sendable {
         self.logDirectories = logDirectories
     }
 
+    /// Whether it is there, and not about to stop.
+    package var isLive: Bool { !isFenced && !isInControlledShutdown }
+
     /// Where a new replica on this broker will lie; nil while there is a choice to wait for.
     package var onlyDirectory: KafkaUUID? { logDirectories.count == 1 ? logDirectories[0] : nil }
 

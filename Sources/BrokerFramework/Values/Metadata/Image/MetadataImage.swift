@@ -77,9 +77,7 @@ public struct MetadataImage: Sendable {
     }
 
     /// The brokers that clients may be told of, by id.
-    public var liveBrokers: [BrokerImage] {
-        brokers.values.filter { !$0.isFenced && !$0.isInControlledShutdown }.sorted { $0.id < $1.id }
-    }
+    public var liveBrokers: [BrokerImage] { brokers.values.filter { $0.isLive }.sorted { $0.id < $1.id } }
 
     /// Applies one committed record and notes in `delta` what it changed.
     package mutating func apply(_ record: MetadataRecord, to delta: inout MetadataDelta) throws(MetadataError) {

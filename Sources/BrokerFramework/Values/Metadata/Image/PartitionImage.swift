@@ -85,6 +85,8 @@ public struct PartitionImage: Hashable, Sendable {
         min(configured, replicas.count - addingReplicas.count)
     }
 
+    package var isLeaderRecovering: Bool { leaderRecoveryState == 1 }
+
     var hasEligibleLeaders: Bool { !eligibleLeaderReplicas.isEmpty || !lastKnownEligibleLeaderReplicas.isEmpty }
 
     mutating func clearEligibleLeaders() {
