@@ -9,7 +9,7 @@ extension ConfigResource {
     package func action(_ operation: AclOperation) -> AuthorizableAction {
         switch kind {
         case .topic: .topic(operation, name)
-        case .group: AuthorizableAction(operation, on: .group, named: name)
+        case .group: .group(operation, name)
         case .broker, .brokerLogger, .clientMetrics, .unknown: .cluster(operation)
         }
     }

@@ -31,7 +31,7 @@ struct ProduceHandler: APIHandler {
             let name = topic.topicID == .zero ? topic.name : metadata.image.topics[topic.topicID]?.name
             if let name { actions.append(.topic(.write, name)) }
         }
-        if let id = request.transactionalID { actions.append(.init(.write, on: .transactionalID, named: id)) }
+        if let id = request.transactionalID { actions.append(.transaction(.write, id)) }
         return actions
     }
 
@@ -48,9 +48,7 @@ struct ProduceHandler: APIHandler {
             if call.eventLoop.inEventLoop { call.holdNext() }
             return
         }
-        let mayTransact = request.transactionalID.map {
-            call.rights.allows(.init(.write, on: .transactionalID, named: $0))
-        }
+        let mayTransact = request.transactionalID.map { call.rights.allows(.transaction(.write, $0)) }
         var round = PartitionRound(Answers(request), room: Self.quickDecompressedByteCount)
         for (topicIndex, topic) in request.topicData.enumerated() {
             for (index, data) in topic.partitionData.enumerated() {

@@ -49,7 +49,7 @@ extension OffsetCommitRequest.OffsetCommitRequestTopic {
 }
 
 extension OffsetCommitResponse {
-    fileprivate static func failure(_ code: ErrorCode, _ request: OffsetCommitRequest) -> OffsetCommitResponse {
+    static func failure(_ code: ErrorCode, _ request: OffsetCommitRequest) -> OffsetCommitResponse {
         OffsetCommitResponse(
             topics: request.topics.map { topic in
                 .init(

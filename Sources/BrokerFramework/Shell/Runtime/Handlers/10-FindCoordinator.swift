@@ -32,7 +32,7 @@ struct FindCoordinatorHandler: APIHandler {
                 action: { .group(.describe, $0) }),
             Self.transaction: Kind(
                 topic: transactionTopic, whenReady: { transactions.whenReady($0, then: $1) },
-                action: { .init(.describe, on: .transactionalID, named: $0) }),
+                action: { .transaction(.describe, $0) }),
         ]
         self.metadata = metadata
         self.endpoints = endpoints

@@ -9,7 +9,7 @@ struct InitProducerIdHandler: APIHandler {
     let coordinator: TransactionCoordinator
 
     func actions(for request: InitProducerIdRequest) -> [AuthorizableAction] {
-        if let id = request.transactionalID { return [.init(.write, on: .transactionalID, named: id)] }
+        if let id = request.transactionalID { return [.transaction(.write, id)] }
         return [.cluster(.idempotentWrite)]
     }
 
@@ -42,7 +42,7 @@ struct InitProducerIdHandler: APIHandler {
             }
             return (request.producerID >= 0) == (request.producerEpoch >= 0) ? nil : .invalidRequest
         }
-        if !call.rights.allows(.init(.write, on: .transactionalID, named: id)) || request.enable2Pc {
+        if !call.rights.allows(.transaction(.write, id)) || request.enable2Pc {
             return .transactionalIdAuthorizationFailed
         }
         if id.isEmpty || (request.producerID >= 0) != (request.producerEpoch >= 0) { return .invalidRequest }

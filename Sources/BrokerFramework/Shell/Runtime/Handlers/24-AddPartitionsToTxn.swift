@@ -17,7 +17,7 @@ struct AddPartitionsToTxnHandler: APIHandler {
 
     func actions(for request: AddPartitionsToTxnRequest) -> [AuthorizableAction] {
         if !request.transactions.isEmpty { return [.cluster(.clusterAction)] }
-        return [.init(.write, on: .transactionalID, named: request.v3AndBelowTransactionalID)]
+        return [.transaction(.write, request.v3AndBelowTransactionalID)]
             + request.v3AndBelowTopics.map { .topic(.write, $0.name) }
     }
 
@@ -48,7 +48,7 @@ struct AddPartitionsToTxnHandler: APIHandler {
         let wanted = Wanted(
             transactionalID: request.v3AndBelowTransactionalID, producerID: request.v3AndBelowProducerID,
             producerEpoch: request.v3AndBelowProducerEpoch, topics: request.v3AndBelowTopics)
-        guard call.rights.allows(.init(.write, on: .transactionalID, named: wanted.transactionalID)) else {
+        guard call.rights.allows(.transaction(.write, wanted.transactionalID)) else {
             return call.respond(
                 AddPartitionsToTxnResponse(
                     resultsByTopicV3AndBelow: Self.results(request.v3AndBelowTopics) { _ in

@@ -12,19 +12,14 @@ struct AddOffsetsToTxnHandler: APIHandler {
     let metadata: MetadataCache
 
     func actions(for request: AddOffsetsToTxnRequest) -> [AuthorizableAction] {
-        [.init(.write, on: .transactionalID, named: request.transactionalID), .group(.read, request.groupID)]
+        [.transaction(.write, request.transactionalID), .group(.read, request.groupID)]
     }
 
     func handle(_ request: AddOffsetsToTxnRequest, _ call: Call<AddOffsetsToTxnRequest>) {
-        guard call.rights.allows(.init(.write, on: .transactionalID, named: request.transactionalID)) else {
-            return call.respond(AddOffsetsToTxnResponse(errorCode: .transactionalIdAuthorizationFailed))
-        }
-        guard call.rights.allows(.group(.read, request.groupID)) else {
-            return call.respond(AddOffsetsToTxnResponse(errorCode: .groupAuthorizationFailed))
-        }
-        guard !request.transactionalID.isEmpty else {
-            return call.respond(AddOffsetsToTxnResponse(errorCode: .invalidRequest))
-        }
+        do throws(KafkaError) {
+            for action in actions(for: request) { try call.rights.check(action) }
+            guard !request.transactionalID.isEmpty else { throw KafkaError(.invalidRequest) }
+        } catch { return call.respond(AddOffsetsToTxnResponse(errorCode: error.code)) }
         groups.ensure { [self] failure in
             if let failure { return call.respond(AddOffsetsToTxnResponse(errorCode: failure.code)) }
             let place = metadata.image.topics.home(of: request.groupID, in: groups.name)

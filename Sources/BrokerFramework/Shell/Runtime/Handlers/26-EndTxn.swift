@@ -10,13 +10,13 @@ struct EndTxnHandler: APIHandler {
     let producerIDs: ProducerIDs
 
     func actions(for request: EndTxnRequest) -> [AuthorizableAction] {
-        [.init(.write, on: .transactionalID, named: request.transactionalID)]
+        [.transaction(.write, request.transactionalID)]
     }
 
     func isQuick(_ request: EndTxnRequest) -> Bool { true }
 
     func handle(_ request: EndTxnRequest, _ call: Call<EndTxnRequest>) {
-        guard call.rights.allows(.init(.write, on: .transactionalID, named: request.transactionalID)) else {
+        guard call.rights.allows(.transaction(.write, request.transactionalID)) else {
             return call.respond(.failure(.transactionalIdAuthorizationFailed))
         }
         coordinator.pace(call, at: request.transactionalID)

@@ -13,28 +13,21 @@ struct TxnOffsetCommitHandler: APIHandler {
     let metadata: MetadataCache
 
     func actions(for request: TxnOffsetCommitRequest) -> [AuthorizableAction] {
-        [.init(.write, on: .transactionalID, named: request.transactionalID), .group(.read, request.groupID)]
+        [.transaction(.write, request.transactionalID), .group(.read, request.groupID)]
             + request.topics.map { .topic(.read, $0.name) }
     }
 
     func handle(_ request: TxnOffsetCommitRequest, _ call: Call<TxnOffsetCommitRequest>) {
-        guard call.rights.allows(.init(.write, on: .transactionalID, named: request.transactionalID)) else {
-            return call.respond(.failure(.transactionalIdAuthorizationFailed, request))
-        }
-        guard call.rights.allows(.group(.read, request.groupID)) else {
-            return call.respond(.failure(.groupAuthorizationFailed, request))
-        }
-        guard !request.transactionalID.isEmpty, !request.groupID.isEmpty else {
-            return call.respond(.failure(request.groupID.isEmpty ? .invalidGroupId : .invalidRequest, request))
-        }
-        guard request.topics.isEmpty || request.topics.contains(where: { call.rights.allows(.topic(.read, $0.name)) })
-        else {
-            return call.respond(.failure(.topicAuthorizationFailed, request))
-        }
         let partition: Partition
-        do throws(KafkaError) { partition = try groups.partition(of: request.groupID) } catch {
-            return call.respond(.failure(error.code, request))
-        }
+        do throws(KafkaError) {
+            try call.rights.check(.transaction(.write, request.transactionalID))
+            try call.rights.check(.group(.read, request.groupID))
+            guard !request.groupID.isEmpty else { throw KafkaError(.invalidGroupId) }
+            guard !request.transactionalID.isEmpty else { throw KafkaError(.invalidRequest) }
+            let mayReadSome = request.topics.contains { call.rights.allows(.topic(.read, $0.name)) }
+            guard request.topics.isEmpty || mayReadSome else { throw KafkaError(.topicAuthorizationFailed) }
+            partition = try groups.partition(of: request.groupID)
+        } catch { return call.respond(.failure(error.code, request)) }
         let verification = partition.verification(
             of: request.producerID, epoch: request.producerEpoch, raisesEpoch: call.version >= 5, sequence: -1)
         // The offsets are not the transaction's first here.
@@ -98,12 +91,7 @@ extension TxnOffsetCommitResponse {
     }
 
     fileprivate static func failure(_ code: ErrorCode, _ request: TxnOffsetCommitRequest) -> TxnOffsetCommitResponse {
-        TxnOffsetCommitResponse(
-            topics: request.topics.map { topic in
-                .init(
-                    name: topic.name,
-                    partitions: topic.partitions.map { .init(partitionIndex: $0.partitionIndex, errorCode: code) })
-            })
+        TxnOffsetCommitResponse(OffsetCommitResponse.failure(code, request.offsets))
     }
 }
 

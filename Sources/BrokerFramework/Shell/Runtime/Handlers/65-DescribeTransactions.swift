@@ -12,7 +12,7 @@ struct DescribeTransactionsHandler: APIHandler {
     static var waitsForShards: Bool { true }
 
     func actions(for request: DescribeTransactionsRequest) -> [AuthorizableAction] {
-        request.transactionalIDs.map { .init(.describe, on: .transactionalID, named: $0) }
+        request.transactionalIDs.map { .transaction(.describe, $0) }
             + request.transactionalIDs.once { $0 }.flatMap(topics).map { .topic(.describe, $0) }
     }
 
@@ -21,7 +21,7 @@ struct DescribeTransactionsHandler: APIHandler {
             DescribeTransactionsResponse(
                 transactionStates: request.transactionalIDs.once { $0 }.map { id in
                     do throws(KafkaError) {
-                        try call.rights.check(.init(.describe, on: .transactionalID, named: id))
+                        try call.rights.check(.transaction(.describe, id))
                         guard !id.isEmpty else { throw KafkaError(.invalidRequest) }
                         guard let known = try coordinator.ask(id, { shard, _ in shard.transactions[id] }) else {
                             throw KafkaError(.transactionalIdNotFound)

@@ -18,7 +18,7 @@ struct ListTransactionsHandler: APIHandler {
         do throws(KafkaError) {
             let found = try list(request)
             func toDescribe(_ transaction: ListTransactionsResponse.TransactionState) -> AuthorizableAction {
-                .init(.describe, on: .transactionalID, named: transaction.transactionalID)
+                .transaction(.describe, transaction.transactionalID)
             }
             let rights = call.rights { found.map(toDescribe) }
             // In this order: what a pattern costs tells of the names that it is held against.

@@ -2,6 +2,12 @@ import BrokerController
 import BrokerPluginAPI
 import BrokerPrimitives
 
+extension AuthorizableAction {
+    static func transaction(_ operation: AclOperation, _ id: String) -> AuthorizableAction {
+        AuthorizableAction(operation, on: .transactionalID, named: id)
+    }
+}
+
 extension Rights {
     func check(_ action: AuthorizableAction) throws(KafkaError) {
         guard allows(action) else { throw KafkaError(action.refusal) }
