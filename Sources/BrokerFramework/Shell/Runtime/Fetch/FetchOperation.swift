@@ -1,3 +1,4 @@
+import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel
 import BrokerNetwork

@@ -1,3 +1,4 @@
+import BrokerCommitLog
 package import BrokerModel
 package import BrokerPluginAPI
 import BrokerReplication
@@ -64,15 +65,7 @@ package struct FetchedPartition: Sendable {
         }
     }
 
-    package struct EpochEnd: Hashable, Sendable {
-        package var epoch: LeaderEpoch
-        package var endOffset: Offset
-    }
-
-    package struct AbortedTransaction: Hashable, Sendable {
-        package var producerID: ProducerID
-        package var firstOffset: Offset
-    }
+    package typealias EpochEnd = (epoch: LeaderEpoch, endOffset: Offset)
 
     package var partition: Partition
     package var records: Records = .none
@@ -86,7 +79,7 @@ package struct FetchedPartition: Sendable {
     /// Whether more can be read in a later segment: to wait adds nothing to these records.
     var hasMoreBehind = false
     /// Only for `readCommitted`.
-    package var aborted: [AbortedTransaction]?
+    var aborted: [AbortedTransaction]?
     /// What the reader saw of what it waits for: the log's end for a follower, the high watermark for a consumer.
     var awaitedEnd: Offset
     /// What the controller is to be asked for, since a follower has caught up.

@@ -44,7 +44,7 @@ extension Partition {
             }
             let agrees = end.epoch >= wanted.lastFetchedEpoch && end.endOffset >= wanted.offset
             if !agrees, wanted.follower != nil || !isHole(end.endOffset, upTo: wanted.offset) {
-                fetched.diverging = .init(epoch: end.epoch, endOffset: end.endOffset)
+                fetched.diverging = end
                 return fetched
             }
         }
@@ -69,9 +69,7 @@ extension Partition {
             if isThrottled { _ = throttle.note(slice.byteCount) }
             if wanted.isolation == .readCommitted {
                 let end = max(wanted.offset, min(limit, log.offset(behind: slice)))
-                fetched.aborted = try log.abortedTransactions(in: wanted.offset..<end).map {
-                    .init(producerID: $0.producerID, firstOffset: $0.firstOffset)
-                }
+                fetched.aborted = try log.abortedTransactions(in: wanted.offset..<end)
                 // Retention may have taken them along with their segment.
                 if case let start = log.logStartOffset, start > wanted.offset {
                     throw .offsetOutOfRange(wanted.offset, logStart: start, logEnd: limit)
@@ -225,9 +223,9 @@ extension Partition {
         try check(currentLeaderEpoch)
         let current = leaderEpoch
         // The current epoch may have no record yet.
-        if epoch == current { return .init(epoch: current, endOffset: log.logEndOffset) }
+        if epoch == current { return (epoch: current, endOffset: log.logEndOffset) }
         let end = log.endOffset(for: epoch)
-        return .init(epoch: end.epoch, endOffset: endOfHole(at: end.endOffset))
+        return (epoch: end.epoch, endOffset: endOfHole(at: end.endOffset))
     }
 
     /// Where records go on from `offset`. In a copy of a compacted log an epoch ends where a hole begins, though it may have gone on:
