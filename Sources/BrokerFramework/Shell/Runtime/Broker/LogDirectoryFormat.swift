@@ -9,13 +9,6 @@ import BrokerWorld
 
 /// Makes a directory ready to be a broker's: whose it is, and what the cluster's metadata begins with.
 package enum LogDirectoryFormat {
-    /// What was written.
-    package struct Outcome: Hashable, Sendable {
-        package var clusterID: String
-        package var nodeID: NodeID
-        package var directoryID: KafkaUUID
-    }
-
     /// Who the voters of the metadata quorum are, as far as a directory knows it from the beginning.
     package enum Voters: Hashable, Sendable {
         /// This node alone, whose controller is found there; others may join it (KIP-853).
@@ -86,25 +79,23 @@ package enum LogDirectoryFormat {
     package static func write(
         _ storage: any StorageBackend, clusterID: String?, nodeID: NodeID, voters: Voters,
         records: [MetadataRecord] = [], generator: inout some RandomNumberGenerator, now: Timestamp
-    ) throws -> Outcome {
-        var outcome = Outcome(
-            clusterID: clusterID ?? KafkaUUID.random(using: &generator).description, nodeID: nodeID,
-            directoryID: KafkaUUID.random(using: &generator))
+    ) throws -> MetaProperties {
+        let clusterID = clusterID ?? KafkaUUID.random(using: &generator).description
+        let fresh = KafkaUUID.random(using: &generator)
         let known: [Voter]? =
             switch voters {
             case .standalone(let controller):
-                [Voter(key: ReplicaKey(id: nodeID, directoryID: outcome.directoryID), endpoints: [controller])]
+                [Voter(key: ReplicaKey(id: nodeID, directoryID: fresh), endpoints: [controller])]
             case .initial(let all): all
             case .configured: nil
             case .unknown: []
             }
-        outcome.directoryID = known?.first { $0.key.id == nodeID }?.key.directoryID ?? outcome.directoryID
+        let directoryID = known?.first { $0.key.id == nodeID }?.key.directoryID ?? fresh
+        let owner = MetaProperties(clusterID: clusterID, nodeID: nodeID, directoryID: directoryID)
         try MetadataBootstrap.write(voters: known, records: records, storage: storage, now: now)
         // Last, since it says that the rest is there.
-        try LogDirectory.format(
-            storage,
-            MetaProperties(clusterID: outcome.clusterID, nodeID: nodeID, directoryID: outcome.directoryID))
-        return outcome
+        try LogDirectory.format(storage, owner)
+        return owner
     }
 
     /// Whose a formatted directory is.

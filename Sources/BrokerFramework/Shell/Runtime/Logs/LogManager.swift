@@ -36,20 +36,6 @@ package final class LogManager: Sendable {
         }
     }
 
-    private enum Place {
-        case open(DirectoryLogs)
-        case failed(StorageError)
-
-        var logs: DirectoryLogs {
-            get throws(LogError) {
-                switch self {
-                case .open(let logs): return logs
-                case .failed(let error): throw .offline(error)
-                }
-            }
-        }
-    }
-
     /// The broker's own log directory, which also has the cluster's metadata.
     package let main: DirectoryLogs
     package let choice: Choice
@@ -59,7 +45,7 @@ package final class LogManager: Sendable {
     private let containment: PluginContainment
     private let world: World
     private let logger: Logger
-    private let places = Mutex<[String: Place]>([:])
+    private let places = Mutex<[String: Result<DirectoryLogs, LogError>]>([:])
     private let openings: [String: Opening]
 
     /// Held over I/O by whoever opens a storage.
@@ -95,23 +81,23 @@ package final class LogManager: Sendable {
     /// - Throws: `.offline` if it cannot be opened, or could not earlier.
     package func logs(in name: String?) throws(LogError) -> DirectoryLogs {
         guard let name, name != choice.standard else { return main }
-        if let place = places.withLock({ $0[name] }) { return try place.logs }
+        if let place = places.withLock({ $0[name] }) { return try place.get() }
         guard let opening = openings[name] else {
             throw .offline(
                 StorageError(.notFound, "this broker was assembled without a storage backend named '\(name)'"))
         }
         return try opening.mutex.withLock { _ throws(LogError) in
             // Another thread may have been faster.
-            if let place = places.withLock({ $0[name] }) { return try place.logs }
-            let place: Place
-            do throws(StorageError) { place = .open(try open(name)) } catch {
+            if let place = places.withLock({ $0[name] }) { return try place.get() }
+            let place: Result<DirectoryLogs, LogError>
+            do throws(StorageError) { place = .success(try open(name)) } catch {
                 logger.error(
                     "a storage cannot be opened; its topics answer with KAFKA_STORAGE_ERROR until the broker starts again",
                     metadata: ["storage": "\(name)", "path": "\(path(of: name))", "error": "\(error)"])
-                place = .failed(error)
+                place = .failure(.offline(error))
             }
             places.withLock { $0[name] = place }
-            return try place.logs
+            return try place.get()
         }
     }
 
@@ -173,13 +159,13 @@ package final class LogManager: Sendable {
 
     /// Those that are open; the broker's own is the first.
     package var open: [DirectoryLogs] {
-        [main] + places.withLock { places in places.sorted { $0.key < $1.key }.compactMap { try? $0.value.logs } }
+        [main] + places.withLock { places in places.sorted { $0.key < $1.key }.compactMap { try? $0.value.get() } }
     }
 
     /// The partitions whose logs are nowhere, because their storage cannot be opened.
     package var lostPartitionCount: Int {
         let failed = places.withLock { places in
-            Set(places.filter { if case .failed = $0.value { true } else { false } }.keys)
+            Set(places.filter { if case .failure = $0.value { true } else { false } }.keys)
         }
         guard !failed.isEmpty else { return 0 }
         return metadata.image.topics.all.reduce(0) { count, topic in
