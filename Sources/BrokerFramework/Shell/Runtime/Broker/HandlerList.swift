@@ -58,7 +58,7 @@ struct HandlerList {
         table.add(ListConfigResourcesHandler(metadata: metadata))
         addAdministration(to: &table)
         addCleanup(to: &table)
-        table.add(SearchRecordsHandler(partitions: partitions, lane: SideLane(threads.side, isWanted: true)))
+        table.add(SearchRecordsHandler(partitions: partitions, lane: SideLane(threads.side)))
         table.add(PlaceRecordsHandler(partitions: partitions))
         table.add(DescribeClientQuotasHandler(metadata: metadata))
         table.add(DescribeClusterHandler(cluster: cluster, metadata: metadata, endpoints: endpoints))
@@ -129,7 +129,7 @@ struct HandlerList {
         table.add(
             DescribeLogDirsHandler(
                 cluster: cluster, metadata: metadata, storages: data.storages,
-                lane: SideLane(threads.workers, isWanted: true)))
+                lane: SideLane(threads.workers)))
         table.add(ListPartitionReassignmentsHandler(metadata: metadata, controller: controller))
         table.add(DescribeUserScramCredentialsHandler(metadata: metadata))
         table.add(DescribeDelegationTokenHandler(metadata: metadata, secrets: basis.plugins.tokenSecrets, world: world))

@@ -323,7 +323,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         do throws(PartitionError) {
             let partition = try partitions.leading(topic, number)
             return Slot(
-                number: number, log: CoordinatorLog(partition: partition), lane: SideLane(threads, isWanted: false),
+                number: number, log: CoordinatorLog(partition: partition), lane: SideLane(threads),
                 blank: makeShard())
         } catch {
             logger.error(

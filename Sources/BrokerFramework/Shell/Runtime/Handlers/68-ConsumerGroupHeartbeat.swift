@@ -26,7 +26,7 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
         self.metadata = metadata
         self.config = config
         isServed = config.list("group.coordinator.rebalance.protocols").contains("consumer")
-        searches = (SideLane(threads, isWanted: true), SideLane(threads, isWanted: true))
+        searches = (SideLane(threads), SideLane(threads))
         self.world = world
     }
 

@@ -54,7 +54,7 @@ package final class Dispatcher: FrameHandler {
         self.whenDisconnected = whenDisconnected
         self.interceptor = interceptor
         side = threads
-        longRequests = SideLane(threads, isWanted: true)
+        longRequests = SideLane(threads)
         self.inquiries = inquiries
     }
 

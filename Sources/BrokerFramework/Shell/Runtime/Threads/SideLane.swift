@@ -22,7 +22,7 @@ package final class SideLane: Sendable {
     private let stuckOthers = Atomic(false)
 
     /// - Parameter otherwise: the threads while it is not wanted, if those are others.
-    init(_ threads: any WorkThreads, isWanted: Bool, otherwise: (any WorkThreads)? = nil) {
+    init(_ threads: any WorkThreads, isWanted: Bool = false, otherwise: (any WorkThreads)? = nil) {
         all = (threads, otherwise ?? threads)
         state = Mutex(State(isWanted: isWanted))
         inUse = Atomic(isWanted)

@@ -31,8 +31,8 @@ package final class TransactionMarkerSender: Sendable {
         self.nodeID = nodeID
         self.channels = channels
         self.timers = timers
-        wide = SideLane(threads, isWanted: true)
-        retries = SideLane(threads, isWanted: true)
+        wide = SideLane(threads)
+        retries = SideLane(threads)
     }
 
     package func send(_ errand: Errand) {
