@@ -123,10 +123,7 @@ extension ElectLeadersRequest: ControllerRequest {
 
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
         guard input.context.rights.allows(.cluster(.alter)) else { return refused(input.context) }
-        var request = self
-        // It knows one kind of election.
-        if input.context.version == 0 { request.electionType = ElectionKind.preferred.rawValue }
-        return input.controller.electLeaders(request)
+        return input.controller.electLeaders(self)
     }
 
     package func response(to error: KafkaError, version: Int16) -> ElectLeadersResponse {

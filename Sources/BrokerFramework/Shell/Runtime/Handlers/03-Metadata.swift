@@ -102,9 +102,7 @@ struct MetadataHandler: APIHandler {
     }
 
     private func namesToCreate(_ request: MetadataRequest, _ call: Call<MetadataRequest>) -> [String] {
-        guard createsTopics, call.version < 4 || request.allowAutoTopicCreation, let topics = request.wanted else {
-            return []
-        }
+        guard createsTopics, request.allowAutoTopicCreation, let topics = request.wanted else { return [] }
         let image = metadata.image
         var names: [String] = []
         for name in topics.compactMap(\.name)
@@ -139,7 +137,7 @@ struct MetadataHandler: APIHandler {
         let wanted = call.version == 0 && request.topics?.isEmpty == true ? nil : request.wanted
         let asksOperations = request.includeTopicAuthorizedOperations
         if let wanted {
-            let creates = createsTopics && (call.version < 4 || request.allowAutoTopicCreation)
+            let creates = createsTopics && request.allowAutoTopicCreation
             response.topics = wanted.map { topic in
                 var answer = answer(topic, image, call, asksOperations: asksOperations)
                 if creates, answer.errorCode == .unknownTopicOrPartition, let name = topic.name, !mayCreate(name, call)
