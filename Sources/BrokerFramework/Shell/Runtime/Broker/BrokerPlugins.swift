@@ -109,7 +109,7 @@ public struct BrokerPlugins: Sendable {
         tasks = all.compactMap { PluginTask(of: $0) }
     }
 
-    private static func chosen(_ kind: PluginKind, _ config: BrokerConfig) -> PluginRegistration? {
+    static func chosen(_ kind: PluginKind, _ config: BrokerConfig) -> PluginRegistration? {
         config.text(kind.prefix).flatMap { config.schemas.plugins[kind, $0] }
     }
 }

@@ -92,7 +92,7 @@ public struct BrokerPolicies: Sendable {
         _ kind: PluginKind, _ config: BrokerConfig, _ context: (PluginKind, String) -> PluginContext,
         _ lookup: ConfigLookup? = nil
     ) throws(PluginError) -> Instance? {
-        guard let chosen = config.text(kind.prefix).flatMap({ config.schemas.plugins[kind, $0] }) else { return nil }
+        guard let chosen = BrokerPlugins.chosen(kind, config) else { return nil }
         return try chosen.instance(of: Instance.self, in: context(kind, chosen.name), lookup ?? { config.text($0) })
     }
 }

@@ -23,8 +23,7 @@ extension EnvelopeRequest {
             unknownTaggedFields: [.init(tag: Self.listenerTag, bytes: ByteBuffer(string: client.listener))])
         self.init(
             // Without the length in front.
-            requestData: frame.bytes.getSlice(
-                at: frame.bytes.readerIndex + 4, length: frame.bytes.readableBytes - 4) ?? ByteBuffer(),
+            requestData: ByteBuffer(frame.bytes.readableBytesView.dropFirst(4)),
             requestPrincipal: try CoordinatorRecordFrame.encodeValue(principal, version: 0) as ByteBuffer,
             clientHostAddress: (try? SocketAddress(ipAddress: client.host, port: 0))?.packedIPAddress
                 ?? ByteBuffer(repeating: 0, count: 4))
@@ -49,9 +48,7 @@ extension EnvelopeResponse {
     init(_ response: some WireResponse, version: Int16, correlationID: Int32) throws {
         let frame = try FrameEncoder.response(
             response, version: version, correlationID: correlationID, spliceThreshold: .max)
-        self.init(
-            responseData: frame.bytes.getSlice(
-                at: frame.bytes.readerIndex + 4, length: frame.bytes.readableBytes - 4))
+        self.init(responseData: ByteBuffer(frame.bytes.readableBytesView.dropFirst(4)))
     }
 
     /// The answer inside; nil if there is none.

@@ -190,7 +190,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
             var followUp = carryOut(&state, now)
             followUp.deadline = nil
             state.calls = [:]
-            state.uncommitted.removeAll()
+            state.uncommitted = UncommittedWrites()
             // Timers and flushes may hold the slot for long; what it knew is let go.
             state.shard = blank
             followUp.answers += life.withLock { exchange(&$0.waiting, with: []) }

@@ -21,6 +21,4 @@ package struct UncommittedWrites: Sendable {
         writes.removeFirst(decided.count)
         return decided.map(\.token)
     }
-
-    package mutating func removeAll() { writes = [] }
 }

@@ -7,8 +7,6 @@ import NIOCore
 
 /// Takes what another broker brings to a partition here, since the topic places records itself.
 struct PlaceRecordsHandler: APIHandler {
-    typealias Request = PlaceRecordsRequest
-
     let partitions: ReplicaManager
 
     func isFromNode(_ request: PlaceRecordsRequest) -> Bool { true }

@@ -399,13 +399,11 @@ package final class Partition: Sendable {
         below end: Offset, by acks: Acks, within milliseconds: Int64,
         then: @escaping @Sendable (PartitionError?) -> Void
     ) {
-        let deadline = world.monotonicMilliseconds.addingReportingOverflow(max(0, milliseconds))
+        let deadline = world.monotonicMilliseconds.later(by: max(0, milliseconds))
         let (isAcknowledged, isGone) = state.withLock { state in
             let isAcknowledged = state.replica.isAcknowledged(below: end, byAll: acks == .all)
             if !isAcknowledged, !state.isGone {
-                state.acknowledgements.add(
-                    below: end, byAll: acks == .all, deadline: deadline.overflow ? .max : deadline.partialValue,
-                    then: then)
+                state.acknowledgements.add(below: end, byAll: acks == .all, deadline: deadline, then: then)
             }
             return (isAcknowledged, state.isGone)
         }
