@@ -27,16 +27,14 @@ public struct AuthorizerExam {
 
     /// What is broken; empty if it passes.
     public var violations: [Violation] {
-        var findings = Findings()
-        do {
+        Findings.of { findings in
             let authorizer = try make()
             do { try examine(authorizer, &findings) } catch {
                 findings.expect("it can say without help from outside", false, "\(error)")
             }
             odd(authorizer, &findings)
             broken(&findings)
-        } catch { findings.expect("an instance can be made", false, "\(error)") }
-        return findings.violations
+        }
     }
 
     private static let names = [

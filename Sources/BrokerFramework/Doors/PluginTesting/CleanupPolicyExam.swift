@@ -26,11 +26,7 @@ public struct CleanupPolicyExam {
 
     /// What is broken; empty if it passes. The same in every run. Takes about a second.
     public var violations: [Violation] {
-        var findings = Findings()
-        do { for seed in 0..<60 { try clean(ModelLog(seed: UInt64(seed)), &findings) } } catch {
-            findings.expect("an instance can be made", false, "\(error)")
-        }
-        return findings.violations
+        Findings.of { findings in for seed in 0..<60 { try clean(ModelLog(seed: UInt64(seed)), &findings) } }
     }
 
     /// Cleans a log until nothing changes any more.

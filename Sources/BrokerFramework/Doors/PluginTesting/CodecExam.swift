@@ -44,8 +44,7 @@ public struct CodecExam {
 
     /// What is broken; empty if it passes. The same in every run. Takes some seconds.
     public var violations: [Violation] {
-        var findings = Findings()
-        do {
+        Findings.of { findings in
             let codec = try make()
             for (name, plain) in Self.corpus { roundTrip(codec, name, plain, &findings) }
             pieces(codec, &findings)
@@ -57,8 +56,7 @@ public struct CodecExam {
                     "what others compressed is understood", decompressed(codec, compressed) == plain,
                     "\(compressed.readableBytes) bytes are not")
             }
-        } catch { findings.expect("an instance can be made", false, "\(error)") }
-        return findings.violations
+        }
     }
 
     private static let corpus: [(name: String, plain: ByteBuffer)] = {

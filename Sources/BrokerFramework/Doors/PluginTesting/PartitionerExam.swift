@@ -28,18 +28,14 @@ public struct PartitionerExam {
 
     /// What is broken; empty if it passes. The same in every run. Takes less than a second.
     public var violations: [Violation] {
-        var findings = Findings()
-        do {
+        Findings.of { findings in
             let one = try make()
-            guard findings.expectQuick({ _ = one.partition(for: record(Self.keys[2], 3)) }) else {
-                return findings.violations
-            }
+            guard findings.expectQuick({ _ = one.partition(for: record(Self.keys[2], 3)) }) else { return }
             try range(&findings)
             if claims.contains(.keysStay) { try stability(&findings) }
             if claims.contains(.spreads) { try distribution(&findings) }
             try explanation(&findings)
-        } catch { findings.expect("an instance can be made", false, "\(error)") }
-        return findings.violations
+        }
     }
 
     private static let counts: [PartitionIndex] = [1, 2, 3, 5, 8, 64, 1000, 100_000]

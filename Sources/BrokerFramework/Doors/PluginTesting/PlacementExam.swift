@@ -29,14 +29,12 @@ public struct PlacementExam {
 
     /// What is broken; empty if it passes. The same in every run. Takes less than a second.
     public var violations: [Violation] {
-        var findings = Findings()
-        do {
+        Findings.of { findings in
             try answers(&findings)
             try refusals(&findings)
             if claims.contains(.spreads) { try spread(&findings) }
             if claims.contains(.sparesFenced) { try fenced(&findings) }
-        } catch { findings.expect("an instance can be made", false, "\(error)") }
-        return findings.violations
+        }
     }
 
     /// Clusters of any shape, some brokers fenced, never all.

@@ -8,11 +8,7 @@ public struct QuotaPolicyExam {
     public init(_ make: @escaping () throws -> any QuotaPolicy) { self.make = make }
 
     /// What is broken; empty if it passes. The same in every run.
-    public var violations: [Violation] {
-        var findings = Findings()
-        do { try examine(&findings) } catch { findings.expect("an instance can be made", false, "\(error)") }
-        return findings.violations
-    }
+    public var violations: [Violation] { Findings.of(examine) }
 
     private static let kinds = ClientQuotaKind.allCases.filter { !$0.isForAddresses }
 

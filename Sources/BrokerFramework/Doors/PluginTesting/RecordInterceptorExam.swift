@@ -10,11 +10,7 @@ public struct RecordInterceptorExam {
     public init(_ make: @escaping () throws -> any RecordInterceptor) { self.make = make }
 
     /// What is broken; empty if it passes. The same in every run.
-    public var violations: [Violation] {
-        var findings = Findings()
-        do { try examine(&findings) } catch { findings.expect("an instance can be made", false, "\(error)") }
-        return findings.violations
-    }
+    public var violations: [Violation] { Findings.of(examine) }
 
     /// What became of a record.
     private enum Verdict: Equatable {

@@ -26,11 +26,7 @@ public struct TopicPolicyExam {
     }
 
     /// What is broken; empty if it passes. The same in every run.
-    public var violations: [Violation] {
-        var findings = Findings()
-        do { try examine(&findings) } catch { findings.expect("an instance can be made", false, "\(error)") }
-        return findings.violations
-    }
+    public var violations: [Violation] { Findings.of(examine) }
 
     private func examine(_ findings: inout Findings) throws {
         let (one, other) = (try make(), try make())

@@ -23,6 +23,13 @@ public struct Violation: Hashable, Sendable, CustomStringConvertible {
 struct Findings {
     private(set) var violations: [Violation] = []
 
+    /// What an exam finds. It throws where the plug-in cannot be made.
+    static func of(_ examine: (inout Findings) throws -> Void) -> [Violation] {
+        var findings = Findings()
+        do { try examine(&findings) } catch { findings.expect("an instance can be made", false, "\(error)") }
+        return findings.violations
+    }
+
     mutating func expect(_ promise: String, _ holds: Bool, _ observation: @autoclosure () -> String) {
         ExamTranscript.current?.note(promise)
         guard !holds, !violations.contains(where: { $0.promise == promise }) else { return }
