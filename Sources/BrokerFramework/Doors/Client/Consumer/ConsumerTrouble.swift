@@ -11,17 +11,13 @@ struct FailedTries: Sendable {
     /// When the first one began, on the monotonic clock.
     var since: Int64
     var error: ClientError
-    var count = 1
+    var count: Int
 }
 
 extension FailedTries? {
     /// Takes in one more.
     mutating func add(_ error: ClientError, begun time: Int64) {
-        guard let tries = self else {
-            self = FailedTries(since: time, error: error)
-            return
-        }
-        self = FailedTries(since: tries.since, error: error, count: tries.count + 1)
+        self = FailedTries(since: self?.since ?? time, error: error, count: (self?.count ?? 0) + 1)
     }
 }
 

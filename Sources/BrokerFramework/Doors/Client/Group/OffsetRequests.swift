@@ -46,23 +46,14 @@ enum OffsetRequests {
         let topics = partitions.map { partitions in
             Dictionary(grouping: partitions, by: \.topic).sorted { $0.key < $1.key }
         }
-        let request: OffsetFetchRequest
+        var request = OffsetFetchRequest(requireStable: isStable)
         if version >= 8 {
-            let asked = topics.map { topics in
-                topics.map {
-                    OffsetFetchRequest.OffsetFetchRequestTopics(
-                        name: $0.key, partitionIndexes: $0.value.map(\.partition))
-                }
-            }
-            request = OffsetFetchRequest(groups: [.init(groupID: group, topics: asked)], requireStable: isStable)
+            var asked = OffsetFetchRequest.OffsetFetchRequestGroup(groupID: group)
+            asked.topics = topics?.map { .init(name: $0.key, partitionIndexes: $0.value.map(\.partition)) }
+            request.groups = [asked]
         } else {
-            let asked = topics.map { topics in
-                topics.map {
-                    OffsetFetchRequest.OffsetFetchRequestTopic(
-                        name: $0.key, partitionIndexes: $0.value.map(\.partition))
-                }
-            }
-            request = OffsetFetchRequest(groupID: group, topics: asked, requireStable: isStable)
+            request.groupID = group
+            request.topics = topics?.map { .init(name: $0.key, partitionIndexes: $0.value.map(\.partition)) }
         }
         let response = try await connection.send(request, within: version...version)
         return try read(response, of: group, version: version)
