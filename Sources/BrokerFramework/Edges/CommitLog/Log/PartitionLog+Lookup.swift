@@ -113,26 +113,14 @@ extension PartitionLog {
         guard segment.size > 0 else { return nil }
         let file = segment.file ?? storage.file(state.withLock { $0.path(segment.baseOffset, .log) })
         var scanner = BatchScanner(file, from: position, limit: segment.size)
-        do {
-            while true {
-                switch try scanner.next() {
-                case .end: return nil
-                case .batch(let header, let position):
-                    let bytes = try scanner.bytes(of: header, at: position)
-                    if let batch = try? RecordBatch(bytes), let found = visit(batch) { return found }
-                case .broken(let reason, let position):
-                    if let known = segment.damage.first(where: { $0.positions.contains(position) }) {
-                        scanner.move(to: known.positions.upperBound)
-                        continue
-                    }
-                    throw LogError.corrupt(
-                        offset: segment.baseOffset, reason: "segment \(segment.baseOffset), byte \(position): \(reason)"
-                    )
-                }
+        while let (header, position) = try nextBatch(&scanner, past: segment.damage, for: segment.baseOffset) {
+            let bytes: ByteBuffer
+            do throws(StorageError) { bytes = try scanner.bytes(of: header, at: position) } catch {
+                throw readFailure(error, at: segment.baseOffset)
             }
-        } catch let error as LogError { throw error } catch let error as StorageError {
-            throw readFailure(error, at: segment.baseOffset)
-        } catch { throw .closed }
+            if let batch = try? RecordBatch(bytes), let found = visit(batch) { return found }
+        }
+        return nil
     }
 
     private static func first(

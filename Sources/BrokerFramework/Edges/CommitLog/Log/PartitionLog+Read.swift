@@ -175,26 +175,34 @@ extension PartitionLog {
         _ offset: Offset, in file: any StorageFile, from position: Int, limit: Int, damage: [DamagedRange]
     ) throws(LogError) -> (position: Int, end: Int)? {
         var scanner = BatchScanner(file, from: position, limit: limit)
-        do {
-            while true {
-                switch try scanner.next() {
-                case .end: return nil
-                case .batch(let header, let position):
-                    if header.lastOffset >= offset { return (position, position + header.totalByteCount) }
-                case .broken(let reason, let position):
-                    if let known = damage.first(where: { $0.positions.contains(position) }) {
-                        scanner.move(to: known.positions.upperBound)
-                        continue
-                    }
+        while let (header, position) = try nextBatch(&scanner, past: damage, for: offset) {
+            if header.lastOffset >= offset { return (position, position + header.totalByteCount) }
+        }
+        return nil
+    }
+
+    /// The next batch that is not part of known damage; nil at the scanner's limit.
+    ///
+    /// - Parameter offset: what an error is told of.
+    func nextBatch(
+        _ scanner: inout BatchScanner, past damage: [DamagedRange], for offset: Offset
+    ) throws(LogError) -> (header: RecordBatchHeader, position: Int)? {
+        while true {
+            let step: BatchScanner.Step
+            do throws(StorageError) { step = try scanner.next() } catch { throw readFailure(error, at: offset) }
+            switch step {
+            case .end: return nil
+            case .batch(let header, let position): return (header, position)
+            case .broken(let reason, let position):
+                guard let known = damage.first(where: { $0.positions.contains(position) }) else {
                     if case .unsupportedMagic(let magic) = reason, magic == 0 || magic == 1 {
-                        throw LogError.unsupportedFormat(magic)
+                        throw .unsupportedFormat(magic)
                     }
-                    throw LogError.corrupt(offset: offset, reason: "at byte \(position): \(reason)")
+                    throw .corrupt(offset: offset, reason: "at byte \(position): \(reason)")
                 }
+                scanner.move(to: known.positions.upperBound)
             }
-        } catch let error as LogError { throw error } catch let error as StorageError {
-            throw readFailure(error, at: offset)
-        } catch { throw .closed }
+        }
     }
 
     /// A file that is gone because its segment was deleted or rewritten meanwhile is no failure of the storage.
