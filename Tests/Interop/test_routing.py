@@ -243,16 +243,20 @@ def test_routers_that_wait_do_not_all_keep_their_records_in_memory(start_broker)
     assert broker.peak_rss() < 450 << 20
 
 
-def test_damage_in_an_intake_holds_up_nothing_that_comes_later(start_broker):
+@pytest.mark.parametrize("damaged", ["value", "offset"])
+def test_damage_in_an_intake_holds_up_nothing_that_comes_later(start_broker, damaged):
     broker = start_broker()
     name = create_topic(broker, **ROUTED)
     with broker.connect() as wire:
-        for value in b"first", b"second", b"third":
+        # A start reads what lies behind the last index entry.
+        for value in b"first", b"second", b"x" * 2000, b"third":
             assert produce(wire, name, batch([Record(value, b"k")] * 3)).error == 0
     broker.stop()
     (segment,) = pathlib.Path(broker.directory).glob("**/__intake*/*.log")
-    segment.write_bytes(segment.read_bytes().replace(b"second", b"sec0nd"))
+    content = bytearray(segment.read_bytes())
+    content[content.index(b"second") if damaged == "value" else 3] ^= 32
+    segment.write_bytes(content)
     with broker.start().connect() as wire:
         assert produce(wire, name, batch([Record(b"later", b"k")])).error == 0
-    until(lambda: [value for _, value in read_all(broker, name, 0)][8:] == ["third", "later"], what="each record once")
+    until(lambda: [value for _, value in read_all(broker, name, 0)][11:] == ["third", "later"], what="each record once")
     assert "an intake is damaged" in broker.log()
