@@ -1,5 +1,4 @@
 """Three nodes, set up as Kafka's documentation does it: what a majority has acknowledged survives the loss of one."""
-import json
 import shutil
 import subprocess
 import time
@@ -256,15 +255,6 @@ def test_two_that_begin_anew_on_empty_directories_do_not_empty_the_third(executa
         shutil.rmtree(node.data)
         subprocess.run([executable, "format", node.properties, "--cluster-id", "three"], check=True, capture_output=True)
     start_together(emptied)
-
-    def epoch(node):
-        return json.loads((node.data / "__cluster_metadata-0/quorum-state").read_text())["leaderEpoch"]
-
-    # It does not listen to a second leader of an epoch that it knows, and would only wait.
-    if epoch(emptied[0]) == epoch(kept):
-        for node in emptied:
-            node.kill()
-        start_together(emptied)
     kept.launch()
 
     def has_it(node):

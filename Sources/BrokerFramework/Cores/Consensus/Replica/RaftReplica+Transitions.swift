@@ -172,6 +172,12 @@ extension RaftReplica {
         let before = epoch
         let hadLeader = knownLeader != nil
         if header.leaderEpoch >= epoch, header.error != .inconsistentClusterId {
+            if header.leaderEpoch == epoch, let known = role.electionState(of: local).leaderID, known != local.id,
+                header.leaderID ?? known != known
+            {
+                halt(.secondLeader(epoch: epoch))
+                return false
+            }
             learn(leaderID: header.leaderID, epoch: header.leaderEpoch, endpoints: header.leaderEndpoints)
         }
         guard before == epoch else { return false }

@@ -308,6 +308,7 @@ package final class QuorumDriver {
             leaderEpoch = epoch
             news.append(.leading(epoch))
         case .halted(.truncationBelowHighWatermark(let offset, _)): throw Self.contradiction(at: offset)
+        case .halted(.secondLeader): throw Self.contradiction(at: endOffset)
         case .halted(let fault): throw MetadataLoadError(endOffset, "the quorum halted: \(fault)")
         case .shutdownCompleted: isDone = true
         }
