@@ -10,18 +10,19 @@ package final class Workers: WorkThreads {
         var waiters: [CheckedContinuation<Void, Never>] = []
     }
 
-    private let pool: Mutex<NIOThreadPool>?
-    private let execute: (@Sendable (@escaping @Sendable () -> Void) -> Void)?
+    private let pool: Mutex<NIOThreadPool?>
+    /// Gets the work while there is no pool.
+    private let execute: @Sendable (@escaping @Sendable () -> Void) -> Void
     private let state = Mutex(State())
 
     package init(count: Int) {
         pool = Mutex(Self.started(count))
-        execute = nil
+        execute = { $0() }
     }
 
     /// Leaves the work to `execute`, in place of threads of its own.
     package init(execute: @escaping @Sendable (@escaping @Sendable () -> Void) -> Void) {
-        pool = nil
+        pool = Mutex(nil)
         self.execute = execute
     }
 
@@ -39,10 +40,10 @@ package final class Workers: WorkThreads {
 
     /// From now on there are `count` threads. What was submitted before is still done, by the threads before.
     package func resize(to count: Int) {
-        let old = pool?.withLock { pool -> NIOThreadPool? in
-            guard pool.numberOfThreads != Self.limited(count) else { return nil }
-            defer { pool = Self.started(count) }
-            return pool
+        let old = pool.withLock { pool -> NIOThreadPool? in
+            guard let old = pool, old.numberOfThreads != Self.limited(count) else { return nil }
+            pool = Self.started(count)
+            return old
         }
         old?.shutdownGracefully { _ in }
     }
@@ -57,9 +58,8 @@ package final class Workers: WorkThreads {
             work()
             finished()
         }
-        execute?(finishing)
-        // Work that was submitted before the end is still done.
-        pool?.withLock { $0.submit { _ in finishing() } }
+        let isTaken = pool.withLock { $0?.submit { _ in finishing() } != nil }
+        if !isTaken { execute(finishing) }
     }
 
     private func finished() {
@@ -85,6 +85,10 @@ package final class Workers: WorkThreads {
         }
     }
 
-    /// Waits for what is under way and ends the threads.
-    package func stop() async { try? await pool?.withLock { $0 }.shutdownGracefully() }
+    /// Waits for what is under way, and for what that hands in, and ends the threads. Later work is done by who brings it.
+    package func stop() async {
+        guard pool.withLock({ $0 != nil }) else { return }
+        await idle()
+        try? await pool.withLock { $0.take() }?.shutdownGracefully()
+    }
 }
