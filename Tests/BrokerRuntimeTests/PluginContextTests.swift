@@ -27,6 +27,7 @@ struct PluginContextTests {
 
         init(_ configuration: NoConfiguration, in context: PluginContext) {
             refused = Counter(label: "refused", dimensions: [("reason", "list")], factory: context.metrics)
+            for size in [5, 3] { Gauge(label: "size", factory: context.metrics).record(size) }
         }
 
         func run() async {
@@ -51,6 +52,7 @@ struct PluginContextTests {
         // The list is fetched beside the calls.
         while try await client.produce(record, to: "t").errorCode == .none { try Task.checkCancellation() }
         let page = try await get("/metrics", of: broker)
+        #expect(page.contains(#"plugin_size{plugin="block-list",topic="t"} 3\#n"#))
         #expect(page.contains("# TYPE plugin_refused_total counter"))
         #expect(page.contains(#"plugin_refused_total{plugin="block-list",topic="t",reason="list"} 1"#))
         _ = try await client.call(

@@ -49,7 +49,7 @@ package final class PluginMetrics: Sendable {
     fileprivate func series(of key: Key) -> PluginSeries {
         series.withLock { series in
             if let known = series[key] { return known }
-            let new = PluginSeries()
+            let new = PluginSeries(isGauge: key.metric.kind == .gauge)
             if series.count < Self.seriesLimit { series[key] = new }
             return new
         }
@@ -108,6 +108,9 @@ private final class PluginSeries: CounterHandler, FloatingPointCounterHandler, M
     TimerHandler
 {
     private let state = Mutex((value: 0.0, count: 0))
+    private let isGauge: Bool
+
+    init(isGauge: Bool) { self.isGauge = isGauge }
 
     func add(to page: inout MetricsPage, _ metric: Metric, _ labels: [String]) {
         let (value, count) = state.withLock { $0 }
@@ -131,7 +134,7 @@ private final class PluginSeries: CounterHandler, FloatingPointCounterHandler, M
     func set(_ value: Int64) { set(Double(value)) }
     func set(_ value: Double) { state.withLock { $0.value = value } }
     func decrement(by amount: Double) { add(-amount) }
-    func record(_ value: Int64) { add(Double(value)) }
-    func record(_ value: Double) { add(value) }
+    func record(_ value: Int64) { record(Double(value)) }
+    func record(_ value: Double) { isGauge ? set(value) : add(value) }
     func recordNanoseconds(_ duration: Int64) { add(Double(duration) / 1e9) }
 }
