@@ -170,7 +170,6 @@ extension Consumer {
             }
         }
         end(rest)
-        if failure != nil || !refusals.isEmpty { wake() }
     }
 
     /// Whether the topic was made anew since its partition was last read: then the position is in a log that is gone, and
@@ -327,5 +326,6 @@ extension Consumer {
             topicsToRefresh.insert(partition.topic)
         }
         if !error.isRetriable { failure = error }
+        wake()
     }
 }
