@@ -49,7 +49,7 @@ public final class MemoryStorageBackend: StorageBackend {
                 if let replaced = tree.nodes.updateValue(node, forKey: newPath) { drop(replaced) }
                 return true
             }
-            let moved = tree.nodes.keys.filter { $0.hasPrefix(path + "/") }
+            let moved = tree.nodes.keys.filter { [folder = path + "/"] in $0.hasPrefix(folder) }
             for old in moved {
                 tree.nodes[newPath + old.dropFirst(path.count)] = tree.nodes.removeValue(forKey: old)
             }
@@ -60,7 +60,8 @@ public final class MemoryStorageBackend: StorageBackend {
 
     public func remove(_ path: String) throws(StorageError) {
         tree.withLock { tree in
-            for name in tree.nodes.keys where name == path || name.hasPrefix(path + "/") {
+            if let node = tree.nodes.removeValue(forKey: path) { return drop(node) }
+            for name in tree.nodes.keys.filter({ [folder = path + "/"] in $0.hasPrefix(folder) }) {
                 if let node = tree.nodes.removeValue(forKey: name) { drop(node) }
             }
         }

@@ -1,3 +1,4 @@
+import BrokerPrimitives
 package import BrokerWire
 internal import NIOCore
 internal import OrderedCollections
@@ -11,14 +12,14 @@ extension GroupShard {
     /// All groups in one of `states`, or in any if there are none; names are compared without regard to case.
     package func list(states: [String]) -> [ListGroupsResponse.ListedGroup] {
         let wanted = Set(states.map { $0.lowercased() })
-        let consumers = consumerGroups.sorted { $0.key < $1.key }.compactMap {
+        let consumers = consumerGroups.sorted { $0.key.precedesByBytes($1.key) }.compactMap {
             id, group -> ListGroupsResponse.ListedGroup? in
             guard wanted.isEmpty || wanted.contains(group.state.rawValue.lowercased()) else { return nil }
             return .init(
                 groupID: id, protocolType: "consumer", groupState: group.state.rawValue, groupType: Self.consumerType)
         }
         return consumers
-            + groups.keys.sorted().compactMap { id in
+            + groups.keys.sorted { $0.precedesByBytes($1) }.compactMap { id in
                 guard let group = groups[id], !group.isTrivial || offsets[id] != nil else { return nil }
                 guard wanted.isEmpty || wanted.contains(group.state.rawValue.lowercased()) else { return nil }
                 return .init(

@@ -37,7 +37,7 @@ struct DescribeLogDirsHandler: APIHandler {
     ) -> [DescribeLogDirsResponse.DescribeLogDirsResult] {
         let image = metadata.image
         let partitions = wanted.map { wanted in
-            Dictionary(wanted.map { ($0.topic, Set($0.partitions)) }) { $0.union($1) }
+            Dictionary(grouping: wanted, by: \.topic).mapValues { Set($0.flatMap(\.partitions)) }
         }
         var topics = Dictionary(grouping: image.topics.all) { storages.chosen(by: $0) }
         topics[nil, default: []] += []

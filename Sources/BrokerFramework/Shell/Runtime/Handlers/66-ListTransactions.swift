@@ -33,7 +33,7 @@ struct ListTransactionsHandler: APIHandler {
     ) throws(KafkaError) -> [ListTransactionsResponse.TransactionState] {
         let (states, producers) = (Set(request.stateFilters), Set(request.producerIDFilters))
         let found = try coordinator.askAll { shard, now in
-            shard.transactions.sorted { $0.key < $1.key }.compactMap {
+            shard.transactions.sorted { $0.key.precedesByBytes($1.key) }.compactMap {
                 id, transaction -> ListTransactionsResponse.TransactionState? in
                 guard states.isEmpty || states.contains(transaction.state.name),
                     producers.isEmpty || producers.contains(transaction.producerID)

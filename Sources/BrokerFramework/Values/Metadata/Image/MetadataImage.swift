@@ -28,11 +28,8 @@ public struct ConfigResource: Hashable, Sendable, Comparable {
         (left.kind.rawValue, left.name) < (right.kind.rawValue, right.name)
     }
 
-    /// The same order where names are ASCII. Others are not normalized for it, which takes fifty times as long.
     fileprivate func precedesByBytes(_ other: ConfigResource) -> Bool {
-        guard kind == other.kind else { return kind.rawValue < other.kind.rawValue }
-        var (left, right) = (name, other.name)
-        return left.withUTF8 { left in right.withUTF8 { left.lexicographicallyPrecedes($0) } }
+        kind == other.kind ? name.precedesByBytes(other.name) : kind.rawValue < other.kind.rawValue
     }
 }
 

@@ -1,0 +1,7 @@
+extension String {
+    /// The order of `<` where names are ASCII. Others are not normalized for it, which takes fifty times as long.
+    package func precedesByBytes(_ other: String) -> Bool {
+        var (left, right) = (self, other)
+        return left.withUTF8 { left in right.withUTF8 { left.lexicographicallyPrecedes($0) } }
+    }
+}
