@@ -86,7 +86,8 @@ func log(
     }
 
     @Test func `the active segment is sealed when even its newest record is too old`() {
-        #expect(policy(ms: 100).plan(for: log([(1, 10), (1, 899)])) == CleanupPlan(sealsActive: true))
+        let plan = policy(ms: 100).plan(for: log([(1, 10), (1, 899)]))
+        #expect(plan.sealsActive && plan.deleteBelow != nil)
     }
 
     @Test func `a segment without timestamps has no age`() {

@@ -29,18 +29,13 @@ public struct DeletePolicy: CleanupPolicy, Plugin {
 
     public var isIdle: Bool { configuration.retentionMilliseconds < 0 && configuration.retentionBytes < 0 }
 
-    public func plan(for log: CleanupLog) -> CleanupPlan {
-        if let active = log.active, isExpired(active, now: log.now) { return CleanupPlan(sealsActive: true) }
-        return deletable(log)
-    }
-
     private func isExpired(_ segment: CleanupSegment, now: Timestamp) -> Bool {
         let retention = configuration.retentionMilliseconds
         return retention >= 0 && segment.largestTimestamp >= 0 && now - segment.largestTimestamp > retention
     }
 
-    private func deletable(_ log: CleanupLog) -> CleanupPlan {
-        var plan = CleanupPlan.nothing
+    public func plan(for log: CleanupLog) -> CleanupPlan {
+        var plan = CleanupPlan(sealsActive: log.active.map { isExpired($0, now: log.now) } ?? false)
         var excess = configuration.retentionBytes < 0 ? 0 : max(0, log.byteCount - configuration.retentionBytes)
         // A segment that another policy has emptied has no age and no size: it goes with the one behind it.
         for segment in log.segments where segment.byteCount > 0 {

@@ -66,10 +66,11 @@ package struct Cleaner: Sendable {
     func seals(
         _ partition: Partition, _ view: CleanupLog, _ plan: CleanupPlan, _ policy: ContainedCleanupPolicy
     ) -> Bool {
-        guard view.active != nil else { return false }
-        if plan.sealsActive { return true }
-        guard let longest = policy.policy.longestSegment else { return false }
-        return partition.log.activeAge(at: view.now) > longest.wholeMilliseconds
+        guard let active = view.active else { return false }
+        let age = partition.log.activeAge(at: view.now)
+        // Records without timestamps begin to age when their segment is sealed.
+        if active.largestTimestamp < 0, age > partition.settings.config.segmentMilliseconds { return true }
+        return plan.sealsActive || age > policy.policy.longestSegment?.wholeMilliseconds ?? .max
     }
 
     /// Only what is committed, and for records what is decided, is the policy's to clean.
