@@ -37,6 +37,16 @@ struct AclOptions: ParsableArguments {
         return address?.hasPrefix("::ffff:") == true ? nil : address
     }
 
+    func checkHost() throws(CommandFailure) {
+        if let host, host != "*", address == nil {
+            throw CommandFailure(
+                "--from '\(host)' is no IP address, and would match no client.", kind: .usage,
+                advice:
+                    "Names, networks and IPv4 behind ::ffff: are not understood: give the command once for each address."
+            )
+        }
+    }
+
     var isEmpty: Bool { host == nil && [read, write, group, transaction, operation].allSatisfy(\.isEmpty) }
 
     var subjects: [Subject] {
@@ -95,13 +105,7 @@ struct AclOptions: ParsableArguments {
         _ permission: AccessControlEntry.Permission, _ user: String, _ connection: ConnectionOptions
     ) async throws {
         let entries = try entries(permission, user)
-        if let host, host != "*", address == nil {
-            throw CommandFailure(
-                "--from '\(host)' is no IP address, and would match no client.", kind: .usage,
-                advice:
-                    "Names, networks and IPv4 behind ::ffff: are not understood: give the command once for each address."
-            )
-        }
+        try checkHost()
         try await connection.withCluster { cluster in
             try await AdminClient(cluster: cluster).createAcls(entries)
             for entry in entries { Output.note(AclReport.sentence(entry)) }

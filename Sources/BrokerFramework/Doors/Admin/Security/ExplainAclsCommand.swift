@@ -23,6 +23,7 @@ struct ExplainAclsCommand: AsyncParsableCommand {
 
     func run() async throws {
         let subjects = try acls.subjects
+        try acls.checkHost()
         try await connection.withCluster { cluster in
             let admin = AdminClient(cluster: cluster)
             let entries = try await admin.acls()

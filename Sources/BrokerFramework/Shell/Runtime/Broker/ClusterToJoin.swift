@@ -22,7 +22,7 @@ struct ClusterToJoin {
         else { return nil }
         for attempt in 0..<60 {
             for server in servers {
-                if let id = await id(of: server) { return id }
+                if let id = await id(of: server, warns: attempt % 20 == 0) { return id }
             }
             if attempt == 0 {
                 logger.notice(
@@ -34,7 +34,7 @@ struct ClusterToJoin {
         return nil
     }
 
-    private func id(of server: Endpoint) async -> String? {
+    private func id(of server: Endpoint, warns: Bool) async -> String? {
         var configuration = OutboundConfiguration(config, requestTimeout: 2000)
         configuration.security = security
         let connection = try? await OutboundConnection.open(
@@ -42,7 +42,7 @@ struct ClusterToJoin {
         let question = DescribeClusterRequest(endpointType: DescribeControllersHandler.controllers)
         guard let answer = try? await connection?.send(question, within: 1...2) else { return nil }
         guard answer.errorCode == .none else {
-            if answer.errorCode == .clusterAuthorizationFailed {
+            if warns, answer.errorCode == .clusterAuthorizationFailed {
                 logger.warning(
                     "the cluster refuses this node: name its user in super.users",
                     metadata: ["server": "\(server.address)"])
