@@ -18,7 +18,7 @@ let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let nioConcurrency: Target.Dependency = .product(name: "NIOConcurrencyHelpers", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
-let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
+let signals: Target.Dependency = .product(name: "UnixSignals", package: "swift-service-lifecycle")
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioHTTP1: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio")
 let nioWebSocket: Target.Dependency = .product(name: "NIOWebSocket", package: "swift-nio")
@@ -143,7 +143,7 @@ let frameworkTargets: [Target] = [
         values + [
             "BrokerMetadata", "BrokerWire", "BrokerCLibrary", "BrokerWorld", "BrokerCommitLog", "BrokerRuntime",
             "BrokerClient", "BrokerPluginTesting", "DefaultPlugins", "FileStorage", nioCore, nioPosix, logging,
-            argumentParser, lifecycle,
+            argumentParser, signals,
         ]),
     framework(
         "Doors/Testing",

@@ -1,15 +1,12 @@
+import BrokerCLibrary
 internal import BrokerClient
 internal import BrokerMetadata
 internal import BrokerPrimitives
 internal import BrokerRuntime
 internal import Logging
-internal import ServiceLifecycle
 
-/// The broker of `broker dev` in the life cycle of the process.
-struct DevBroker: Service, CustomStringConvertible {
-    /// For the group's log: without it the whole configuration would be spelled out, whoever reads it or not.
-    var description: String { "broker" }
-
+/// The broker of `broker dev`. It runs until its task is cancelled, or whoever started the process has ended.
+struct DevBroker {
     /// Where Kafka's defaults are for clusters that stay.
     static let defaults = [
         "auto.create.topics.enable=true", "group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=1",
@@ -26,7 +23,8 @@ struct DevBroker: Service, CustomStringConvertible {
     let configure: @Sendable ([String: String]) throws -> (BrokerConfig, BrokerPlugins)
     let topics: DevTopics
     let readyFile: String?
-    let parent: ParentProcess?
+    /// The kernel could send a signal at its end, but sends it when the thread that started us ends, which may be long before.
+    let parent: pid_t?
     let logger: Logger
 
     func run() async throws {
@@ -43,7 +41,7 @@ struct DevBroker: Service, CustomStringConvertible {
             await stop(brokers)
             throw error
         }
-        await waitForTheEnd()
+        while !Task.isCancelled, parent == nil || parent == getppid() { try? await Task.sleep(for: .milliseconds(200)) }
         if let readyFile { WholeTextFile.remove(readyFile) }
         await stop(brokers)
     }
@@ -61,11 +59,9 @@ struct DevBroker: Service, CustomStringConvertible {
             nodes, clients: { $0 == 1 ? address : "\(host):0" }, logger: logger, configure: configure)
     }
 
-    /// All at once: nobody needs a leader any more.
+    /// All at once: nobody needs a leader any more. In tasks that are not cancelled.
     private func stop(_ brokers: [Broker]) async {
-        await withTaskGroup(of: Void.self) { group in
-            for broker in brokers { group.addTask { await broker.stop() } }
-        }
+        for stopping in brokers.map({ broker in Task { await broker.stop() } }) { await stopping.value }
     }
 
     private func seed(_ broker: Broker) async throws {
@@ -76,16 +72,6 @@ struct DevBroker: Service, CustomStringConvertible {
             throw CommandFailure(error.message)
         }
         try await topics.create(at: address, login)
-    }
-
-    /// Returns when the process is to end, or when whoever started it has.
-    private func waitForTheEnd() async {
-        await withTaskGroup(of: Void.self) { group in
-            group.addTask { try? await gracefulShutdown() }
-            if let parent { group.addTask { await parent.ends() } }
-            await group.next()
-            group.cancelAll()
-        }
     }
 
     /// What to do now, for people.

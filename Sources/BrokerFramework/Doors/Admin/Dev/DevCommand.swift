@@ -1,8 +1,9 @@
+import BrokerCLibrary
 import ArgumentParser
 import BrokerPrimitives
 import BrokerRuntime
+import BrokerWorld
 import Logging
-import ServiceLifecycle
 import UnixSignals
 
 /// `broker dev`: a broker for a while, for development and for tests in any language.
@@ -82,7 +83,7 @@ struct DevCommand: AsyncParsableCommand {
         let logger = (output == .json ? LogFormat.json : .text).logger(
             level: Logger.Level(rawValue: logLevel) ?? .warning)
         // A process that is gone before we look has been replaced by another already.
-        let parent = outliveParent ? nil : ParentProcess()
+        let parent = outliveParent ? nil : getppid()
         let topics = try topics.map { try DevTopics(file: $0) } ?? DevTopics()
         let security = secure ? try DevSecurity(host: host) : nil
         defer { security?.remove() }
@@ -96,10 +97,6 @@ struct DevCommand: AsyncParsableCommand {
                 ).config
                 return (config, try BrokerPlugins(config, logger: logger))
             }, topics: topics, readyFile: readyFile, parent: parent, logger: logger)
-        var configuration = ServiceGroupConfiguration(
-            services: [.init(service: broker, successTerminationBehavior: .gracefullyShutdownGroup)],
-            gracefulShutdownSignals: [.sigterm, .sigint], logger: logger)
-        configuration.maximumGracefulShutdownDuration = .seconds(10)
-        try await ServiceGroup(configuration: configuration).run()
+        _ = try await untilSignal([.sigterm, .sigint], broker.run) { Machine.end() }
     }
 }

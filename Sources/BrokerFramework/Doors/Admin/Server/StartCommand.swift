@@ -4,8 +4,6 @@ import BrokerMetadata
 import BrokerRuntime
 import BrokerWorld
 import Logging
-import ServiceLifecycle
-import Synchronization
 import UnixSignals
 
 /// `broker start`: runs a broker until it is told to end.
@@ -80,78 +78,24 @@ struct StartCommand: AsyncParsableCommand {
             _ = try BrokerFormatter.format(
                 config: config, plugins: try BrokerPlugins(config), clusterID: clusterID, ignoresFormatted: true)
         }
-        let service = BrokerService(
-            config: config, plugins: try BrokerPlugins(config, logger: logger), isEphemeral: ephemeral,
-            formats: !noFormat,
-            logger: logger)
+        let plugins = try BrokerPlugins(config, logger: logger)
         // A terminal that is closed ends it in order, unless nohup says to go on.
         let hangUp: [UnixSignal] = signal(SIGHUP, SIG_IGN) == nil ? [.sighup] : []
-        let group = ServiceGroup(
-            services: [service], gracefulShutdownSignals: [.sigterm, .sigint] + hangUp, logger: logger)
-        try await group.run()
-    }
-}
-
-/// The broker in the life cycle of the process. It starts inside, so that a signal during the start ends it in order
-/// too.
-private struct BrokerService: Service, CustomStringConvertible {
-    /// For the group's log: without it the whole configuration would be spelled out, whoever reads it or not.
-    var description: String { "broker" }
-
-    let config: BrokerConfig
-    let plugins: BrokerPlugins
-    let isEphemeral: Bool
-    let formats: Bool
-    let logger: Logger
-
-    func run() async throws {
-        let start = Start()
-        let starting = Task {
-            defer { start.isOver.store(true, ordering: .relaxed) }
-            return try await Broker.start(
-                config: config, plugins: plugins, isEphemeral: isEphemeral, formatsEmptyDirectories: formats,
+        let broker = try await untilSignal([.sigterm, .sigint] + hangUp) { [ephemeral, noFormat] in
+            let broker = try await Broker.start(
+                config: config, plugins: plugins, isEphemeral: ephemeral, formatsEmptyDirectories: !noFormat,
                 logger: logger)
-        }
-        let broker: Broker
-        do {
-            broker = try await withGracefulShutdownHandler {
-                try await starting.value
-            } onGracefulShutdown: {
-                starting.cancel()
-                Task { await start.giveUp(logger) }
-            }
-        } catch {
-            guard starting.isCancelled else { throw error }
-            return logger.notice("told to end during the start, which has only waited for others")
-        }
-        ReadyLine(broker).print()
-        let whyLost = await withTaskGroup(of: String?.self) { group in
-            group.addTask {
-                try? await gracefulShutdown()
-                return nil
-            }
-            group.addTask {
-                while !broker.isLost, !Task.isCancelled { try? await Task.sleep(for: .seconds(1)) }
-                return broker.whyLost
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? nil
-        }
-        await broker.stop()
-        if let whyLost { throw CommandFailure(whyLost) }
-    }
-
-    /// A start that may be given up.
-    private final class Start: Sendable {
-        let isOver = Atomic(false)
-
-        /// Ends the process unless the start is soon done, and the broker with it. To bring many logs in order may take
-        /// minutes, and can be begun again as after a crash; supervisors wait for half a minute, and then kill.
-        func giveUp(_ logger: Logger) async {
-            try? await Task.sleep(for: .seconds(20))
-            guard !isOver.load(ordering: .relaxed) else { return }
+            ReadyLine(broker).print()
+            while !broker.isLost, !Task.isCancelled { try? await Task.sleep(for: .seconds(1)) }
+            return broker
+        } overdue: {
+            // To bring many logs in order may take minutes, and can be begun again as after a crash.
             logger.notice("told to end during the start: the next one goes on with what this one was doing")
             Machine.end()
         }
+        guard let broker else { return logger.notice("told to end during the start, which has only waited for others") }
+        let whyLost = broker.whyLost
+        await broker.stop()
+        if let whyLost { throw CommandFailure(whyLost) }
     }
 }
