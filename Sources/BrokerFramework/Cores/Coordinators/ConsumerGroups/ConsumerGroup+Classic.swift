@@ -84,7 +84,7 @@ extension ConsumerGroup {
     var isAllClassic: Bool { !members.isEmpty && members.values.allSatisfy { $0.classic != nil } }
 
     /// The group as one of the older protocol. It has no leader: whoever takes it over lets it rebalance.
-    var downgraded: GroupCoordinatorRecord {
+    var downgraded: GroupMetadataValue {
         let members = members.values.sorted { $0.id < $1.id }
         let common = members.first?.classic?.supportedProtocols.first { candidate in
             members.allSatisfy { $0.knows(candidate.name) }
@@ -102,7 +102,7 @@ extension ConsumerGroup {
                     ?? ByteBuffer(),
                 assignment: ByteBuffer())
         }
-        return .groupMetadata(GroupMetadataKey(group: id), value)
+        return value
     }
 
     // MARK: What such members ask

@@ -1,3 +1,4 @@
+internal import NIOCore
 internal import BrokerModel
 internal import BrokerPluginAPI
 package import BrokerPrimitives
@@ -80,7 +81,13 @@ extension GroupShard {
         var rest = group
         for record in records { rest.apply(record) }
         guard rest.isAllClassic, rest.members.count <= context.settings.maximumSize else { return records }
-        return records + rest.tombstones + [rest.downgraded]
+        // The older protocol has all members in one record, and one that the log refuses would keep the last from leaving.
+        let classic = rest.downgraded
+        let byteCount = classic.members.reduce(0) {
+            $0 + 100 + $1.memberID.utf8.count + $1.clientID.utf8.count + $1.subscription.readableBytes
+        }
+        guard byteCount < 512 << 10 else { return records }
+        return records + rest.tombstones + [.groupMetadata(GroupMetadataKey(group: rest.id), classic)]
     }
 
     /// A change of a group of the newer protocol is written down.
