@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the system packages that the build needs: the C libraries of the codecs.
 # With `tests` as argument also what the tests need: kcat, a browser, a Java runtime, valgrind, curl, the library of a template,
-# and a virtual environment with the other clients.
+# and a virtual environment with the other clients. With `toolchain` what Scripts/toolchain needs.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -27,6 +27,8 @@ install_missing() {
 }
 
 if [ "$(uname -s)" = Linux ]; then install_missing "${libraries[@]}"; fi
+
+if [ "${1:-}" = toolchain ]; then install_missing libmimalloc-dev; fi
 
 if [ "${1:-}" = tests ]; then
     if [ "$(uname -s)" = Linux ]; then install_missing "${tools[@]}"; fi

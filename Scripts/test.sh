@@ -3,7 +3,10 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-Scripts/setup.sh tests
+if [ "$(uname)" = Linux ]; then
+    Scripts/setup.sh toolchain
+    PATH=$PWD/Scripts/toolchain:$PATH
+fi
 
 # For every build of the tests: nobody reads debug information there.
 export RELEASE_OPTIONS='-debug-info-format none'
@@ -88,27 +91,27 @@ run() {
     done
 }
 
-# Runs parts, and a command beside them: beside COMMAND PART…
-beside() {
-    told=$(mktemp)
-    set -m
-    sh -c "$1" </dev/null >"$told" 2>&1 &
-    set +m
-    trap 'kill -- -$! 2>/dev/null || true; rm -f "$told"' EXIT
-    run "${@:2}"
-    printf '\n== %s\n' "$1" >&2
-    tail -n +1 -f --pid=$! "$told"
-    wait $!
-    rm "$told"
-    trap - EXIT
-}
-
 if [ $# -gt 0 ]; then
+    Scripts/setup.sh tests
     run "$@"
-else
-    swift package resolve
-    # Each of the two has long stretches that keep only one core busy.
-    beside 'Scripts/dist.sh && Scripts/test.sh fuzz' lint units templates docs
-    # Clients mostly wait, and simulations never do: they get the time that is left. Not by nice, which SwiftPM takes back.
-    BROKER=$PWD/dist/broker beside 'chrt --idle 0 Scripts/test.sh lives' cost packages interop alone
+    exit
 fi
+
+swift package resolve
+told=$(mktemp)
+# Builds have long stretches that keep one core busy, and clients mostly wait. What never waits gets the time that is left: the debug
+# build, the lives, the fuzzers' build. Not by nice, which SwiftPM takes back.
+set -m
+(chrt --idle --pid 0 $BASHPID; run lives; Tests/Fuzz/run.sh 0) </dev/null >"$told" 2>&1 &
+idle=$!
+set +m
+trap 'kill -- -$idle 2>/dev/null || true; rm -f "$told"' EXIT
+Scripts/setup.sh tests &
+run lint
+Scripts/dist.sh
+wait $!
+BROKER=$PWD/dist/broker run cost packages interop alone
+run units templates docs
+tail -n +1 -f --pid=$idle "$told"
+wait $idle
+run fuzz

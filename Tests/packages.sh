@@ -6,9 +6,6 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export BROKER_FRAMEWORK=$root
 
-# With any other environment SwiftPM compiles the manifests of all dependencies anew, for eight seconds.
-swift() { env -u PWD -u OLDPWD -u SHLVL -u _ swift "$@"; }
-
 say() { printf -- '-- %s\n' "$1" >&2; }
 
 # The tests of the package in a folder, quiet unless one fails; its product $2, if given, is built and put into $work.

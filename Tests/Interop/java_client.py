@@ -19,7 +19,7 @@ def start(names=("kafka-clients", "slf4j-api", "lz4-java", "snappy-java", "zstd-
     # Some jars come twice, for the sake of something older.
     path = [str(jar) for jar in sorted(jars().glob("*.jar")) if jar.name.startswith(names) and "-9.4." not in jar.name]
     if not jpype.isJVMStarted():
-        jpype.startJVM("-Xmx256m", *options, classpath=path, convertStrings=True)
+        jpype.startJVM("-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", *options, classpath=path, convertStrings=True)
 
 
 def kind(name):
