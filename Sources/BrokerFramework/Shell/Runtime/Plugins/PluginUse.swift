@@ -79,11 +79,13 @@ package final class PluginUse: Sendable {
         fault: (Failure) -> String?, sample: UInt64? = nil, _ body: () throws(Failure) -> Answer
     ) throws(Failure) -> Answer {
         let begun = monitor.world.monotonicNanoseconds()
-        let (result, problem, took) = measure(begun, fault, flaw: { _ in nil }, sample: sample, body)
+        // The limit of a kind that is left alone is meant for several calls in a row.
+        let extra = monitor.budget.isLeftAlone ? monitor.budget.stall : 0
+        let (result, problem, took) = measure(begun, extra: extra, fault, flaw: { _ in nil }, sample: sample, body)
         if let problem {
             failed(problem, isSevere: true)
         } else if isInTrouble.load(ordering: .relaxed),
-            breaker.withLock({ $0.admits(now: (begun + took) / 1_000_000) && $0.succeeded() })
+            breaker.withLock({ $0.admits(now: (begun + extra + took) / 1_000_000) && $0.succeeded() })
         {
             isInTrouble.store(false, ordering: .relaxed)
             containment.closed(self)
