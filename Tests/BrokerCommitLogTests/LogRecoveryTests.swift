@@ -270,10 +270,12 @@ struct LogRecoveryTests {
         #expect(try offsets(again) == [0] && again.recovery.damage.isEmpty)
     }
 
-    @Test func `I: a broken batch below the recovery point is kept, reported, and served as an error`() throws {
+    /// - Parameter byte: in its records, or in its offset, which no checksum covers.
+    @Test(arguments: [70, 0, 2, 4, 5] as [Int64])
+    func `I: a broken batch below the recovery point is kept, reported, and served as an error`(byte: Int64) throws {
         let log = try written(closed: false)
         let size = try log.segments()[2].size / 3
-        try damage(12, at: size + 70)
+        try damage(12, at: size + byte)
         let again = try reopen(clean: false, recoveryPoint: 18)
         #expect(again.recovery.rows.contains(.damage))
         #expect(again.recovery.damage.map(\.offsets) == [14..<16])

@@ -198,21 +198,16 @@ extension PartitionLog {
     func nextBatch(
         _ scanner: inout BatchScanner, past damage: [DamagedRange], for offset: Offset
     ) throws(LogError) -> (header: RecordBatchHeader, position: Int)? {
-        while true {
-            let step: BatchScanner.Step
-            do throws(StorageError) { step = try scanner.next() } catch { throw readFailure(error, at: offset) }
-            switch step {
-            case .end: return nil
-            case .batch(let header, let position): return (header, position)
-            case .broken(let reason, let position):
-                guard let known = damage.first(where: { $0.positions.contains(position) }) else {
-                    if case .unsupportedMagic(let magic) = reason, magic == 0 || magic == 1 {
-                        throw .unsupportedFormat(magic)
-                    }
-                    throw .corrupt(offset: offset, reason: "at byte \(position): \(reason)")
-                }
-                scanner.move(to: known.positions.upperBound)
-            }
+        for known in damage where known.positions.contains(scanner.position) {
+            scanner.move(to: known.positions.upperBound)
+        }
+        let step: BatchScanner.Step
+        do throws(StorageError) { step = try scanner.next() } catch { throw readFailure(error, at: offset) }
+        switch step {
+        case .end: return nil
+        case .batch(let header, let position): return (header, position)
+        case .broken(.unsupportedMagic(let magic), _) where magic == 0 || magic == 1: throw .unsupportedFormat(magic)
+        case .broken(let reason, let position): throw .corrupt(offset: offset, reason: "at byte \(position): \(reason)")
         }
     }
 

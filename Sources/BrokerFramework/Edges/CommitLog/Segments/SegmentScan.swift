@@ -42,8 +42,9 @@ struct SegmentScan {
             case .end: return nil
             case .broken(let reason, let position): return Break(position: position, reason: reason)
             case .batch(let header, let position):
+                let isRaised = try isRaised(header, before: scanner)
                 if header.baseOffset < segment.nextOffset || segment.relative(header.lastOffset) > Offset(Int32.max)
-                    || header.lastOffset >= offsetLimit
+                    || header.lastOffset >= offsetLimit || isRaised
                 {
                     return Break(position: position, reason: .badLastOffsetDelta(header.lastOffsetDelta))
                 }
@@ -56,6 +57,16 @@ struct SegmentScan {
                 accept(header, bytes)
             }
         }
+    }
+
+    /// Whether a batch claims a later offset than the next one leaves it. No checksum covers that, and to believe it would cost all
+    /// that follow.
+    private func isRaised(_ header: RecordBatchHeader, before rest: BatchScanner) throws(StorageError) -> Bool {
+        guard header.baseOffset > segment.nextOffset else { return false }
+        var rest = rest
+        guard case .batch(let next, _) = try rest.next() else { return false }
+        return next.baseOffset <= header.lastOffset
+            && next.baseOffset > segment.nextOffset + Offset(header.lastOffsetDelta)
     }
 
     /// Reads all of a segment, stepping over what is known to be damaged; what else is broken ends it.
@@ -102,14 +113,16 @@ struct SegmentScan {
     /// Where sound batches go on behind a broken one: at the end that its header states, or that of the next broken one.
     /// Whatever else looks like a batch may be part of a record, and those hold what producers like.
     static func continuation(
-        behind position: Int, in file: any StorageFile, limit: Int, offsets: Range<Offset>
+        behind broken: Int, in file: any StorageFile, limit: Int, offsets: Range<Offset>
     ) throws(StorageError) -> SoundBatch? {
-        var scanner = BatchScanner(file, from: position, limit: limit)
+        var scanner = BatchScanner(file, from: broken, limit: limit)
         var next = offsets.lowerBound
         while case .batch(let header, let position) = try scanner.next(), header.baseOffset >= next,
             header.lastOffset < offsets.upperBound
         {
             if checksumProblem(header, try scanner.bytes(of: header, at: position)) == nil {
+                // Then it is its offset that is wrong.
+                if position == broken { continue }
                 return SoundBatch(position: position, header: header, isGuess: false)
             }
             next = header.nextOffset
