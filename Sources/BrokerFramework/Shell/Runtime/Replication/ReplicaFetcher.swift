@@ -27,9 +27,10 @@ final class ReplicaFetcher: Sendable {
         /// Whether something is under way that begins the next request.
         var isBusy = false
         var requestCount = 0
-        /// The request that the leader has not answered yet, by its number, and the one that is not waited for any more.
+        /// The request that the leader may hold back, by its number.
         var unanswered: Int?
-        var interrupted: Int?
+        /// Whether a partition was added since the last request.
+        var hasNew = false
         /// How many answers in a row had nothing new.
         var emptyCount = 0
         var isStopped = false
@@ -61,9 +62,7 @@ final class ReplicaFetcher: Sendable {
             state.partitions[key] = partition
             (state.resting[key], state.backoffs[key]) = (nil, nil)
             state.unflushed.insert(key)
-            guard let unanswered = state.unanswered, unanswered != state.interrupted else { return nil }
-            state.interrupted = unanswered
-            return unanswered
+            return exchange(&state.hasNew, with: true) ? nil : state.unanswered
         }
         begin()
         // The leader holds that back until there are records, and knows nothing of this partition; others may be added, too.
@@ -197,8 +196,9 @@ final class ReplicaFetcher: Sendable {
             maxWaitMs: limits.maxWaitMilliseconds, minBytes: limits.minBytes, maxBytes: limits.maxResponseBytes)
         return state.withLock { state in
             state.requestCount += 1
-            state.unanswered = state.requestCount
-            if state.partitions.values.contains(where: \.isAwaited) {
+            // One that has interrupted another is answered soon, and not interrupted: partitions may come faster than answers.
+            state.unanswered = exchange(&state.hasNew, with: false) ? nil : state.requestCount
+            if state.unanswered == nil || state.partitions.values.contains(where: \.isAwaited) {
                 request.maxWaitMs = min(request.maxWaitMs, Self.shortWaitMilliseconds)
             } else if state.emptyCount >= Self.quietCount {
                 // New records end the wait, and each request is about all partitions.
