@@ -191,6 +191,21 @@ def test_fetches_of_many_partitions_that_wait_for_a_busy_one(victim, request):
                 wire.close()
 
 
+def test_fetches_that_wait_leave_room_for_a_large_request(start_broker):
+    broker = start_broker({"queued.max.request.bytes": str(4 * MIB)})
+    quiet, other = create_topic(broker), create_topic(broker)
+    frame = framed(request_bytes(FETCH, 11, 1, {"max_wait": 2**31 - 1, "min_bytes": 1, "rack": "r" * 12_000, "topics": [
+        {"name": quiet, "partitions": [{"index": 0, "offset": 0}] * 51}]}))
+    wires = [broker.connect() for _ in range(100)]
+    for wire in wires:
+        wire.write(frame * 5)
+    with broker.connect(timeout=10) as writer:
+        for _ in range(20):
+            assert produce(writer, other, batch([Record(b"x" * 500_000)])).error == 0
+    for wire in wires:
+        wire.close()
+
+
 def test_many_topics_go_that_many_groups_have_never_read(victim, request):
     name = create_topic(victim)
     names = [f"going-{number}" for number in range(2000)]

@@ -107,6 +107,8 @@ package final class NetworkServer: Sendable {
             // Few enough that a flood of connections does not hold up those of the same loop.
             .serverChannelOption(.maxMessagesPerRead, value: 32)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
+            // A connection whose request waits is never idle, though its client may have vanished.
+            .childChannelOption(.socketOption(.so_keepalive), value: 1)
             .childChannelOption(.autoRead, value: false)
             .childChannelOption(.maxMessagesPerRead, value: 4)
             .childChannelOption(

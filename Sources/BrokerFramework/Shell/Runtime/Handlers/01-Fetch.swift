@@ -71,8 +71,8 @@ final class FetchHandler: APIHandler {
             return call.respond(FetchResponse(errorCode: error.code))
         }
         if byteLimit == 0 { return call.respond(FetchResponse(sessionID: plan.sessionID)) }
-        // A few bytes ask for all of a session: hundreds of such requests must not be under way together.
-        if plan.isIncremental, plan.requests.count > FetchOperation.cheapPartitionCount, call.eventLoop.inEventLoop {
+        // Many partitions are read in a later turn: hundreds of such requests must not be under way together.
+        if plan.requests.count > FetchOperation.cheapPartitionCount, call.eventLoop.inEventLoop {
             call.holdNext()
         }
         FetchOperation(handler: self, request: request, call: call, plan: plan, byteLimit: byteLimit).attempt()
