@@ -29,7 +29,7 @@ import Testing
             baseOffset: 0, batchLength: 0, lastOffsetDelta: 0, baseTimestamp: 0, maxTimestamp: 0, recordCount: 1)
         let payload = ByteBuffer(bytes: [22, 0, 0, 0, 1, 1, 2, 6, 0x61, 0xE9, 0x62, 1])
         var records = try RecordBatch(RecordBatchBuilder.assemble(header: header, payload: payload)).records
-        #expect(try records.next()?.headers.map(\.key) == ["a\u{FFFD}b"])
+        #expect(try records.next()?.headers.map(\.key) == ["a?b"])
     }
 
     /// Throws what the summary says of a batch that counts `count` records in `payload`.

@@ -101,17 +101,11 @@ public struct RecordSequence: Sendable {
             key: slice(key), value: slice(value), headers: headers)
     }
 
-    /// Of what is not UTF-8 only the ASCII letters stay: to repair it as strings do takes a hundred times as long.
+    /// Of what is not UTF-8 only the ASCII letters stay: to repair it as strings do takes a hundred times as long, and three
+    /// times the room.
     private static func text(of bytes: UnsafeRawBufferPointer) -> String {
         if let text = String(validating: bytes, as: UTF8.self) { return text }
-        return String(unsafeUninitializedCapacity: 3 * bytes.count) { utf8 in
-            var count = 0
-            for byte in bytes {
-                (utf8[count], utf8[count + 1], utf8[count + 2]) = (byte < 0x80 ? byte : 0xEF, 0xBF, 0xBD)
-                count += byte < 0x80 ? 1 : 3
-            }
-            return count
-        }
+        return String(decoding: bytes.map { $0 < 0x80 ? $0 : UInt8(ascii: "?") }, as: UTF8.self)
     }
 
     private func slice(_ range: Range<Int>?) -> ByteBuffer? {
