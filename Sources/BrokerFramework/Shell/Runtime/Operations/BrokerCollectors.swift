@@ -148,7 +148,7 @@ struct BrokerCollectors: Sendable {
                 tally.led += 1
                 if partition.isBeingReassigned { tally.reassigning += 1 }
                 if partition.isr.count < partition.replicas.count { tally.underReplicated += 1 }
-                if partition.isr.count < minimum { tally.underMinISR += 1 }
+                if partition.isr.count < partition.requiredInSyncCount(minimum) { tally.underMinISR += 1 }
                 if partition.isr.count == minimum, partition.replicas.count > minimum { tally.atMinISR += 1 }
             }
         }
