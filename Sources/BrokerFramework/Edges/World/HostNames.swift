@@ -6,6 +6,18 @@ internal import Synchronization
 package final class HostNames: Sendable {
     package static let system = HostNames(addresses(of:))
 
+    /// This machine's name with its domain, as `hostname -f` says it. May block the first time.
+    package static let own: String = {
+        let short = Machine.hostName
+        var hints = addrinfo()
+        hints.ai_flags = AI_CANONNAME
+        var list: UnsafeMutablePointer<addrinfo>?
+        guard getaddrinfo(short, nil, &hints, &list) == 0, let list else { return short }
+        defer { freeaddrinfo(list) }
+        let whole = list.pointee.ai_canonname.map { String(cString: $0) } ?? short
+        return whole.hasPrefix(short + ".") ? whole : short
+    }()
+
     private let find: @Sendable (String) -> [String]
     private let waiting = Mutex<[String: [@Sendable ([String]) -> Void]]>([:])
 

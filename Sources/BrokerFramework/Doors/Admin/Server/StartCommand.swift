@@ -74,7 +74,11 @@ struct StartCommand: AsyncParsableCommand {
             overrides: overrides, isEphemeral: ephemeral
         ).config
         if !ephemeral, let directory = config.logDirectories.first { PluginCrashes.record(in: directory) }
-        if let clusterID = ServerConfiguration.clusterID, !ephemeral, !noFormat {
+        // Whether such a node joins a cluster or would begin one, only the others can tell.
+        let asksOthers =
+            config.isController && config.list("controller.quorum.voters").isEmpty
+            && config.list("controller.quorum.bootstrap.servers").count > 1
+        if let clusterID = ServerConfiguration.clusterID, !ephemeral, !noFormat, !asksOthers {
             _ = try BrokerFormatter.format(
                 config: config, plugins: try BrokerPlugins(config), clusterID: clusterID, ignoresFormatted: true)
         }

@@ -11,8 +11,7 @@ struct ListenerPlan: Sendable {
     let controllerListeners: [Endpoint]
     /// What `advertised.listeners` sets.
     let advertised: [Endpoint]
-    /// By which name others find this node where a listener has every address.
-    private let ownHost: String
+    private let config: BrokerConfig
 
     init(_ config: BrokerConfig) throws(BrokerStartError) {
         let controllerNames = Set(config.list("controller.listener.names").map { $0.uppercased() })
@@ -24,7 +23,7 @@ struct ListenerPlan: Sendable {
             endpoint.securityProtocol = all.first { $0.name == endpoint.name }?.securityProtocol ?? 0
             return endpoint
         }
-        ownHost = Self.ownHost(config)
+        self.config = config
         guard !brokerListeners.isEmpty || !config.isBroker else {
             throw BrokerStartError("No listener for clients is configured; set listeners=PLAINTEXT://:9092.")
         }
@@ -76,10 +75,10 @@ struct ListenerPlan: Sendable {
         return all
     }
 
-    /// A node that no other can join needs no name that others know.
+    /// By which name others find this node where a listener has every address. One that no other can join needs none.
     private static func ownHost(_ config: BrokerConfig) -> String {
         let isJoinable = !config.isController || controllerListener(config) != nil
-        return isJoinable ? Machine.hostName : "localhost"
+        return isJoinable ? HostNames.own : "localhost"
     }
 
     private static func controllerListener(_ config: BrokerConfig) -> Endpoint? {
@@ -93,6 +92,13 @@ struct ListenerPlan: Sendable {
     /// Where this node's controller would be found.
     static func controllerEndpoint(_ config: BrokerConfig) -> Endpoint {
         var listener = controllerListener(config) ?? Endpoint(name: "CONTROLLER", host: "localhost", port: 9093)
+        for voter in config.list("controller.quorum.voters") where listener.hasEveryAddress {
+            // What a node calls itself is not what the others' files call it.
+            guard let named = Endpoint(voter.replacing("@", with: "://")), named.name == "\(config.nodeID)",
+                !["localhost", "127.0.0.1", "::1"].contains(named.host)
+            else { continue }
+            (listener.host, listener.port) = (named.host, named.port)
+        }
         if listener.hasEveryAddress { listener.host = ownHost(config) }
         listener.securityProtocol = (try? config.securityProtocol(of: listener.name))?.rawValue ?? 0
         return listener
@@ -105,12 +111,12 @@ struct ListenerPlan: Sendable {
     func endpoints(_ bound: [Endpoint]) -> [Endpoint] {
         bound.map { endpoint in
             var endpoint = advertised.first { $0.name == endpoint.name } ?? endpoint
-            if endpoint.hasEveryAddress { endpoint.host = ownHost }
+            if endpoint.hasEveryAddress { endpoint.host = Self.ownHost(config) }
             return endpoint
         }
     }
 }
 
 extension Endpoint {
-    fileprivate var hasEveryAddress: Bool { ["", "0.0.0.0", "::", "[::]"].contains(host) }
+    var hasEveryAddress: Bool { ["", "0.0.0.0", "::", "[::]"].contains(host) }
 }

@@ -22,16 +22,17 @@ package struct Endpoints: Sendable {
 
     /// The address of `broker` for a client that came in through `peer`; nil if it has none for that listener.
     ///
-    /// Where nothing is advertised for a broker that is alone, the client is told its listener's name, or else the address it used.
+    /// Where no host is advertised for a broker that is alone, the client is told its listener's name, or else the address it used.
     /// The brokers of a cluster must all tell the same, as registered, or clients would take them for others.
     package func address(of broker: BrokerImage, for peer: Peer) -> Endpoint? {
         if broker.id == nodeID {
-            if let endpoint = advertised[peer.listener] { return endpoint }
+            let told = advertised[peer.listener]
+            if let told, !told.hasEveryAddress { return told }
             if metadata.image.brokers.count <= 1 {
                 // An address that holds on a single link works only with the name of the client's interface.
                 let used = peer.localHost.hasPrefix("fe80:") ? Machine.hostName : peer.localHost
                 let host = named.first { $0.name == peer.listener }?.host ?? used
-                return Endpoint(name: peer.listener, host: host, port: peer.localPort)
+                return Endpoint(name: peer.listener, host: host, port: told?.port ?? peer.localPort)
             }
         }
         return broker.endpoints.first { $0.name == peer.listener }
