@@ -43,8 +43,13 @@ package struct QuorumMembers: Sendable {
     }
 }
 
+/// Where a voter is said to be found.
+package typealias VoterClaim = (id: Int32, directoryID: KafkaUUID, endpoint: Endpoint)
+
 /// A change of who votes in the metadata quorum (KIP-853). It is a record of the quorum's own, not of the metadata.
 package protocol VoterChange: ControllerRequest {
+    /// To be tried before it is believed.
+    var claim: VoterClaim? { get }
     /// The voters as they are to be.
     func voters(after quorum: QuorumMembers) throws(KafkaError) -> [VotersRecord.Voter]
 }
@@ -59,6 +64,10 @@ extension VoterChange {
 }
 
 extension AddRaftVoterRequest: VoterChange {
+    package var claim: VoterClaim? {
+        listeners.first.map { (voterID, voterDirectoryID, Endpoint(name: $0.name, host: $0.host, port: Int($0.port))) }
+    }
+
     package func voters(after quorum: QuorumMembers) throws(KafkaError) -> [VotersRecord.Voter] {
         try quorum.check(clusterID)
         guard voterID >= 0, voterDirectoryID != .zero, !listeners.isEmpty else {
@@ -90,6 +99,8 @@ extension AddRaftVoterRequest: VoterChange {
 }
 
 extension RemoveRaftVoterRequest: VoterChange {
+    package var claim: VoterClaim? { nil }
+
     package func voters(after quorum: QuorumMembers) throws(KafkaError) -> [VotersRecord.Voter] {
         try quorum.check(clusterID)
         var next = quorum.voters
@@ -106,6 +117,10 @@ extension RemoveRaftVoterRequest: VoterChange {
 }
 
 extension UpdateRaftVoterRequest: VoterChange {
+    package var claim: VoterClaim? {
+        listeners.first.map { (voterID, voterDirectoryID, Endpoint(name: $0.name, host: $0.host, port: Int($0.port))) }
+    }
+
     package func voters(after quorum: QuorumMembers) throws(KafkaError) -> [VotersRecord.Voter] {
         try quorum.check(clusterID)
         var next = quorum.voters

@@ -310,17 +310,19 @@ final class QuorumController {
         guard !isStopped, let active else {
             return then(.failure(KafkaError(.notController, "This is not the correct controller.")))
         }
-        if let voter = command as? AddRaftVoterRequest, !context.isVoterThere, context.rights.allows(.cluster(.alter)),
-            let channel, let listener = voter.listeners.first
+        if !context.isVoterThere, let voter = (command as? any VoterChange)?.claim,
+            context.rights.allows(.cluster(.alter)), let channel,
+            voter.id != settings.config.nodeID,
+            quorum.voters[voter.id]?.endpoints.first?.address != voter.endpoint.address
         {
-            return find(voter, at: listener, channel) { controller, isThere in
+            return find(voter, channel) { controller, isThere in
                 guard isThere else {
                     return then(
                         .failure(
                             KafkaError(
                                 .requestTimedOut,
-                                "The controller of node \(voter.voterID) with directory \(voter.voterDirectoryID) does not "
-                                    + "answer at \(listener.host):\(listener.port); it has not become a voter.")))
+                                "The controller of node \(voter.id) with directory \(voter.directoryID) does not "
+                                    + "answer at \(voter.endpoint.address); it has not become a voter.")))
                 }
                 var context = context
                 context.isVoterThere = true
@@ -374,16 +376,16 @@ final class QuorumController {
 
     /// A voter that cannot be reached would count, and never vote (KIP-853).
     private func find(
-        _ voter: AddRaftVoterRequest, at listener: AddRaftVoterRequest.Listener, _ channel: ControllerChannel,
+        _ voter: VoterClaim, _ channel: ControllerChannel,
         then: @escaping @Sendable (QuorumController, Bool) -> Void
     ) {
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
         let vote = BrokerConsensus.VoteRequest(
-            clusterID: settings.clusterID, voterID: voter.voterID, voterDirectoryID: voter.voterDirectoryID,
+            clusterID: settings.clusterID, voterID: voter.id, voterDirectoryID: voter.directoryID,
             candidate: ReplicaKey(id: settings.config.nodeID, directoryID: .zero),
             epoch: quorum.status.description.leader.epoch,
             logEnd: OffsetAndEpoch(offset: 0, epoch: 0), isPreVote: true)
-        channel.find(listener.host, Int(listener.port), asking: BrokerWire.VoteRequest(vote)) { isThere in
+        channel.find(voter.endpoint.host, voter.endpoint.port, asking: BrokerWire.VoteRequest(vote)) { isThere in
             bound.eventLoop.execute { then(bound.value, isThere) }
         }
     }

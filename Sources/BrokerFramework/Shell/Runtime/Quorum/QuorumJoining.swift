@@ -17,12 +17,15 @@ final class QuorumJoining: Sendable {
     private let endpoint: Endpoint
     private let isController: Bool
     private let joins: Bool
+    /// Whether its configuration takes it for a voter.
+    private let isNamed: Bool
     private let controller: ControllerDriver
     private let timers: Timers
     private let logger: Logger
     private let registration: ControllerRegistrationRequest
     private let isRegistered = Atomic(false)
     private let isStopped = Atomic(false)
+    private let refusalCount = Atomic(0)
     private let pauseMilliseconds = Atomic<Int64>(5)
     /// When the voter with this id had last fetched, as of the last look.
     private let formerFetch = Atomic<Int64>(.max)
@@ -48,6 +51,7 @@ final class QuorumJoining: Sendable {
             })
         isController = config.isController
         joins = config.flag("controller.quorum.auto.join.enable")
+        isNamed = !config.list("controller.quorum.voters").isEmpty
         self.controller = controller
         timers = basis.threads.timers
         logger = basis.logger
@@ -62,9 +66,9 @@ final class QuorumJoining: Sendable {
             register()
             guard quorum.kraftVersion > 0 else { return }
             guard let own = quorum.voters[key.id], own.key == key else {
-                if !joins, quorum.voters[key.id] != nil {
+                if !joins, isNamed || quorum.voters[key.id] != nil {
                     logger.warning(
-                        "this node's vote is with another directory; controller.quorum.auto.join.enable=true takes it over"
+                        "this node has no vote, or its vote is with another directory; controller.quorum.auto.join.enable=true gets it"
                     )
                 }
                 return joins ? join(replacing: quorum.voters[key.id]) : ()
@@ -126,7 +130,13 @@ final class QuorumJoining: Sendable {
             listeners: [.init(name: endpoint.name, host: endpoint.host, port: UInt16(clamping: endpoint.port))],
             kraftVersionFeature: .init(minSupportedVersion: 0, maxSupportedVersion: 1))
         controller.submit(update) { [self] result in
-            if (try? result.get())?.errorCode != ErrorCode.none { again() }
+            guard (try? result.get())?.errorCode != ErrorCode.none else { return }
+            if refusalCount.add(1, ordering: .relaxed).newValue % 60 == 10 {
+                logger.warning(
+                    "the quorum does not reach this node at its new address, and keeps the old one; see advertised.listeners",
+                    metadata: ["address": "\(endpoint.address)"])
+            }
+            again()
         }
     }
 
