@@ -50,6 +50,10 @@ package struct BatchAdmission: Sendable {
 
         var compression = batch.header.attributes.compression
         let target = config.compression ?? codecs.customTarget ?? compression
+        if compression == .gzip || compression == .zstd {
+            // Each few bytes of theirs may bring new tables, which take time and make no output.
+            room -= min(room, 12 * batch.payload.readableBytes)
+        }
         var payload = try payload(of: batch, compression: compression, room: &room)
         if target != compression, target != .none {
             let isThorough = config.level(of: target).map { target == .lz4 ? $0 != 9 : $0 > 3 } ?? false
