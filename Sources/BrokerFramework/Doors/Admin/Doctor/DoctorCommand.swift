@@ -123,7 +123,7 @@ struct DoctorCommand: AsyncParsableCommand {
     }
 
     private func networkFindings(_ config: BrokerConfig, _ directories: [DirectoryFacts]) async throws -> [Finding] {
-        let advertised = config.list("advertised.listeners").compactMap { Endpoint($0) }
+        let advertised = config.list("advertised.listeners").compactMap { Endpoint($0) }.filter { !$0.host.isEmpty }
         var findings: [Finding] = []
         var probes: [(address: BrokerAddress, listener: Endpoint?, configured: BrokerAddress?)] = []
         let server = server

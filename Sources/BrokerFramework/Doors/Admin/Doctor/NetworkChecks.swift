@@ -87,7 +87,7 @@ enum NetworkChecks {
     /// What can be said of an advertised address without a broker: addresses that mean another machine to each client.
     static func findings(advertised host: String, listenerHost: String) -> [Finding] {
         let loopback: Set<String> = ["localhost", "127.0.0.1", "::1"]
-        if host.isEmpty || host == "0.0.0.0" || host == "::" {
+        if host == "0.0.0.0" || host == "::" {
             return [
                 .fail(
                     "advertised", "advertised.listeners names '\(host)', which is no address to connect to.",

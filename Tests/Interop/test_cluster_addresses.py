@@ -1,0 +1,90 @@
+"""Which addresses nodes tell, and what they make of those that are wrong or slow."""
+import select
+import socket
+import socketserver
+import threading
+import time
+
+import pytest
+
+from broker import free_port, until
+from messages import CREATE_TOPICS, METADATA
+from talk import produce
+from test_cluster import PROPERTIES, Node, start_together, until_known
+
+
+@pytest.fixture
+def node(executable):
+    made = []
+
+    def make(*arguments, **options):
+        made.append(Node(executable, *arguments, **options))
+        return made[-1]
+
+    yield make
+    for each in made:
+        each.discard()
+
+
+def change(node, old, new):
+    node.properties.write_text(node.properties.read_text().replace(old, new))
+
+
+def has_stored(node, text):
+    return any(text in file.read_bytes() for file in node.data.glob("__cluster_metadata-0/0*"))
+
+
+def test_listeners_without_a_host_are_told_by_an_address_that_is_known_to_work(node):
+    port = free_port()
+    template = PROPERTIES.replace("{host}", "").replace("{controller}", f":{port}")
+    only = node(1, {1: f"127.0.0.9:{port}"}, template=template).start()
+    with only.connect() as wire:
+        assert [told.host for told in wire.call(METADATA, 9, topics=[]).brokers] == ["127.0.0.1"]
+    assert has_stored(only, b"127.0.0.9")
+
+
+def test_a_voter_is_not_believed_an_address_where_it_does_not_answer(node):
+    controllers = {id: f"127.0.0.1:{free_port()}" for id in (1, 2, 3)}
+    template = PROPERTIES.replace("voters={voters}", "bootstrap.servers=" + ",".join(controllers.values()))
+    initial = ",".join(f"{id}@{address}:{id}{'x' * 20}A" for id, address in controllers.items())
+    nodes = [node(id, controllers, template=template, options=["--initial-controllers", initial]) for id in controllers]
+    start_together(nodes[:2])
+    moved = controllers[3].replace("127.0.0.1", "127.0.0.9")
+    change(nodes[2], "advertised.listeners=", f"advertised.listeners=CONTROLLER://{moved},")
+    nodes[2].start()
+    until(lambda: "does not reach this node" in nodes[2].log(), 30, what="the refusal")
+
+
+class Distance(socketserver.BaseRequestHandler):
+    """Passes a connection on to the server's `target`, whose answers come 50 ms late."""
+
+    def handle(self):
+        with socket.create_connection(self.server.target) as far:
+            while data := (source := select.select([self.request, far], [], [])[0][0]).recv(1 << 20):
+                time.sleep(0.05 if source is far else 0)
+                (self.request if source is far else far).sendall(data)
+
+
+def test_a_far_follower_copies_while_topics_come_faster_than_its_answers(node):
+    controllers = {id: f"127.0.0.1:{free_port()}" for id in (1, 2)}
+    nodes = [node(id, controllers) for id in controllers]
+    way = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Distance)
+    way.target, way.daemon_threads = ("127.0.0.1", nodes[0].port), True
+    threading.Thread(target=way.serve_forever, daemon=True).start()
+    change(nodes[0], f":{nodes[0].port}\n", f":{way.server_address[1]}\n")
+    start_together(nodes)
+    with nodes[0].connect() as admin, nodes[0].connect(timeout=20) as writer:
+        def create(name):
+            admin.call(CREATE_TOPICS, 5, topics=[
+                {"name": name, "assignments": [{"index": 0, "brokers": [1, 2]}]}])
+
+        create("old")
+        until_known(nodes, "old")
+        errors = []
+        writing = threading.Thread(target=lambda: errors.extend(produce(writer, "old", acks=-1, timeout=4000).error for _ in range(5)))
+        writing.start()
+        while writing.is_alive():
+            create(f"new-{time.monotonic_ns()}")
+            time.sleep(0.005)
+    way.shutdown()
+    assert errors == [0] * 5
