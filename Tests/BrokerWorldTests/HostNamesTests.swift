@@ -8,6 +8,10 @@ struct HostNamesTests {
         await withCheckedContinuation { continuation in names.lookUp(host) { continuation.resume(returning: $0) } }
     }
 
+    @Test func `a name with both kinds of address listens where Java's clients look`() async {
+        #expect(await HostNames { _ in ["::1", "127.0.0.1"] }.listeningAddress(of: "localhost") == "127.0.0.1")
+    }
+
     @Test func `the machine knows itself`() async {
         #expect(await addresses(of: "localhost", .system).contains("127.0.0.1"))
     }

@@ -87,7 +87,7 @@ package final class NetworkServer: Sendable {
     /// From now on accepts so many connections; those that are open stay.
     package func limitConnections(to maximum: ConnectionMaximum) { counts.limit(to: maximum) }
 
-    /// Listens on `host` and `port` for the listener `name`; an empty host means every address, port 0 any free port.
+    /// Listens on `host` and `port` for the listener `name`; an empty host or 0.0.0.0 means every address, port 0 any free port.
     /// Answers the port. A listener that is opened again keeps the protection that it had.
     package func listen(
         name: String, host: String, port: Int, security: ListenerSecurity = .plaintext
@@ -119,13 +119,13 @@ package final class NetworkServer: Sendable {
             )
             .childChannelInitializer { channel in self.initialize(channel, listener: name, security) }
         let channel: any Channel
-        if host.isEmpty {
+        if host.isEmpty || host == "0.0.0.0" {
             // IPv6's "any" takes IPv4 too, where the machine has IPv6.
             do { channel = try await bootstrap.bind(host: "::", port: port).get() } catch {
                 channel = try await bootstrap.bind(host: "0.0.0.0", port: port).get()
             }
         } else {
-            channel = try await bootstrap.bind(host: host, port: port).get()
+            channel = try await bootstrap.bind(host: HostNames.system.listeningAddress(of: host), port: port).get()
         }
         listening.withLock { $0.append(channel) }
         return channel.localAddress?.port ?? port

@@ -2,6 +2,7 @@ internal import BrokerClient
 internal import BrokerMetadata
 internal import BrokerPrimitives
 internal import BrokerRuntime
+internal import BrokerWorld
 internal import NIOCore
 internal import NIOPosix
 
@@ -82,7 +83,8 @@ struct ListenerFacts: Hashable, Sendable {
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
         do {
             let host = listener.host.isEmpty ? "0.0.0.0" : listener.host
-            try await bootstrap.bind(host: host, port: listener.port).get().close()
+            try await bootstrap.bind(host: HostNames.system.listeningAddress(of: host), port: listener.port).get()
+                .close()
             return nil
         } catch { return ListenFailure.reason(error) }
     }

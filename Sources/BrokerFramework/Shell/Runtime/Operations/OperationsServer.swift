@@ -3,6 +3,7 @@ import BrokerMetadata
 import BrokerMetrics
 import BrokerPluginAPI
 import BrokerPrimitives
+import BrokerWorld
 import Logging
 import NIOCore
 
@@ -38,7 +39,8 @@ struct OperationsServer: Sendable {
         var failure = ""
         for endpoint in plan.endpoints {
             do {
-                let port = try await server.listen(host: endpoint.host, port: endpoint.port)
+                let port = try await server.listen(
+                    host: HostNames.system.listeningAddress(of: endpoint.host), port: endpoint.port)
                 if endpoint != first {
                     logger.info(
                         "the port for metrics and health is taken; another one is used",
