@@ -185,7 +185,9 @@ def test_keys_are_not_taken_from_who_has_only_a_certificate_for_its_address(star
         errors, door = [], Door(broker, "SASL_PLAINTEXT")
         admin = AdminClient({"bootstrap.servers": door.address, "error_cb": errors.append,
                              **settings("confluent-kafka", issuer.token("alice"))})
-        until(lambda: admin.poll(0.05) or errors, 5, what="a refusal")
+        until(lambda: admin.poll(0.05) >= 0 and "not there yet" in broker.log(100), 5, what="a refusal")
+        admin.poll(0.5)
+        assert not any("Authentication failed" in error.str() for error in errors), "Java's clients would not try again"
         until(lambda: "another name" in broker.log(100), 5, what="the reason in the log")
     finally:
         server.shutdown()

@@ -93,7 +93,7 @@ actor ProviderKeys {
         guard let header = try? parser.parse(Array(token.utf8), as: Unread.self).header,
             let algorithm = header.alg.flatMap(JWK.Algorithm.init(rawValue:))
         else { throw TokenClaims.refusal("it cannot be read") }
-        if let id = header.kid, keys?.contains(where: { $0.keyIdentifier?.string == id }) == false {
+        if keys?.contains(where: { header.kid == nil || $0.keyIdentifier?.string == header.kid }) != true {
             await search(at: time)
         }
         guard let keys else { throw .retry("the identity provider's keys are not there yet") }

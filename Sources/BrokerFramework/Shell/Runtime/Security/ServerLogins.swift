@@ -172,7 +172,8 @@ struct ServerLogins: LoginHandler {
             progress.exchange = nil
             complain("it could not log in by \(exchange.mechanism): \(error.message)", connection)
             await rest()
-            return .refusal(answer(.failure(error)))
+            // Clients take an answer as final, and try again after none.
+            return .refusal(error.remedy == .reject ? answer(.failure(error)) : nil)
         }
     }
 
@@ -210,9 +211,7 @@ struct ServerLogins: LoginHandler {
             }
             return response
         case .failure(let error):
-            // What went wrong inside is nobody's business outside.
-            let message = error.remedy == .reject ? error.message : "Authentication failed. Try again later."
-            return SaslAuthenticateResponse(errorCode: .saslAuthenticationFailed, errorMessage: message)
+            return SaslAuthenticateResponse(errorCode: .saslAuthenticationFailed, errorMessage: error.message)
         }
     }
 

@@ -66,7 +66,8 @@ public struct DelegationToken: Hashable, Sendable {
 public protocol SASLServer: Sendable {
     /// Answers the client's next message. May take its time, and ask a server elsewhere; the connection waits.
     ///
-    /// - Throws: `PluginError.reject` with what the client is told if it is refused; anything else is for the log alone.
+    /// - Throws: `PluginError.reject` with what the client is told if it is refused; anything else is for the log alone,
+    ///   and closes the connection, so that the client tries again.
     mutating func respond(to message: [UInt8]) async throws(PluginError) -> SASLReply
 }
 
