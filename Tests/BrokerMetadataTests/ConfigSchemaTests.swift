@@ -84,7 +84,7 @@ struct ConfigSchemaTests {
         #expect(ConfigSchema.topic.problem(setting: name, to: value) == nil)
     }
 
-    @Test func `a value is read as it was meant, a password as it is`() throws {
+    @Test func `a value is read as it was meant, a password too`() throws {
         func normalized(_ name: String, _ value: String) throws -> String {
             try #require(ConfigSchema.broker[name]).normalized(value)
         }
@@ -93,7 +93,7 @@ struct ConfigSchemaTests {
         #expect(try normalized("auto.create.topics.enable", " Yes") == "Yes")
         #expect(try normalized("broker.rack", " A b\u{a0} ") == "A b\u{a0}", "Java trims what is at most a blank")
         #expect(try normalized("broker.rack", " \t ") == "")
-        #expect(try normalized("ssl.keystore.password", " s ") == " s ")
+        #expect(try normalized("ssl.keystore.password", " s\n") == "s")
     }
 
     @Test(arguments: [

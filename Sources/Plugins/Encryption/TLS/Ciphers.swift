@@ -19,7 +19,7 @@ enum Ciphers {
         "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256",
     ]
 
-    /// - Throws: a name that stands for nothing that is served.
+    /// - Throws: a list that has nothing that is served.
     static func apply(_ settings: TLSSettings, to configuration: inout TLSConfiguration) throws(PluginError) {
         // Old configurations also name versions that are not safe. Java's brokers leave those out, too.
         let versions = Set(settings.versions).subtracting(["SSLv3", "TLSv1", "TLSv1.1"])
@@ -35,14 +35,11 @@ enum Ciphers {
             .rsaPssRsaeSha384, .rsaPssRsaeSha512, .rsaPkcs1Sha256, .rsaPkcs1Sha384, .rsaPkcs1Sha512, .rsaPkcs1Sha1,
         ]
         guard !settings.cipherSuites.isEmpty else { return }
-        var chosen: [NIOTLSCipher] = []
-        for name in settings.cipherSuites where !always.contains(name) {
-            guard let suite = suites[name] else {
-                throw .reject(
-                    "There is no cipher suite \(name) in ssl.cipher.suites; there are "
-                        + "\((Array(always) + suites.keys).sorted().joined(separator: ", ")).")
-            }
-            chosen.append(suite)
+        let chosen = settings.cipherSuites.compactMap { suites[$0] }
+        guard !chosen.isEmpty || always.isSuperset(of: settings.cipherSuites) else {
+            throw .reject(
+                "None of the suites for TLS 1.2 in ssl.cipher.suites is served; there are "
+                    + "\((Array(always) + suites.keys).sorted().joined(separator: ", ")).")
         }
         if chosen.isEmpty {
             configuration.minimumTLSVersion = .tlsv13

@@ -30,7 +30,7 @@ final class HandshakeProblem: ChannelInboundHandler {
         let words: String? =
             switch reason {
             case "CERTIFICATE_VERIFY_FAILED":
-                "its certificate has expired, or nobody has signed it whom ssl.truststore.location trusts"
+                "its certificate has expired, is not for this use (extendedKeyUsage), or nobody has signed it whom ssl.truststore.location trusts"
             case "PEER_DID_NOT_RETURN_A_CERTIFICATE": "it has shown no certificate"
             case "TLSV1_ALERT_CERTIFICATE_REQUIRED": "it wants to see a certificate (ssl.keystore.location)"
             case "TLSV1_ALERT_UNKNOWN_CA", "SSLV3_ALERT_CERTIFICATE_UNKNOWN", "SSLV3_ALERT_BAD_CERTIFICATE":

@@ -70,9 +70,10 @@ struct Material {
         }
     }
 
-    /// With the lines that BoringSSL wants: in a file of properties, or in the environment, they are joined.
+    /// With the lines that BoringSSL wants: in a file of properties, or in the environment, they are joined or indented.
+    /// Headers and comments have lines of their own.
     private static func pem(_ text: String) -> [UInt8] {
-        guard !text.contains(where: \.isNewline) else { return Array(text.utf8) }
+        guard !text.contains("Proc-Type:"), !text.contains("#") else { return Array(text.utf8) }
         let lines = text.split(separator: "-----").flatMap { piece -> [String] in
             piece.hasPrefix("BEGIN ") || piece.hasPrefix("END ")
                 ? ["-----\(piece)-----\n"] : piece.split(whereSeparator: \.isWhitespace).map { "\($0)\n" }

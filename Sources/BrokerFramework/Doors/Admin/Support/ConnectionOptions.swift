@@ -60,7 +60,9 @@ struct ConnectionOptions: ParsableArguments {
         do throws(CommandFailure) { text = try TextFile.text(path) } catch {
             throw ClientError(.invalidArgument, error.message)
         }
-        return try ClientSecurity(Properties.parse(text), tls: AdminPlugins.tls, mechanisms: AdminPlugins.mechanisms)
+        return try ClientSecurity(
+            Properties.parse(text).mapValues(ConfigDefinition.trimmed), tls: AdminPlugins.tls,
+            mechanisms: AdminPlugins.mechanisms)
     }
 
     /// Does `work` with a cluster and closes it.

@@ -101,7 +101,7 @@ extension BrokerConfig {
                 ])
             }
         }
-        let mapped = entries.first { $0[0] == listener }.map { String($0[1]) }
+        let mapped = entries.first { $0[0] == listener }.map { ConfigDefinition.trimmed(String($0[1])) }
         if let found = SecurityProtocol.allCases.first(where: { $0.name == mapped ?? listener }) { return found }
         // A name of one's own needs no protocol where there is no map, and no listener that is secured.
         let others = list("listeners").map { String($0.prefix { $0 != ":" }) } + list("controller.listener.names")

@@ -53,9 +53,8 @@ public struct ConfigSchema: Sendable {
 
 extension ConfigDefinition {
     /// `value` as Kafka reads it, and as it must be read wherever it is used: without control characters and blanks
-    /// around it, booleans in lower case. Passwords are what they are.
+    /// around it, booleans in lower case.
     public func normalized(_ value: String) -> String {
-        if type == .password { return value }
         let trimmed = Self.trimmed(value)
         guard type == .boolean else { return trimmed }
         let word = trimmed.lowercased()
@@ -63,7 +62,7 @@ extension ConfigDefinition {
     }
 
     /// Without control characters and blanks around it.
-    static func trimmed(_ value: String) -> String {
+    package static func trimmed(_ value: String) -> String {
         func isBlank(_ byte: UInt8) -> Bool { byte <= 0x20 }
         guard let first = value.utf8.first, let last = value.utf8.last, isBlank(first) || isBlank(last) else {
             return value
