@@ -65,7 +65,7 @@ def flow_to(nodes, replicas):
 
 
 @pytest.mark.parametrize("replicas", [[1, 2, 3], [2, 3, 1]], ids=["leader", "follower"])
-def test_a_full_disk_stops_one_node_and_not_the_cluster(nodes, small_disk, replicas):
+def test_a_full_disk_stops_one_node_and_not_the_cluster(small_disk, nodes, replicas):
     flow = flow_to(nodes, replicas)
     fill(os.path.join(small_disk, "ballast"))
     before = len(flow.acknowledged)
@@ -75,7 +75,7 @@ def test_a_full_disk_stops_one_node_and_not_the_cluster(nodes, small_disk, repli
     assert_is_there({id: other for id, other in nodes.items() if id != 1}, flow)
 
 
-def test_a_node_whose_reserve_runs_out_stays_away_until_there_is_room(nodes, small_disk):
+def test_a_node_whose_reserve_runs_out_stays_away_until_there_is_room(small_disk, nodes):
     reserve, ballast = os.path.join(small_disk, "data", "room-for-a-start"), os.path.join(small_disk, "ballast")
     until(lambda: os.path.exists(reserve) and os.path.getsize(reserve) > 2 * MIB, 70, 0.1, "the reserve")
     flow = flow_to(nodes, [1, 2, 3])
@@ -100,7 +100,7 @@ def test_a_node_whose_reserve_runs_out_stays_away_until_there_is_room(nodes, sma
     assert_is_there(nodes, flow)
 
 
-def test_the_only_broker_ends_when_it_cannot_follow_the_metadata_any_more(executable, small_disk):
+def test_the_only_broker_ends_when_it_cannot_follow_the_metadata_any_more(small_disk, executable):
     """It would go by rights that were revoked."""
     address = f"127.0.0.1:{free_port()}"
     common = PROPERTIES.replace("{voters}", f"2@{address}")
@@ -127,7 +127,7 @@ def test_the_only_broker_ends_when_it_cannot_follow_the_metadata_any_more(execut
         controller.discard()
 
 
-def test_a_full_disk_refuses_writes_serves_reads_and_heals_by_itself(start_broker, small_disk):
+def test_a_full_disk_refuses_writes_serves_reads_and_heals_by_itself(small_disk, start_broker):
     broker = start_broker({"log.segment.bytes": str(2 * MIB)}, directory=small_disk)
     name = create_topic(broker, segment_bytes=2 * MIB)
     ballast = os.path.join(small_disk, "ballast")
@@ -157,7 +157,7 @@ def test_a_full_disk_refuses_writes_serves_reads_and_heals_by_itself(start_broke
         assert values(fetch(wire, name, offset=full)) == [b"after"]
 
 
-def test_a_broker_that_stops_on_a_full_disk_starts_again_when_there_is_room(start_broker, small_disk):
+def test_a_broker_that_stops_on_a_full_disk_starts_again_when_there_is_room(small_disk, start_broker):
     broker = start_broker({"log.segment.bytes": str(2 * MIB)}, directory=small_disk)
     name = create_topic(broker, segment_bytes=2 * MIB)
     ballast, written = os.path.join(small_disk, "ballast"), 0
@@ -194,7 +194,7 @@ def create(wire, names):
     return {row.error for row in answer.topics}
 
 
-def test_topics_are_refused_on_a_full_disk_and_made_again_when_there_is_room(start_broker, small_disk):
+def test_topics_are_refused_on_a_full_disk_and_made_again_when_there_is_room(small_disk, start_broker):
     broker = start_broker({"log.segment.bytes": str(2 * MIB)}, directory=small_disk)
     name, ballast = create_topic(broker), os.path.join(small_disk, "ballast")
     with broker.connect() as wire:
@@ -221,7 +221,7 @@ def test_topics_are_refused_on_a_full_disk_and_made_again_when_there_is_room(sta
         assert produce(wire, made[-1], partition=4).base_offset == 1
 
 
-def test_a_broker_starts_on_a_full_disk_and_makes_room_there(start_broker, small_disk):
+def test_a_broker_starts_on_a_full_disk_and_makes_room_there(small_disk, start_broker):
     settings = {"log.segment.bytes": str(2 * MIB), "log.flush.offset.checkpoint.interval.ms": "200"}
     broker = start_broker(settings, directory=small_disk)
     kept, doomed = create_topic(broker), create_topic(broker, segment_bytes=2 * MIB, file_delete_delay_ms=0)
@@ -239,7 +239,7 @@ def test_a_broker_starts_on_a_full_disk_and_makes_room_there(start_broker, small
         until(lambda: produce(wire, kept).error == 0, 20, 0.2, "room for records again")
 
 
-def test_a_start_on_a_full_disk_has_room_to_say_something_of_each_partition(start_broker, small_disk):
+def test_a_start_on_a_full_disk_has_room_to_say_something_of_each_partition(small_disk, start_broker):
     broker = start_broker({"log.flush.offset.checkpoint.interval.ms": "200"}, directory=small_disk)
     names = [create_topic(broker, partitions=10_000) for _ in range(2)]
     until(lambda: os.path.getsize(os.path.join(small_disk, "room-for-a-start")) > 5 * MIB, 30, 0.1, "the reserve")
@@ -250,7 +250,7 @@ def test_a_start_on_a_full_disk_has_room_to_say_something_of_each_partition(star
         assert wire.call(DELETE_TOPICS, 4, names=names).topics[0].error == 0
 
 
-def test_a_broker_comes_back_time_and_again_on_the_same_full_disk(start_broker, small_disk):
+def test_a_broker_comes_back_time_and_again_on_the_same_full_disk(small_disk, start_broker):
     broker = start_broker({"log.segment.bytes": str(2 * MIB)}, directory=small_disk)
     name = create_topic(broker, segment_bytes=2 * MIB)
     until(lambda: os.path.exists(os.path.join(small_disk, "room-for-a-start")), 10, 0.1, "the reserve")
@@ -269,7 +269,7 @@ def test_a_broker_comes_back_time_and_again_on_the_same_full_disk(start_broker, 
 
 
 @pytest.mark.parametrize("mode", ["clients", "count"], ids=["at once", "on another thread"])
-def test_a_small_batch_does_not_overtake_a_first_one_that_found_no_room(start_broker, small_disk, mode):
+def test_a_small_batch_does_not_overtake_a_first_one_that_found_no_room(small_disk, start_broker, mode):
     """librdkafka would report the first as delivered, and never send it again."""
     broker = start_broker(directory=os.path.join(small_disk, "data"))
     name = create_topic(broker, partitioner_mode=mode)
