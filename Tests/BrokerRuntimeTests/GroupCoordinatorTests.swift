@@ -133,8 +133,10 @@ struct GroupCoordinatorTests {
         let partition = CoordinatorPartitioning.partition(of: "a", count: 5)
         #expect(partition != CoordinatorPartitioning.partition(of: "b", count: 5))
         let log = brokers.storage.file("__consumer_offsets-\(partition)/00000000000000000000.log")
-        // In the middle of the batch, where only the checksum tells.
-        try log.write(ByteBuffer(repeating: 0xFF, count: 4), at: try log.size() - 6)
+        // It claims to be compressed, and its checksum agrees.
+        try log.write(ByteBuffer(integer: Int16(1)), at: 21)
+        let covered = try log.read(at: 21, count: Int(try log.size()) - 21)
+        try log.write(ByteBuffer(integer: covered.withUnsafeReadableBytes { CRC32C.checksum($0) }), at: 17)
         broker = try await brokers.start(settings)
         client = try await TestClient(broker)
         func list() async throws -> ListGroupsResponse { try await client.call(ListGroupsRequest(), version: 4) }

@@ -47,7 +47,7 @@ struct HealthTests {
         let loading = coordinator(loadingCount: 3, failedCount: 0)
         #expect(!loading.isOK && loading.detail.hasPrefix("3 partitions of __consumer_offsets are being read"))
         let failed = coordinator(loadingCount: 3, failedCount: 1)
-        #expect(!failed.isOK && failed.detail.contains("cannot be read") && failed.detail.contains("restart"))
+        #expect(!failed.isOK && failed.detail.contains("cannot be read") && failed.detail.contains("start it"))
     }
 
     @Test func `startup tells how far the recovery is, and is fine once started`() {

@@ -85,43 +85,6 @@ extension PartitionLog {
         }
     }
 
-    /// The next batches from `start` on that are not damaged; `passing` hears why some before them were left out. May block.
-    ///
-    /// No checksum covers a batch's offset. It is believed if it follows on the one before, or the log finds the batch by it.
-    package func soundBatches(
-        from start: Offset, maxBytes: Int, upperBound: Offset, passing: (_ reason: String) -> Void
-    ) throws(LogError) -> [RecordBatch] {
-        do {
-            var row: [RecordBatch] = []
-            for batch in try read(from: start, maxBytes: maxBytes, upperBound: upperBound).batches() {
-                guard batch.header.baseOffset == row.last?.header.nextOffset ?? start else { break }
-                row.append(batch)
-            }
-            if !row.isEmpty || start >= upperBound { return row }
-        } catch {
-            guard case .corrupt = error else { throw error }
-        }
-        // What a damaged batch says of its end does not count.
-        var tried: (segment: Offset, position: Int) = (-1, -1)
-        for offset in start..<upperBound {
-            do throws(LogError) {
-                let slice = try read(from: offset, maxBytes: 1, upperBound: upperBound)
-                if tried == (slice.segmentBaseOffset, slice.position) { continue }
-                tried = (slice.segmentBaseOffset, slice.position)
-                guard let batch = try slice.batches().first else { continue }
-                if (offset..<upperBound).contains(batch.header.lastOffset) {
-                    let found = try read(from: batch.header.lastOffset, maxBytes: 1, upperBound: upperBound)
-                    if tried == (found.segmentBaseOffset, found.position) { return [batch] }
-                }
-                throw .corrupt(offset: offset, reason: "a batch claims the offset \(batch.header.baseOffset)")
-            } catch {
-                guard case .corrupt(_, let reason) = error else { throw error }
-                if offset == start { passing(reason) }
-            }
-        }
-        return []
-    }
-
     private func plan(_ offset: Offset, upperBound: Offset, isFirst: Bool) throws(LogError) -> ReadPlan? {
         try state.withLock { state throws(LogError) in
             try state.checkUsable()

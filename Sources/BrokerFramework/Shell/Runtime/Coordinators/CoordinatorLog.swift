@@ -76,7 +76,15 @@ struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
         var offset = partition.log.logStartOffset
         let end = partition.log.logEndOffset
         while offset < end {
-            let batches = try partition.log.read(from: offset, maxBytes: 4 << 20, upperBound: end).batches()
+            var damage: String?
+            let batches = try partition.log.soundBatches(from: offset, maxBytes: 4 << 20, upperBound: end) {
+                damage = $0
+            }
+            if let damage {
+                // What another replica has is not given up.
+                if partition.isReplicated { throw LogError.corrupt(offset: offset, reason: damage) }
+                unreadable += 1
+            }
             guard let last = batches.last, last.header.nextOffset > offset else { break }
             for batch in batches where batch.header.nextOffset > offset {
                 if batch.header.attributes.contains(.control) {

@@ -11,7 +11,8 @@ extension HealthCheck {
             return HealthCheck(
                 name, isOK: false,
                 "\(failedCount) partitions of \(topic) cannot be read, and their \(name) are not served. "
-                    + "The log says why; mend or remove what is damaged, and restart the broker.")
+                    + "The log says why; where other replicas are in sync, stop this broker, remove those partitions' directories, and start it."
+            )
         }
         return HealthCheck(
             name, isOK: loadingCount == 0,

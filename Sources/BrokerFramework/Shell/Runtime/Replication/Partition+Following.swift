@@ -39,6 +39,8 @@ extension Partition {
 
     var lacksReplicas: Bool { state.withLock { $0.replica.partition.isr.count < $0.replica.partition.replicas.count } }
 
+    var isReplicated: Bool { state.withLock { $0.replica.partition.replicas.count > 1 } }
+
     /// Whether consumers wait here for records that this replica has, but does not know to be committed yet.
     var isAwaited: Bool { state.withLock { !$0.waiters.isEmpty && $0.replica.highWatermark < $0.replica.logEnd } }
 

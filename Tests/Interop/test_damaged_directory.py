@@ -1,0 +1,27 @@
+"""What befalls a directory behind its broker's back."""
+import shutil
+
+import pytest
+
+from broker import until
+from conftest import create_topic
+from groups import serving
+from messages import OFFSET_COMMIT, OFFSET_FETCH
+
+
+@pytest.mark.parametrize("byte", [4, 9, 80], ids=["offset", "length", "record"])
+def test_damage_in_an_old_commit_costs_no_later_one(start_broker, byte):
+    broker = start_broker({"offsets.topic.num.partitions": "1"})
+    name = create_topic(broker)
+    serving(broker, "g")
+    with broker.connect() as wire:
+        for offset in range(200):
+            wire.call(OFFSET_COMMIT, 7, group="g", topics=[{"name": name, "partitions": [{"index": 0, "offset": offset}]}])
+    broker.stop()
+    (segment,) = broker.data.glob("__consumer_offsets-0/*.log")
+    content = bytearray(segment.read_bytes())
+    content[byte] ^= 16
+    segment.write_bytes(content)
+    with broker.start().connect() as wire:
+        topics = until(lambda: wire.call(OFFSET_FETCH, 7, group="g", topics=None).topics, what="the group")
+    assert topics[0].partitions[0].offset == 199
