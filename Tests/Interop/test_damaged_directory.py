@@ -25,3 +25,9 @@ def test_damage_in_an_old_commit_costs_no_later_one(start_broker, byte):
     with broker.start().connect() as wire:
         topics = until(lambda: wire.call(OFFSET_FETCH, 7, group="g", topics=None).topics, what="the group")
     assert topics[0].partitions[0].offset == 199
+
+
+def test_a_broker_whose_directory_is_gone_ends(start_broker):
+    broker = start_broker()
+    shutil.rmtree(broker.data, ignore_errors=True)
+    assert broker.process.wait(20) == 1 and "was removed" in broker.log()

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BrokerCLibrary
 import BrokerMetadata
+import BrokerModel
 import BrokerRuntime
 import BrokerWorld
 import Logging
@@ -85,21 +86,36 @@ struct StartCommand: AsyncParsableCommand {
         let plugins = try BrokerPlugins(config, logger: logger)
         // A terminal that is closed ends it in order, unless nohup says to go on.
         let hangUp: [UnixSignal] = signal(SIGHUP, SIG_IGN) == nil ? [.sighup] : []
-        let broker = try await untilSignal([.sigterm, .sigint] + hangUp) { [ephemeral, noFormat] in
+        let ended = try await untilSignal([.sigterm, .sigint] + hangUp) {
+            [ephemeral, noFormat] () -> (Broker, String?) in
             let broker = try await Broker.start(
                 config: config, plugins: plugins, isEphemeral: ephemeral, formatsEmptyDirectories: !noFormat,
                 logger: logger)
+            let hasFiles = !ephemeral && !Self.isGone(config)
             ReadyLine(broker).print()
-            while !broker.isLost, !Task.isCancelled { try? await Task.sleep(for: .seconds(1)) }
-            return broker
+            while !broker.isLost, (try? await Task.sleep(for: .seconds(1))) != nil {
+                // Open files would go on taking records that no start finds.
+                if hasFiles, Self.isGone(config) {
+                    return (
+                        broker,
+                        "\(config.logDirectories[0]) was removed, moved or unmounted. Put it back, and start the broker again."
+                    )
+                }
+            }
+            return (broker, broker.whyLost)
         } overdue: {
             // To bring many logs in order may take minutes, and can be begun again as after a crash.
             logger.notice("told to end during the start: the next one goes on with what this one was doing")
             Machine.end()
         }
-        guard let broker else { return logger.notice("told to end during the start, which has only waited for others") }
-        let whyLost = broker.whyLost
+        guard let (broker, whyLost) = ended else {
+            return logger.notice("told to end during the start, which has only waited for others")
+        }
         await broker.stop()
         if let whyLost { throw CommandFailure(whyLost) }
+    }
+
+    private static func isGone(_ config: BrokerConfig) -> Bool {
+        access("\(config.logDirectories[0])/\(TopicName.clusterMetadata)-0", F_OK) != 0 && errno == ENOENT
     }
 }
