@@ -5,6 +5,16 @@ import Testing
 
 @Suite(.timeLimit(.minutes(1)))
 struct SideThreadsTests {
+    @Test func `other nodes leave threads to clients, however much they ask for`() async {
+        let threads = SideThreads()
+        let isServed = Atomic(false)
+        @Sendable func ask() { if !isServed.load(ordering: .relaxed) { threads.runFirst(ask) } }
+        for _ in 0..<16 { ask() }
+        threads.run { isServed.store(true, ordering: .relaxed) }
+        await threads.idle()
+        await threads.stop()
+    }
+
     @Test func `what takes long leaves threads to the others`() async {
         let threads = SideThreads()
         let gate = DispatchSemaphore(value: 0)

@@ -11,7 +11,9 @@ package final class SideThreads: WorkThreads {
         var threads: [NIOThreadPool] = []
         var idle: [NIOThreadPool] = []
         var queue: Deque<@Sendable () -> Void> = []
+        /// What other nodes ask for, and how many runners are busy with such.
         var firstQueue: Deque<@Sendable () -> Void> = []
+        var firstCount = 0
         /// What takes long, and how many runners are busy with such.
         var longQueue: Deque<@Sendable () -> Void> = []
         var longCount = 0
@@ -34,7 +36,13 @@ package final class SideThreads: WorkThreads {
     /// Runs `work` soon, on one of the threads; at once if they have ended.
     package func run(_ work: @escaping @Sendable () -> Void) { add(work, to: \.queue) }
 
-    package func runFirst(_ work: @escaping @Sendable () -> Void) { add(work, to: \.firstQueue) }
+    package func runFirst(_ work: @escaping @Sendable () -> Void) {
+        add(
+            { [self] in
+                work()
+                state.withLock { $0.firstCount -= 1 }
+            }, to: \.firstQueue)
+    }
 
     package func runLong(_ work: @escaping @Sendable () -> Void) {
         add(
@@ -92,14 +100,21 @@ package final class SideThreads: WorkThreads {
 
     private func next(for thread: NIOThreadPool) -> (@Sendable () -> Void)? {
         let (work, waiters) = state.withLock { state -> ((@Sendable () -> Void)?, [CheckedContinuation<Void, Never>]) in
-            let isSpare = state.runnerCount > Self.runnerLimit + state.stuckCount
+            // The last runner is for other nodes, unless one is at their work already.
+            let isSpare = state.runnerCount - state.firstCount > Self.runnerLimit + state.stuckCount
             // One is always at what takes long, or small requests could keep it from ever being done.
             let mayTakeLong = !isSpare && (state.longCount == 0 || state.queue.isEmpty && state.firstQueue.isEmpty)
             if mayTakeLong, state.longCount < Self.longLimit + state.stuckCount, let work = state.longQueue.popFirst() {
                 state.longCount += 1
                 return (work, [])
             }
-            if let work = state.firstQueue.popFirst() { return (work, []) }
+            // Clients can make other nodes ask for much, so those do not get all threads either.
+            if isSpare || state.firstCount < Self.runnerLimit - 1 || state.queue.isEmpty,
+                let work = state.firstQueue.popFirst()
+            {
+                state.firstCount += 1
+                return (work, [])
+            }
             if !isSpare, let work = state.queue.popFirst() { return (work, []) }
             state.runnerCount -= 1
             state.idle.append(thread)
