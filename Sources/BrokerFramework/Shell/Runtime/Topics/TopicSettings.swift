@@ -51,7 +51,7 @@ extension TopicConfig {
         log.segmentMilliseconds = segmentMilliseconds
         log.segmentJitterMilliseconds = segmentJitterMilliseconds
         // A read walks from the entry before it, on a thread that others need.
-        log.indexIntervalBytes = min(indexIntervalBytes, 1 << 20)
+        log.indexIntervalBytes = min(indexIntervalBytes, 32 << 10)
         log.segmentIndexBytes = segmentIndexBytes
         log.maxMessageBytes = maxMessageBytes
         log.flushMessages = flushMessages

@@ -47,7 +47,7 @@ extension ConfigSchema {
         ConfigDefinition(
             "index.interval.bytes", .int, "4096", .range(0...Int64(Int32.max)),
             synonyms: [ConfigSynonym("log.index.interval.bytes")],
-            documentation: "How many bytes of the log lie between two entries of its index."),
+            documentation: "How many bytes of the log lie between two entries of its index; here 32 KiB at most."),
         throttledReplicas(of: "leader"),
         ConfigDefinition(
             "local.retention.bytes", .long, "-2", .range(-2...Int64.max),
