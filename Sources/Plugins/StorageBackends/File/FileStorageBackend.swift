@@ -126,7 +126,10 @@ public final class FileStorageBackend: StorageBackend {
         if let slash = absolute.lastIndex(of: "/") { try directory.makeDirectories(String(absolute[..<slash])) }
         let number = retrying { open(absolute, O_RDWR | O_CREAT | O_CLOEXEC, 0o644) }
         guard number >= 0 else { throw storageError("open", absolute) }
-        guard retrying({ flock(number, LOCK_EX | LOCK_NB) }) == 0, takeRecordLock(number) else {
+        // On NFS and the BSDs the two kinds of lock are one, and the first is in the way of the second.
+        guard retrying({ flock(number, LOCK_EX | LOCK_NB) }) == 0,
+            takeRecordLock(number) || flock(number, LOCK_UN) == 0 && takeRecordLock(number)
+        else {
             let isHeld = errno == EWOULDBLOCK || errno == EACCES
             let error = storageError("lock", absolute)
             close(number)
