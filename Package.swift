@@ -105,9 +105,9 @@ let frameworkTargets: [Target] = [
     framework("Cores/Coordinators", values + ["BrokerWire", orderedCollections, nioCore]),
     framework("Cores/Quotas"),
 
-    framework("Edges/Allocator", inC: true),
+    framework("Edges/Glibc", inC: true),
     framework("Edges/CLibrary"),
-    framework("Edges/World", ["BrokerPrimitives", "BrokerModel", "BrokerCLibrary", "CBrokerAllocator"]),
+    framework("Edges/World", ["BrokerPrimitives", "BrokerModel", "BrokerCLibrary", "CBrokerGlibc"]),
     framework("Edges/CommitLog", values + [nioCore]),
     framework(
         "Edges/Network",

@@ -1,6 +1,6 @@
 internal import BrokerCLibrary
 public import BrokerModel
-internal import CBrokerAllocator
+internal import CBrokerGlibc
 
 /// Time and chance, handed in: the only door to the system's clocks and random source.
 public struct World: Sendable {

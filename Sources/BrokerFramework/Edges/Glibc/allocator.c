@@ -1,4 +1,4 @@
-#include "CBrokerAllocator.h"
+#include "CBrokerGlibc.h"
 
 #if defined(__GLIBC__) || defined(__linux__)
 #include <features.h>
