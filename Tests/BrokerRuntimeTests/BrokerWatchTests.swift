@@ -1,3 +1,4 @@
+import NIOCore
 import BrokerMetadata
 import BrokerModel
 import BrokerNetwork
@@ -38,18 +39,33 @@ struct BrokerWatchTests {
         var (image, delta) = (MetadataImage(), MetadataDelta())
         try image.apply(.registerBroker(registration), to: &delta)
         let clock = VirtualClock(start: nil)
-        let watch = BrokerWatch(
-            nodeID: 9,
-            configuration: OutboundConfiguration(clientID: "test", softwareName: "test", softwareVersion: "1"),
-            timers: clock.timers)
+        let answers = AsyncStream.makeStream(of: Void.self)
+        var configuration = OutboundConfiguration(clientID: "test", softwareName: "test", softwareVersion: "1")
+        configuration.opened = {
+            try $0.pipeline.syncOperations.addHandler(Heard(answers.continuation), position: .first)
+        }
+        let watch = BrokerWatch(nodeID: 9, configuration: configuration, timers: clock.timers)
         watch.metadataChanged(delta, image)
-        // A connection that was never there cannot break.
-        while broker.parts.clients.server.connectionCount == 0 { await Task.yield() }
+        // One that has never answered is not missed.
+        for await _ in answers.stream { break }
         await broker.stop()
         while !watch.isAway(1) { await Task.yield() }
         // The controller still counts on it, so others reach it.
         await clock.advance(by: .seconds(4))
         #expect(!watch.isAway(1))
         watch.stop()
+    }
+}
+
+/// Tells when something was read and handed on.
+private final class Heard: ChannelInboundHandler {
+    typealias InboundIn = Any
+    private let tell: AsyncStream<Void>.Continuation
+
+    init(_ tell: AsyncStream<Void>.Continuation) { self.tell = tell }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        context.fireChannelRead(data)
+        tell.yield()
     }
 }
