@@ -5,6 +5,15 @@ import Testing
 
 @Suite(.timeLimit(.minutes(1)))
 struct SideThreadsTests {
+    @Test func `a long lane is worked off after the end`() async {
+        let threads = SideThreads()
+        @Sendable func chain(_ left: Int) { if left > 0 { threads.run { chain(left - 1) } } }
+        chain(100_000)
+        await threads.stop()
+        await threads.idle()
+        #expect(threads.begunCount == 100_000)
+    }
+
     @Test func `other nodes leave threads to clients, however much they ask for`() async {
         let threads = SideThreads()
         let isServed = Atomic(false)

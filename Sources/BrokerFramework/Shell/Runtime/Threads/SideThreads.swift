@@ -56,7 +56,8 @@ package final class SideThreads: WorkThreads {
         _ work: @escaping @Sendable () -> Void, to queue: WritableKeyPath<State, Deque<@Sendable () -> Void>>
     ) {
         let isStopped = state.withLock { state in
-            if state.isStopped { return true }
+            // A runner that is left goes on: a lane that did its next work at once would overflow the stack.
+            if state.isStopped, state.runnerCount <= state.stuckCount { return true }
             state.begunCount += 1
             state[keyPath: queue].append(work)
             addRunnerIfThereIsRoom(&state)
@@ -81,7 +82,7 @@ package final class SideThreads: WorkThreads {
 
     private func addRunnerIfThereIsRoom(_ state: inout State) {
         let spare = state.firstQueue.isEmpty ? 0 : 1
-        guard state.runnerCount < Self.runnerLimit + state.stuckCount + spare else { return }
+        guard !state.isStopped, state.runnerCount < Self.runnerLimit + state.stuckCount + spare else { return }
         state.runnerCount += 1
         let thread = state.idle.popLast() ?? Self.start(&state)
         thread.submit { _ in self.work(on: thread) }
@@ -140,7 +141,7 @@ package final class SideThreads: WorkThreads {
         }
     }
 
-    /// Takes no more work and ends the threads; those that are held up end by themselves.
+    /// Ends the threads; those that are at work end by themselves.
     package func stop() async {
         let threads = state.withLock { state in
             state.isStopped = true
