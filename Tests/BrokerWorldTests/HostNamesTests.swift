@@ -8,6 +8,17 @@ struct HostNamesTests {
         await withCheckedContinuation { continuation in names.lookUp(host) { continuation.resume(returning: $0) } }
     }
 
+    @Test func `a name that took long is not waited for again`() async {
+        let answers = DispatchSemaphore(value: 0)
+        let names = HostNames(long: .zero) { _ in
+            answers.wait()
+            return ["10.0.0.1"]
+        }
+        answers.signal()
+        for _ in 0..<2 { #expect(await names.listeningAddress(of: "far") == "10.0.0.1") }
+        answers.signal()
+    }
+
     @Test func `a name with both kinds of address listens where Java's clients look`() async {
         #expect(await HostNames { _ in ["::1", "127.0.0.1"] }.listeningAddress(of: "localhost") == "127.0.0.1")
     }

@@ -20,20 +20,32 @@ package final class HostNames: Sendable {
 
     private let find: @Sendable (String) -> [String]
     private let waiting = Mutex<[String: [@Sendable ([String]) -> Void]]>([:])
+    /// What was found last for those names that took long.
+    private let remembered = Mutex<[String: [String]]>([:])
+    private let long: Duration
 
     /// - Parameter find: may block.
-    package init(_ find: @escaping @Sendable (String) -> [String]) { self.find = find }
+    package init(long: Duration = .seconds(1), _ find: @escaping @Sendable (String) -> [String]) {
+        (self.long, self.find) = (long, find)
+    }
 
-    /// - Parameter then: gets the addresses as text, on another thread; none if the name does not resolve.
+    /// A name that took long is answered as the last time, while it is looked up again: where one name server is down, each answer
+    /// would come just after its connection was given up.
+    ///
+    /// - Parameter then: gets the addresses as text, on any thread; none if the name does not resolve.
     package func lookUp(_ host: String, then: @escaping @Sendable ([String]) -> Void) {
+        let known = remembered.withLock { $0[host] }
+        known.map(then)
         let isFirst = waiting.withLock { waiting in
-            waiting[host, default: []].append(then)
-            return waiting[host]?.count == 1
+            defer { waiting[host, default: []] += known == nil ? [then] : [] }
+            return waiting[host] == nil
         }
         guard isFirst else { return }
         // Unlike the global queues, one of its own always gets a thread.
         DispatchQueue(label: "names").async { [self] in
+            let begun = ContinuousClock.now
             let addresses = find(host)
+            remembered.withLock { $0[host] = begun.duration(to: .now) >= long && !addresses.isEmpty ? addresses : nil }
             for tell in waiting.withLock({ $0.removeValue(forKey: host) }) ?? [] { tell(addresses) }
         }
     }
