@@ -75,13 +75,14 @@ struct StartCommand: AsyncParsableCommand {
             overrides: overrides, isEphemeral: ephemeral
         ).config
         if !ephemeral, let directory = config.logDirectories.first { PluginCrashes.record(in: directory) }
-        // Whether such a node joins a cluster or would begin one, only the others can tell.
-        let asksOthers =
-            config.isController && config.list("controller.quorum.voters").isEmpty
+        // The first of several is formatted by hand.
+        let joins =
+            config.list("controller.quorum.voters").isEmpty
             && config.list("controller.quorum.bootstrap.servers").count > 1
-        if let clusterID = ServerConfiguration.clusterID, !ephemeral, !noFormat, !asksOthers {
+        if let clusterID = ServerConfiguration.clusterID, !ephemeral, !noFormat {
             _ = try BrokerFormatter.format(
-                config: config, plugins: try BrokerPlugins(config), clusterID: clusterID, ignoresFormatted: true)
+                config: config, plugins: try BrokerPlugins(config), clusterID: clusterID, ignoresFormatted: true,
+                isFirst: joins ? false : nil)
         }
         let plugins = try BrokerPlugins(config, logger: logger)
         // A terminal that is closed ends it in order, unless nohup says to go on.
