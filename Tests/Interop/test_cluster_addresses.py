@@ -43,6 +43,15 @@ def test_listeners_without_a_host_are_told_by_an_address_that_is_known_to_work(n
     assert has_stored(only, b"127.0.0.9")
 
 
+def test_a_broker_finds_its_only_voter_where_its_own_file_says(node):
+    controllers = {1: f"127.0.0.1:{free_port()}"}
+    node(1, controllers, template=PROPERTIES.replace("advertised.listeners=", "advertised.listeners=CONTROLLER://127.0.0.9:1,")).start()
+    alone = PROPERTIES.replace("broker,controller", "broker").replace(",CONTROLLER://{controller}", "")
+    broker = node(2, {2: ""}, template=alone.replace("{voters}", f"1@{controllers[1]}")).start()
+    broker.stop()
+    assert broker.start().alive()
+
+
 def test_a_voter_is_not_believed_an_address_where_it_does_not_answer(node):
     controllers = {id: f"127.0.0.1:{free_port()}" for id in (1, 2, 3)}
     template = PROPERTIES.replace("voters={voters}", "bootstrap.servers=" + ",".join(controllers.values()))

@@ -126,6 +126,13 @@ extension UpdateRaftVoterRequest: VoterChange {
         var next = quorum.voters
         let index = try quorum.index(of: voterID, voterDirectoryID)
         guard !listeners.isEmpty else { throw KafkaError(.invalidRequest, "A voter has a listener.") }
+        // A leader would find itself there.
+        let known = next.compactMap(\.endpoints.first).map {
+            Endpoint(name: $0.name, host: $0.host, port: Int($0.port))
+        }
+        if claim?.endpoint.isLoopback == true, known.count > 1, !known.contains(where: \.isLoopback) {
+            throw KafkaError(.invalidRequest, "The other voters would not find one at localhost.")
+        }
         next[index].endpoints = listeners.map { .init(name: $0.name, host: $0.host, port: $0.port) }
         next[index].kraftVersionFeature = .init(
             minSupportedVersion: kraftVersionFeature.minSupportedVersion,

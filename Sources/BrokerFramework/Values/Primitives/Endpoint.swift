@@ -31,5 +31,8 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
     /// `host:port`, as an address is written.
     public var address: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 
+    /// Whether it means another machine to each who hears it.
+    package var isLoopback: Bool { host == "localhost" || host == "127.0.0.1" || host == "::1" }
+
     public var description: String { "\(name)://\(address)" }
 }

@@ -67,14 +67,17 @@ struct BrokerQuorum: Sendable {
             if let users { data.metadata.publish(users) }
             let logins = users.map { FormerLogins(by: $0.scram) }
             let first: MetadataPublisher.Subscriber = { _, image in logins?.metadataChanged(image) }
+            // Where the file alone says how to find the voters, it counts for more than what they call themselves.
+            let named = config.list("controller.quorum.bootstrap.servers").isEmpty ? configured : nil
             let peers = NetworkPeers(
-                outbound, bootstrap: config.isController ? [] : configured.voters.flatMap(\.endpoints))
+                outbound, named: named, bootstrap: config.isController ? [] : configured.voters.flatMap(\.endpoints))
             let quorum = try QuorumDriver(
                 directory: opened.directory, log: log, clusterID: clusterID, local: local, voters: configured,
                 configuration: raft, snapshotPolicy: policy, peers: peers, world: world)
             let channel = ControllerChannel(
                 threads.outbound(
-                    config, requestTimeout: config.long("controller.socket.timeout.ms"), to: \.controllers))
+                    config, requestTimeout: config.long("controller.socket.timeout.ms"), to: \.controllers),
+                named: named)
             let controller = try ControllerDriver(
                 eventLoop: loop, quorum: quorum,
                 metadata: MetadataPublisher(

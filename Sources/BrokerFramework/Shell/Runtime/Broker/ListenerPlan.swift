@@ -95,7 +95,7 @@ struct ListenerPlan: Sendable {
         for voter in config.list("controller.quorum.voters") where listener.hasEveryAddress {
             // What a node calls itself is not what the others' files call it.
             guard let named = Endpoint(voter.replacing("@", with: "://")), named.name == "\(config.nodeID)",
-                !["localhost", "127.0.0.1", "::1"].contains(named.host)
+                !named.isLoopback
             else { continue }
             (listener.host, listener.port) = (named.host, named.port)
         }

@@ -1,7 +1,7 @@
 internal import BrokerConsensus
 internal import BrokerController
 internal import BrokerModel
-package import BrokerNetwork
+internal import BrokerNetwork
 internal import BrokerPluginAPI
 internal import BrokerPrimitives
 internal import BrokerWire
@@ -13,6 +13,8 @@ internal import Synchronization
 /// Safe on any thread.
 package final class ControllerChannel: Sendable {
     private let configuration: OutboundConfiguration
+    /// Addresses that count for more than those in the log.
+    private let named: VoterSet?
     private let connections = Mutex<[Asker: OutboundConnection]>([:])
     /// Who waits for a connection that is being opened: a login costs both sides milliseconds.
     private let waiting = Mutex<[Opening: [@Sendable (OutboundConnection?) -> Void]]>([:])
@@ -25,7 +27,13 @@ package final class ControllerChannel: Sendable {
     /// Each has its connection: a broker's heartbeats must not wait behind what its clients ask for.
     private enum Asker { case broker, clients }
 
-    package init(_ configuration: OutboundConfiguration) { self.configuration = configuration }
+    init(_ configuration: OutboundConfiguration, named: VoterSet?) {
+        (self.configuration, self.named) = (configuration, named)
+    }
+
+    private func endpoint(of leader: KnownLeader) -> Endpoint? {
+        (named?[leader.id]?.endpoints ?? leader.endpoints).first
+    }
 
     package func stop() { connections.withLock { $0 = [:] } }
 
@@ -76,7 +84,7 @@ package final class ControllerChannel: Sendable {
     /// Another node leads now: the one before it may still answer what it has decided, but not for long. It may be cut off, or stand
     /// still, and whoever waits for it asks the new one.
     func turn(to leader: KnownLeader, _ timers: Timers) {
-        for former in connections.withLock({ $0 }).values where former.address != leader.endpoints.first?.address {
+        for former in connections.withLock({ $0 }).values where former.address != endpoint(of: leader)?.address {
             _ = timers.schedule(afterMilliseconds: 500) { former.close() }
         }
     }
@@ -84,7 +92,7 @@ package final class ControllerChannel: Sendable {
     private func connect(
         _ asker: Asker, to leader: KnownLeader?, then: @escaping @Sendable (OutboundConnection?) -> Void
     ) {
-        guard let endpoint = leader?.endpoints.first else { return then(nil) }
+        guard let endpoint = leader.flatMap(endpoint(of:)) else { return then(nil) }
         if let known = connections.withLock({ $0[asker] }), known.isOpen, known.address == endpoint.address {
             return then(known)
         }

@@ -18,13 +18,15 @@ final class NetworkPeers: QuorumPeers, Sendable {
     }
 
     private let configuration: OutboundConfiguration
+    /// Addresses that count for more than those in the log.
+    private let named: VoterSet?
     private let bootstrap: [Endpoint]
     private let state = Mutex(State())
 
     /// - Parameter bootstrap: whom a node that never votes asks in place of a voter that is not there: all that it knows of may have
     ///   been replaced while it was away. Whoever is asked names the leader.
-    init(_ configuration: OutboundConfiguration, bootstrap: [Endpoint]) {
-        (self.configuration, self.bootstrap) = (configuration, bootstrap)
+    init(_ configuration: OutboundConfiguration, named: VoterSet?, bootstrap: [Endpoint]) {
+        (self.configuration, self.named, self.bootstrap) = (configuration, named, bootstrap)
     }
 
     /// Says what is done with answers. Before the first request.
@@ -33,6 +35,7 @@ final class NetworkPeers: QuorumPeers, Sendable {
     func stop() { state.withLock { $0 = State() } }
 
     func send(_ request: RaftRequest, _ correlation: CorrelationID, to node: Int32, endpoints: [Endpoint]) {
+        let endpoints = named?[node]?.endpoints ?? endpoints
         let failureCount = state.withLock { $0.failureCount }
         let isLost = !bootstrap.isEmpty && failureCount > Self.patience && failureCount % 2 == 0
         guard let endpoint = isLost ? bootstrap[failureCount / 2 % bootstrap.count] : endpoints.first else {
