@@ -136,7 +136,9 @@ extension Controller {
     fileprivate func recovered(by request: BrokerRegistrationRequest) -> [RecoveredLog] {
         let known = image.brokers[request.brokerID]
         // The mark of an orderly stop is a hidden file, which outlives `rm *`.
-        let isNewDisk = !request.logDirs.isEmpty && Set(known?.logDirectories ?? []).isDisjoint(with: request.logDirs)
+        // Nor does it vouch for a directory that was left out.
+        let former = Set(known?.logDirectories ?? [])
+        let isNewDisk = !request.logDirs.isEmpty && (former.isEmpty || !former.isSubset(of: request.logDirs))
         guard known?.epoch != request.previousBrokerEpoch || isNewDisk else { return request.logs }
         // Then a broker of ours tells of every log that is left.
         let isOurs = request.recovered != nil

@@ -182,7 +182,7 @@ package final class LogManager: Sendable {
     ) async -> [RecoveredLog] {
         main.sweep(image) { self.chosen(by: $0) == nil && self.isReplica($1) }
         let known = image.brokers[owner.nodeID]
-        let isKnown = known?.logDirectories.contains { $0 == owner.directoryID } == true
+        let isKnown = known?.logDirectories.map { $0 == owner.directoryID } == [true]
         let isCurrent = isKnown && known?.epoch == main.opened.vouchedEpoch
         let wasReplaced = !isKnown && known?.logDirectories.isEmpty == false
         var lost = await main.recover(
