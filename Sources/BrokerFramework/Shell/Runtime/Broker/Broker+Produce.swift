@@ -143,6 +143,6 @@ extension ReplicaManager {
         return try partitioner.partition(
             for: PartitionerContext(
                 record, in: name, partitionCount: PartitionIndex(clamping: topic.partitions.count),
-                availablePartitions: topic.availablePartitions))
+                availablePartitions: metadata.image.availablePartitions(of: topic)))
     }
 }

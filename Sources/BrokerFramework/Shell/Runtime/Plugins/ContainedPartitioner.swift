@@ -52,9 +52,11 @@ struct ContainedPartitioner: Sendable {
     /// The partitions of records that were sent to one. Where neither the partitioner nor its fallback has an answer, they
     /// stay there.
     func partitions(
-        for records: [Record], of topic: TopicImage, sentTo partition: PartitionIndex
+        for records: [Record], of topic: TopicImage, in image: MetadataImage, sentTo partition: PartitionIndex
     ) -> [PartitionIndex] {
-        let (count, available) = (PartitionIndex(clamping: topic.partitions.count), topic.availablePartitions)
+        let (count, available) = (
+            PartitionIndex(clamping: topic.partitions.count), image.availablePartitions(of: topic)
+        )
         func choose(for records: ArraySlice<Record>, _ partitioner: any Partitioner) -> [PartitionIndex] {
             records.map { record in
                 partitioner.partition(
@@ -74,9 +76,12 @@ struct ContainedPartitioner: Sendable {
     }
 }
 
-extension TopicImage {
-    /// Those that have a leader, in ascending order.
-    var availablePartitions: [PartitionIndex] {
-        partitions.indices.filter { partitions[$0].leader != -1 }.map { PartitionIndex($0) }
+extension MetadataImage {
+    /// Those whose leader is there, in ascending order. A single replica stays the leader while it is away.
+    func availablePartitions(of topic: TopicImage) -> [PartitionIndex] {
+        let there = brokers.keys.filter(isThere)
+        return topic.partitions.indices.filter { there.contains(topic.partitions[$0].leader) }.map {
+            PartitionIndex($0)
+        }
     }
 }

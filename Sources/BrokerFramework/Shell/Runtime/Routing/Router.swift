@@ -308,7 +308,8 @@ final class Router: Sendable {
         let decision = RoutingDecision(
             offsets: batches[0].header.baseOffset..<batches[batches.count - 1].header.nextOffset,
             leaderEpoch: intake.leaderEpoch,
-            partitions: partitioner.partitions(for: records.records, of: topic, sentTo: source.partition))
+            partitions: partitioner.partitions(
+                for: records.records, of: topic, in: partitions.metadata.image, sentTo: source.partition))
         let written = try intake.append(decision.batch(at: world.wallTime()), from: .router)
         state.withLock { state in
             state.decisions.append(Written(decision: decision, end: written.end))
