@@ -246,7 +246,8 @@ package final class ReplicaManager: Sendable {
             topic: name, id: topic.id, log: log, logs: logs, replica: replica, settings: settings,
             lane: logs.threads.map { elsewhere.lane(of: topic.id, key.partition, $0) }
                 ?? SideLane(
-                    containment.threads, isWanted: settings.plugins.seeRecords, otherwise: containment.codecThreads),
+                    containment.threads, isWanted: settings.plugins.seeRecords,
+                    otherwise: settings.codecLanes[Int(key.partition) % settings.codecLanes.count]),
             throttle: throttle, flusher: flusher, world: world
         ) { [weak self] partition throws(PartitionError) in
             guard let self else { throw PartitionError(.notLeaderOrFollower) }

@@ -13,7 +13,8 @@ package final class SideLane: Sendable {
         var otherCount = 0
     }
 
-    private let all: (wanted: any WorkThreads, otherwise: any WorkThreads)
+    private let threads: any WorkThreads
+    private let otherwise: SideLane?
     private let state: Mutex<State>
     /// The state's, where reading it costs nothing.
     private let inUse: Atomic<Bool>
@@ -21,14 +22,16 @@ package final class SideLane: Sendable {
     private let stuckAppends = Atomic(false)
     private let stuckOthers = Atomic(false)
 
-    /// - Parameter otherwise: the threads while it is not wanted, if those are others.
-    init(_ threads: any WorkThreads, isWanted: Bool = false, otherwise: (any WorkThreads)? = nil) {
-        all = (threads, otherwise ?? threads)
+    /// - Parameter otherwise: the lane that it leads into while it is not wanted.
+    init(_ threads: any WorkThreads, isWanted: Bool = false, otherwise: SideLane? = nil) {
+        (self.threads, self.otherwise) = (threads, otherwise)
         state = Mutex(State(isWanted: isWanted))
         inUse = Atomic(isWanted)
     }
 
-    private var threads: any WorkThreads { state.withLock { $0.isWanted } ? all.wanted : all.otherwise }
+    private func handOn(_ work: @escaping @Sendable () -> Void) {
+        if let otherwise, !state.withLock({ $0.isWanted }) { otherwise.inTurn(work) } else { threads.run(work) }
+    }
 
     /// Whether appends must come here, or they would overtake others.
     var isInUse: Bool { inUse.load(ordering: .relaxed) }
@@ -56,7 +59,7 @@ package final class SideLane: Sendable {
                 state.withLock { $0.otherCount -= 1 }
                 stuckOthers.store(false, ordering: .relaxed)
             }
-            return use == .replicating ? threads.runFirst(counted) : threads.run(counted)
+            return use == .replicating ? threads.runFirst(counted) : handOn(counted)
         }
         inTurn(work)
     }
@@ -69,7 +72,7 @@ package final class SideLane: Sendable {
             inUse.store(true, ordering: .relaxed)
             return !state.isRunning
         }
-        if starts { threads.run { self.runNext() } }
+        if starts { handOn { self.runNext() } }
     }
 
     /// One at a time, so that lanes take turns on the threads.
@@ -81,7 +84,7 @@ package final class SideLane: Sendable {
             inUse.store(state.isWanted || state.isRunning, ordering: .relaxed)
             return state.isRunning
         }
-        if isMore { threads.run { self.runNext() } }
+        if isMore { handOn { self.runNext() } }
     }
 
     // MARK: What does not come back

@@ -13,6 +13,8 @@ package final class TopicSettings: Sendable {
     let admission: BatchAdmission
     /// Whether producers that have told the coordinator of their transaction's partitions themselves are not taken at their word.
     let verifiesTransactions: Bool
+    /// Where its large batches are decompressed: fewer than there are threads for that, however many partitions it has.
+    let codecLanes: [SideLane]
     private let containment: PluginContainment
 
     /// - Parameters:
@@ -29,6 +31,7 @@ package final class TopicSettings: Sendable {
         self.config = topicConfig
         verifiesTransactions = config.flag("transaction.partition.verification.enable")
         self.containment = containment
+        codecLanes = previous?.codecLanes ?? (0..<3).map { _ in SideLane(containment.codecThreads) }
         hasIntake = image.topics[topic].map { image.topics[TopicName.intake(of: $0.id)] != nil } ?? false
         plugins = TopicPlugins(
             config.schemas, topic: topic, codecs: codecs, mode: topicConfig.partitionerMode,
