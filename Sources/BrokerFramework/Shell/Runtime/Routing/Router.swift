@@ -137,7 +137,9 @@ final class Router: Sendable {
 
     /// How many records are not yet where they belong, or nearly so: decisions count, too.
     var waitingCount: Int64 {
-        max(0, intake.log.logEndOffset - (state.withLock { $0.position } ?? intake.log.logStartOffset))
+        let (position, isRunning) = state.withLock { ($0.position, $0.isRunning) }
+        return position != nil && !isRunning
+            ? 0 : max(0, intake.log.logEndOffset - (position ?? intake.log.logStartOffset))
     }
 
     /// Whether everything that was sent to the topic is where it belongs.
