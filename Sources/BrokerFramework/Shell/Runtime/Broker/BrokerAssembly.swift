@@ -151,6 +151,11 @@ struct BrokerAssembly {
         guard !roles.isEmpty, roles.allSatisfy(["broker", "controller"].contains) else {
             throw BrokerStartError("process.roles must be broker, controller, or both.")
         }
+        if config.flag("remote.log.storage.system.enable") {
+            throw BrokerStartError(
+                "Tiered storage is not served: consumers would skip what is remote. If nothing is, remove remote.log.storage.system.enable."
+            )
+        }
         // The placeholder would be the password.
         for provider in config.list("config.providers") {
             for (name, value) in config.values where value.contains("${\(provider):") {

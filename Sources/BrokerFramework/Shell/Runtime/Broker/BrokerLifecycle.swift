@@ -145,7 +145,9 @@ final class BrokerLifecycle: Sendable {
                 && !BrokerFeatures.supported.contains { $0.name == name && $0.minimum <= level && level <= $0.maximum }
         }.map { "\($0)=\($1)" }.sorted()
         guard !missing.isEmpty else { return "the cluster uses features that this broker does not have." }
-        let options = missing.map { " --feature \($0.prefix { $0 != "=" })=0" }.joined()
+        let options = missing.map { $0.prefix { $0 != "=" } }.map { name in
+            " --feature \(name)=\(BrokerFeatures.supported.first { $0.name == name }?.maximum ?? 0)"
+        }.joined()
         return
             "the cluster uses features that this broker does not have: \(missing.joined(separator: ", ")). Kafka's tool turns "
             + "them off: kafka-features.sh --bootstrap-server … downgrade\(options)"

@@ -3,7 +3,7 @@ import BrokerPluginAPI
 extension BrokerKeys {
     /// Tiered storage (KIP-405), which is not served.
     static let remoteStorage: [ConfigDefinition] = [
-        inert("remote.log.storage.system.enable", .boolean, "false", "Whether there is tiered storage."),
+        key("remote.log.storage.system.enable", .boolean, "false", "Whether there is tiered storage."),
         inert("remote.log.storage.manager.class.name", .string, nil, "The plug-in that keeps segments remotely."),
         inert("remote.log.storage.manager.class.path", .string, nil, "Where that plug-in is found."),
         inert("remote.log.storage.manager.impl.prefix", .string, "rsm.config.", "What that plug-in's keys begin with."),
