@@ -78,16 +78,16 @@ struct BrokerQuorum: Sendable {
                 threads.outbound(
                     config, requestTimeout: config.long("controller.socket.timeout.ms"), to: \.controllers),
                 named: named)
-            let controller = try ControllerDriver(
+            let controller = ControllerDriver(
                 eventLoop: loop, quorum: quorum,
                 metadata: MetadataPublisher(
                     log: log, schemas: settings.config.schemas, subscribers: [first] + data.subscribers),
                 settings: settings, bootstrapRecords: bootstrap,
                 policyReview: policyReview, channel: channel,
                 watch: data.watch, workers: threads.workers, world: world, timers: timers, logger: logger)
-            // Nothing has been answered yet: answers come by this very thread.
             peers.whenAnswered { [weak controller] in controller?.answered($0, $1) }
             data.watch.whenGone { [weak controller] in controller?.isGone($0) }
+            try controller.start()
             return BrokerQuorum(
                 controller: controller, log: log.log, policyReview: policyReview,
                 inSync: InSyncReplicas(controller: controller, metadata: data.metadata, nodeID: config.nodeID),

@@ -24,8 +24,7 @@ package final class ControllerDriver: Sendable {
     private let settings: Controller.Settings
     private let world: World
 
-    /// Loads what is committed; a sole voter leads when this returns. Must be called on `eventLoop`, whose thread may block
-    /// and is the controller's alone.
+    /// Must be called on `eventLoop`, whose thread may block and is the controller's alone.
     ///
     /// - Parameters:
     ///   - channel: the way to the active controller where that is another node; nil if there is no other.
@@ -35,7 +34,7 @@ package final class ControllerDriver: Sendable {
         eventLoop: any EventLoop, quorum: QuorumDriver, metadata: MetadataPublisher, settings: Controller.Settings,
         bootstrapRecords: [MetadataRecord], policyReview: TopicPolicyReview, channel: ControllerChannel? = nil,
         watch: BrokerWatch? = nil, workers: any WorkThreads, world: World, timers: Timers, logger: Logger
-    ) throws {
+    ) {
         self.eventLoop = eventLoop
         self.channel = channel
         self.timers = timers
@@ -47,8 +46,10 @@ package final class ControllerDriver: Sendable {
             bootstrapRecords: bootstrapRecords, policyReview: policyReview, channel: channel, watch: watch,
             workers: workers, world: world, timers: timers, logger: logger, status: status)
         self.controller = NIOLoopBound(controller, eventLoop: eventLoop)
-        try controller.start()
     }
+
+    /// Loads what is committed, and sends the first requests; a sole voter leads when this returns. On its event loop.
+    package func start() throws { try controller.value.start() }
 
     /// How the controller stands. From any thread, without waiting for the controller's.
     package var standing: ControllerStatus.Standing { status.standing }
