@@ -270,8 +270,8 @@ struct LogRecoveryTests {
         #expect(try offsets(again) == [0] && again.recovery.damage.isEmpty)
     }
 
-    /// - Parameter byte: in its records, or in its offset, which no checksum covers.
-    @Test(arguments: [70, 0, 2, 4, 5] as [Int64])
+    /// - Parameter byte: in its records, or in its offset or length, which no checksum covers.
+    @Test(arguments: [70, 0, 2, 4, 5, 9] as [Int64])
     func `I: a broken batch below the recovery point is kept, reported, and served as an error`(byte: Int64) throws {
         let log = try written(closed: false)
         let size = try log.segments()[2].size / 3

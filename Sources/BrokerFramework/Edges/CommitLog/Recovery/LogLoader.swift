@@ -204,8 +204,8 @@ struct LogLoader: ~Copyable {
         {
             return next
         }
-        // A batch that was cut short has nothing behind it, and what is in it is no batch.
-        if case .truncated = broken.reason { return nil }
+        // A batch that was cut short has nothing behind it, and what is in it is no batch. One that was flushed has a wrong length.
+        if case .truncated = broken.reason, offsets.lowerBound >= facts.recoveryPoint { return nil }
         return try SegmentScan.nextSoundBatch(in: file, after: broken.position, limit: segment.size, offsets: offsets)
     }
 
