@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # Installs the system packages that the build needs: the C libraries of the codecs.
 # With `tests` as argument also what the tests need: kcat, a browser, a Java runtime, valgrind, curl, the library of a template,
-# and a virtual environment with the other clients. With `toolchain` what Scripts/toolchain needs.
+# an allocator for the compiler, and a virtual environment with the other clients.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 libraries=(zlib1g-dev liblz4-dev libzstd-dev libsnappy-dev pkg-config)
-tools=(kcat chromium openssl python3-venv libsqlite3-dev valgrind curl iproute2)
+tools=(kcat chromium openssl python3-venv libsqlite3-dev valgrind curl iproute2 libmimalloc-dev)
 command -v java >/dev/null || tools+=(default-jre-headless)
 
 installed() { dpkg-query -W -f='${Status}' "$1" 2>/dev/null | grep -q 'install ok installed'; }
@@ -27,8 +27,6 @@ install_missing() {
 }
 
 if [ "$(uname -s)" = Linux ]; then install_missing "${libraries[@]}"; fi
-
-if [ "${1:-}" = toolchain ]; then install_missing libmimalloc-dev; fi
 
 if [ "${1:-}" = tests ]; then
     if [ "$(uname -s)" = Linux ]; then install_missing "${tools[@]}"; fi

@@ -3,10 +3,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-if [ "$(uname)" = Linux ]; then
-    Scripts/setup.sh toolchain
-    PATH=$PWD/Scripts/toolchain:$PATH
-fi
+Scripts/setup.sh tests
+[ "$(uname)" != Linux ] || PATH=$PWD/Scripts/toolchain:$PATH
 
 # For every build of the tests: nobody reads debug information there.
 export RELEASE_OPTIONS='-debug-info-format none'
@@ -92,7 +90,6 @@ run() {
 }
 
 if [ $# -gt 0 ]; then
-    Scripts/setup.sh tests
     run "$@"
     exit
 fi
@@ -106,10 +103,8 @@ set -m
 idle=$!
 set +m
 trap 'kill -- -$idle 2>/dev/null || true; rm -f "$told"' EXIT
-Scripts/setup.sh tests &
 run lint
 Scripts/dist.sh
-wait $!
 BROKER=$PWD/dist/broker run cost packages interop alone
 run units templates docs
 tail -n +1 -f --pid=$idle "$told"
