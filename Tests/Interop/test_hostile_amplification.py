@@ -1,4 +1,5 @@
 """Small requests that ask for large work: each is answered or refused, and a healthy client keeps its pace."""
+import concurrent.futures
 import pathlib
 import resource
 import select
@@ -202,6 +203,27 @@ def test_fetches_that_wait_leave_room_for_a_large_request(start_broker):
     with broker.connect(timeout=10) as writer:
         for _ in range(20):
             assert produce(writer, other, batch([Record(b"x" * 500_000)])).error == 0
+    for wire in wires:
+        wire.close()
+
+
+@pytest.mark.parametrize("idlers, writers", [(100, 1), (0, 20)])
+def test_large_requests_that_come_in_pieces_get_through_a_full_budget(start_broker, idlers, writers):
+    broker = start_broker({"queued.max.request.bytes": str(2 * MIB)})
+    frame = framed(request_bytes(PRODUCE, 7, 1, {"acks": 1, "timeout": 10_000, "topics": [
+        {"name": create_topic(broker), "partitions": [{"index": 0, "records": batch([Record(b"x" * 900_000)])}]}]}))
+
+    def write(wire):
+        for start in range(0, len(frame), 150_000):
+            time.sleep(0.02)
+            wire.write(frame[start:start + 150_000])
+        return wire.receive(PRODUCE, 7)[1].topics[0].partitions[0].error
+
+    wires = [broker.connect(timeout=10) for _ in range(idlers + writers)]
+    for wire in wires[:idlers]:
+        wire.write(frame[:60_000])
+    with concurrent.futures.ThreadPoolExecutor(writers) as threads:
+        assert list(threads.map(write, wires[idlers:])) == [0] * writers
     for wire in wires:
         wire.close()
 

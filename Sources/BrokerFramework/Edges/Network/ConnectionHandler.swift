@@ -184,7 +184,7 @@ final class ConnectionHandler: ChannelInboundHandler {
             handler.received(
                 frame, from: peer, reply: Reply(connection: bound, number: open(frame), receivedAt: lastRead))
         }
-        halfRead.note(accumulator.heldByteCount)
+        halfRead.count(accumulator.heldByteCount)
         turns.note(timers.now() - begun)
         if halfReadBudget.isExhausted { return endRest() }
         if heldFor == nil { turns.wait { bound.value.handleRest() } }

@@ -1,7 +1,7 @@
 /// What a connection has read without having a whole frame, and whether that goes on.
 ///
-/// Half-read frames have a budget over all connections. While it is used up, larger ones are not read on, and those
-/// that do not get on are given up: room is for those who send.
+/// Half-read frames have a budget over all connections. While it is used up, larger ones are read on one at a time,
+/// lest all wait for each other, and those that do not get on are given up: room is for those who send.
 struct HalfReadFrame {
     /// How often a large frame is looked at.
     static let watchMilliseconds: Int64 = 1000
@@ -16,11 +16,14 @@ struct HalfReadFrame {
 
     private var budget: InFlightBudget
     private var held = 0
+    /// How much of it the budget knows of. Not what is no burden: that is never given up, and would keep large frames out for good.
+    private var counted = 0
     private var sinceSign = 0
     private var sinceWatch = 0
     private var isWatched = false
     private var hasSign = false
     private var isHeldBack = false
+    private var overdraws = false
     private var watchesHeldBack = 0
     /// When a frame was completed, or much of one had come; in nanoseconds.
     private(set) var lastSign: Int64
@@ -35,15 +38,27 @@ struct HalfReadFrame {
         let growth = byteCount - held
         guard growth != 0 else { return }
         held = byteCount
-        budget.take(growth)
+        count(held > Self.small ? held : 0)
         guard growth > 0 else { return }
         sinceWatch += growth
         sinceSign += growth
-        if sinceSign >= Self.signOfLife { completed() }
+        if sinceSign >= Self.signOfLife { noteSign() }
     }
+
+    /// Counts so many bytes against the budget, in place of those before.
+    mutating func count(_ byteCount: Int) { budget.take(byteCount - exchange(&counted, with: byteCount)) }
 
     /// A whole frame has come.
     mutating func completed() {
+        endOverdraft()
+        noteSign()
+    }
+
+    private mutating func endOverdraft() {
+        if exchange(&overdraws, with: false) { budget.endOverdraft() }
+    }
+
+    private mutating func noteSign() {
         hasSign = true
         sinceSign = 0
         sinceWatch = Self.leastProgress
@@ -58,7 +73,9 @@ struct HalfReadFrame {
 
     /// Whether more may be read.
     mutating func mayGrow() -> Bool {
-        isHeldBack = held > Self.small && budget.isExhausted
+        let lacksRoom = held > Self.small && budget.isExhausted
+        if lacksRoom, !overdraws { overdraws = budget.beginOverdraft() }
+        isHeldBack = lacksRoom && !overdraws
         return !isHeldBack
     }
 
@@ -83,13 +100,15 @@ struct HalfReadFrame {
 
     /// From now on counts among others.
     mutating func move(to other: InFlightBudget) {
-        budget.release(held)
-        other.take(held)
+        endOverdraft()
+        budget.release(counted)
+        other.take(counted)
         budget = other
     }
 
     mutating func end() {
-        budget.release(held)
+        endOverdraft()
+        count(0)
         held = 0
     }
 }
