@@ -242,6 +242,23 @@ def test_many_topics_go_that_many_groups_have_never_read(victim, request):
     assert {row.error for row in answer.topics} == {0}
 
 
+def test_a_lookup_by_time_does_not_wait_for_one_in_bombs(start_broker):
+    victim = start_broker()
+    mined, plain = create_topic(victim, partitions=40), create_topic(victim, partitions=6)
+    bomb = batch([Record(bytes(100 * MIB))], codec=ZSTD)
+
+    def times(name, count):
+        return [{"name": name, "partitions": [{"index": index, "timestamp": 1} for index in range(count)]}]
+
+    with victim.connect(timeout=60) as wire, victim.connect(timeout=60) as other:
+        assert {produce(wire, mined, bomb, partition=index).error for index in range(40)} == {0}
+        wire.write(framed(request_bytes(LIST_OFFSETS, 7, 1, {"topics": times(mined, 40)})))
+        for _ in range(3):
+            assert {row.error for row in other.call(LIST_OFFSETS, 7, topics=times(plain, 6)).topics[0].partitions} == {0}
+        assert not select.select([wire.socket], [], [], 0)[0]
+        assert {(row.error, row.offset) for row in wire.receive(LIST_OFFSETS, 7)[1].topics[0].partitions} == {(0, 0)}
+
+
 def test_a_time_in_a_batch_that_decompresses_to_a_hundred_megabytes(victim, request):
     names = [create_topic(victim) for _ in range(20)]
     bomb = batch([Record(bytes(100 * MIB))], codec=ZSTD)

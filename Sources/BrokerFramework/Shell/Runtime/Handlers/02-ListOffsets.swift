@@ -2,6 +2,7 @@ import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
+import BrokerWorld
 
 /// Finds offsets by time, or the ends of a partition.
 struct ListOffsetsHandler: APIHandler {
@@ -27,8 +28,11 @@ struct ListOffsetsHandler: APIHandler {
             }
         }
         var round = PartitionRound(Answers(request, version: call.version))
+        // What takes longer goes on in its topic's lanes, where it holds up nobody else.
+        let turnEnd = partitions.timers.deadline(afterMilliseconds: 100)
         for (topicIndex, topic) in request.topics.enumerated() {
             for (index, wanted) in topic.partitions.enumerated() {
+                if partitions.timers.now() > turnEnd { round.room = 0 }
                 round.ask(for: .init(topic: topicIndex, partition: index)) { () throws(PartitionError) in
                     try call.rights.checkTopic(.describe, topic.name)
                     let name = TopicPartition(topic: topic.name, partition: wanted.partitionIndex)

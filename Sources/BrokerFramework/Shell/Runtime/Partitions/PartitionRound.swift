@@ -9,10 +9,10 @@ package struct PartitionRound<Answers: PartitionAnswers>: Sendable {
     private static var patienceMilliseconds: Int64 { 10_000 }
 
     package var answers: Answers
-    private var room: Int
+    /// How many bytes may still be decompressed on this thread.
+    var room: Int
     private var visits: [Visit<Answers>] = []
 
-    /// - Parameter room: how many bytes may be decompressed on this thread.
     package init(_ answers: Answers, room: Int = .max) {
         self.answers = answers
         self.room = room

@@ -38,7 +38,8 @@ struct OffsetLookup: PartitionWork {
     }
 
     func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) -> FoundOffset {
-        try partition.offset(at: query, isolation: isolation, currentLeaderEpoch: currentLeaderEpoch)
+        if room == 0, use == .lookingInside { throw .lackOfRoom }
+        return try partition.offset(at: query, isolation: isolation, currentLeaderEpoch: currentLeaderEpoch)
     }
 }
 

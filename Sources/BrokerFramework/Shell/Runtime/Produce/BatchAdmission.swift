@@ -21,8 +21,6 @@ package struct BatchAdmission: Sendable {
 
     /// To compress a byte takes as long as to decompress so many, at the usual levels.
     private static let costOfCompressing = 32
-    private static let lack = PartitionError(
-        .requestTimedOut, "The batch is large when it is decompressed.", lacksRoom: true)
 
     private let codecs: TopicCodecs
     private let requiresKeys: Bool
@@ -58,7 +56,7 @@ package struct BatchAdmission: Sendable {
         if target != compression, target != .none {
             let isThorough = config.level(of: target).map { target == .lz4 ? $0 != 9 : $0 > 3 } ?? false
             room -= min(room, payload.readableBytes * Self.costOfCompressing * (isThorough ? 64 : 1))
-            guard room > 0 else { throw Self.lack }
+            guard room > 0 else { throw PartitionError.lackOfRoom }
         }
         var summary = try summarize(batch, payload)
         if let intercept, let records = try intercept(batch.records(from: payload)) {
@@ -181,7 +179,7 @@ package struct BatchAdmission: Sendable {
         of batch: RecordBatch, compression: CompressionType, room: inout Int
     ) throws(PartitionError) -> ByteBuffer {
         if compression == .none { return batch.payload }
-        guard batch.payload.readableBytes <= room else { throw Self.lack }
+        guard batch.payload.readableBytes <= room else { throw PartitionError.lackOfRoom }
         guard let codec = codecs[compression] else {
             throw PartitionError(
                 .unsupportedCompressionType, "this broker has no codec for \(codecs.name(of: compression))")
@@ -192,7 +190,9 @@ package struct BatchAdmission: Sendable {
         } catch {
             // It may have used all of it before it failed.
             room = 0
-            if case .tooLarge(let limit) = error, limit < Self.decompressedByteCountLimit { throw Self.lack }
+            if case .tooLarge(let limit) = error, limit < Self.decompressedByteCountLimit {
+                throw PartitionError.lackOfRoom
+            }
             if case .failed(let reason) = error {
                 throw PartitionError(.requestTimedOut, "The batch could not be decompressed: \(reason). Try again.")
             }
