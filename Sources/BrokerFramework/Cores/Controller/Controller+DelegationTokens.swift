@@ -67,12 +67,12 @@ extension Controller {
     }
 
     private func token(
-        with secret: ByteBuffer, for context: ControllerRequestContext
+        with secret: ByteBuffer, for context: ControllerRequestContext, mayBeOver: Bool = false
     ) throws(KafkaError) -> DelegationTokenRecord {
         guard let token = try tokenSecrets().token(with: Array(buffer: secret), in: image) else {
             throw KafkaError(.delegationTokenNotFound)
         }
-        guard !token.isOver(at: settings.wallTime()) else { throw KafkaError(.delegationTokenExpired) }
+        guard mayBeOver || !token.isOver(at: settings.wallTime()) else { throw KafkaError(.delegationTokenExpired) }
         guard token.canBeRenewed(by: context.principal) else { throw KafkaError(.delegationTokenOwnerMismatch) }
         return token
     }
@@ -93,7 +93,7 @@ extension Controller {
     fileprivate func expireToken(
         _ request: ExpireDelegationTokenRequest, for context: ControllerRequestContext
     ) throws(KafkaError) -> Decision<ExpireDelegationTokenResponse> {
-        let token = try token(with: request.hmac, for: context)
+        let token = try token(with: request.hmac, for: context, mayBeOver: request.expiryTimePeriodMs < 0)
         guard request.expiryTimePeriodMs >= 0 else {
             return Decision(
                 records: [token.removal],

@@ -30,7 +30,9 @@ struct ConsumerGroupDescribeHandler: APIHandler {
             do throws(KafkaError) {
                 try call.rights.check(.group(.describe, id))
                 guard let (group, assignor) = try groups.ask(id, { shard, _ in shard.consumerGroup(id) }) else {
-                    throw KafkaError(.groupIdNotFound, "Group \(id.excerpt) is not a consumer group.")
+                    let isClassic = try groups.ask(id) { shard, _ in shard.groups[id] != nil }
+                    let why = isClassic ? "is not a consumer group" : "not found"
+                    throw KafkaError(.groupIdNotFound, "Group \(id.excerpt) \(why).")
                 }
                 let hidden = topics(of: group).first { !call.rights.allows(.topic(.describe, $0)) }
                 guard hidden == nil else {
