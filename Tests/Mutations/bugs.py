@@ -69,7 +69,7 @@ BUGS = [
     ("what was cut comes back under what follows", f"{LOG}/Log/PartitionLog+Truncate.swift",
      "                try file.secure()\n", "                if !BUG { try file.secure() }\n", "cluster"),
     ("files that are there are not in their directory after a power cut", f"{LOG}/Log/PartitionLog+Flush.swift",
-     "directory: state.directoryIsDirty, path:", "directory: state.directoryIsDirty && !BUG, path:", "life"),
+     "directory: state.directoryIsDirty, generation:", "directory: state.directoryIsDirty && !BUG, generation:", "life"),
     ("a flush leaves out the active segment", f"{LOG}/Log/PartitionLog+Flush.swift",
      "try work.active?.secure()", "if !BUG { try work.active?.secure() }", "life"),
     ("the epochs of a log that was cut are those of before", f"{LOG}/Log/PartitionLog+Truncate.swift",

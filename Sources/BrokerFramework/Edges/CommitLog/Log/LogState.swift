@@ -7,7 +7,7 @@ internal import NIOCore
 /// what a write that failed has left to be cut.
 struct LogState: ~Copyable, Sendable {
     let storage: any StorageBackend
-    var directory: String
+    let directory: String
     var configuration: LogConfiguration
     var topicID: KafkaUUID?
     var logStartOffset: Offset

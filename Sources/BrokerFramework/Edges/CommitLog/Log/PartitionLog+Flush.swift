@@ -24,7 +24,6 @@ private struct FlushWork {
     var snapshotsLackRoom = false
     var metadata: Bool
     var directory: Bool
-    var path: String
     var generation: UInt64
 }
 
@@ -87,8 +86,7 @@ extension PartitionLog {
             active: includesActive ? state.active.file : nil,
             stale: includesActive && state.active.hasStaleIndexes ? state.active.baseOffset : nil,
             snapshots: state.pendingSnapshots, epochs: state.epochsAreDirty ? state.epochs : nil,
-            metadata: state.metadataIsDirty, directory: state.directoryIsDirty, path: state.directory,
-            generation: state.generation)
+            metadata: state.metadataIsDirty, directory: state.directoryIsDirty, generation: state.generation)
         if work.end <= recoveryPoint && isUnindexed.isEmpty && work.snapshots.isEmpty && work.epochs == nil
             && !work.metadata && !work.directory && work.stale == nil
         {
@@ -102,11 +100,10 @@ extension PartitionLog {
     }
 
     private func perform(_ work: inout FlushWork) throws(StorageError) {
-        let files = SegmentFiles(storage: storage, directory: work.path)
         if work.isDurable {
             for segment in work.segments {
                 try checkIsOpen()
-                try (segment.file ?? storage.file(files.path(segment.baseOffset, .log))).secure()
+                try files.log(of: segment).secure()
             }
             try work.active?.secure()
         }
@@ -132,14 +129,14 @@ extension PartitionLog {
         (work.sealedToIndex, work.snapshots) = (indexed, written)
         if let epochs = work.epochs {
             work.isComplete = try writeIfThereIsRoom(
-                CheckpointText.encode(epochs), to: work.path + "/" + LogFileName.leaderEpochCheckpoint,
+                CheckpointText.encode(epochs), to: directory + "/" + LogFileName.leaderEpochCheckpoint,
                 durably: work.isDurable)
         }
         guard work.isDurable else { return }
-        if work.metadata { try storage.file(work.path + "/" + LogFileName.partitionMetadata).secure() }
+        if work.metadata { try storage.file(directory + "/" + LogFileName.partitionMetadata).secure() }
         if work.directory || touchesIndexes || work.stale != nil {
-            try storage.secureDirectory(work.path)
-            try storage.secureDirectory(storage.parent(of: work.path))
+            try storage.secureDirectory(directory)
+            try storage.secureDirectory(storage.parent(of: directory))
         }
     }
 
@@ -192,12 +189,12 @@ extension PartitionLog {
     /// Removes producer snapshots that no recovery would use: all but those at the bases of the two newest segments
     /// and the newest of all. May block.
     package func removeOldSnapshots() throws(LogError) {
-        let (old, files) = state.withLock { state in
+        let old: [Offset] = state.withLock { state in
             var kept = Set(state.sealed.suffix(1).map(\.baseOffset) + [state.active.baseOffset])
             if let newest = state.snapshots.last { kept.insert(newest) }
             let old = state.snapshots.filter { !kept.contains($0) }
             state.snapshots.removeAll { !kept.contains($0) }
-            return (old, SegmentFiles(storage: storage, directory: state.directory))
+            return old
         }
         for offset in old {
             do { try storage.remove(files.path(offset, .snapshot)) } catch { throw state.withLock { $0.fail(error) } }
@@ -252,11 +249,10 @@ extension PartitionLog {
         guard active.size > 0 else { return try removeOldSnapshots() }
         var sealed = active
         sealed.seal(nextOffset: active.nextOffset)
-        let files = SegmentFiles(storage: storage, directory: directory)
         do {
             // Whoever finds no mark of a clean stop makes those of the last segment anew, whatever is there.
             _ = try files.writeIndexesIfThereIsRoom(of: sealed, durably: durably, inPlace: !durably)
-            if durably { try storage.secureDirectory(files.directory) }
+            if durably { try storage.secureDirectory(directory) }
         } catch { throw state.withLock { $0.fail(error) } }
         try removeOldSnapshots()
     }

@@ -86,7 +86,7 @@ extension PartitionLog {
     }
 
     /// As they are; the largest timestamp of one that was not looked at yet is nil.
-    private func knownSegments() throws(LogError) -> [Segment] {
+    func knownSegments() throws(LogError) -> [Segment] {
         try state.withLock { state throws(LogError) in
             try state.checkUsable()
             return state.sealed + [state.active]
@@ -111,8 +111,7 @@ extension PartitionLog {
         _ segment: Segment, from position: Int, _ visit: (RecordBatch) -> TimestampedOffset?
     ) throws(LogError) -> TimestampedOffset? {
         guard segment.size > 0 else { return nil }
-        let file = segment.file ?? storage.file(state.withLock { $0.path(segment.baseOffset, .log) })
-        var scanner = BatchScanner(file, from: position, limit: segment.size)
+        var scanner = BatchScanner(files.log(of: segment), from: position, limit: segment.size)
         while let (header, position) = try nextBatch(&scanner, past: segment.damage, for: segment.baseOffset) {
             let bytes: ByteBuffer
             do throws(StorageError) { bytes = try scanner.bytes(of: header, at: position) } catch {

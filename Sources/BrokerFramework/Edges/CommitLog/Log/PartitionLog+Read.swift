@@ -190,15 +190,14 @@ extension PartitionLog {
 
     /// Reads the indexes of a sealed segment, or rebuilds them if they are missing or wrong. May block.
     func loadIndexes(of baseOffset: Offset) throws(LogError) {
-        let (found, configuration, directory, snapshots, generation) = state.withLock { state in
+        let (found, configuration, snapshots, generation) = state.withLock { state in
             (
                 state.sealedIndex(of: baseOffset).map { state.sealed[$0] }, state.configuration,
-                state.directory, state.snapshots, state.generation
+                state.snapshots, state.generation
             )
         }
         // Deleted meanwhile, or active again: the caller looks anew.
         guard let found, found.offsetIndex == nil || found.timeIndex == nil || found.aborted == nil else { return }
-        let files = SegmentFiles(storage: storage, directory: directory)
         let loaded: Segment
         do {
             loaded = try files.loadIndexes(
@@ -220,10 +219,8 @@ extension PartitionLog {
     /// Finds out what a sealed segment aborts, without reading its other indexes where that is nothing: a reader of
     /// committed records asks it of every segment behind its own. May block.
     func loadAborted(of baseOffset: Offset) throws(LogError) {
-        let (directory, generation) = state.withLock { ($0.directory, $0.generation) }
-        guard (try? SegmentFiles(storage: storage, directory: directory).abortsNothing(baseOffset)) == true else {
-            return try loadIndexes(of: baseOffset)
-        }
+        let generation = state.withLock { $0.generation }
+        guard (try? files.abortsNothing(baseOffset)) == true else { return try loadIndexes(of: baseOffset) }
         state.withLock { state in
             guard state.generation == generation, let index = state.sealedIndex(of: baseOffset) else { return }
             if state.sealed[index].aborted == nil { state.sealed[index].aborted = [] }

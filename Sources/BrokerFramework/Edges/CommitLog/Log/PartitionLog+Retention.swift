@@ -65,14 +65,14 @@ extension PartitionLog {
     /// Who appends waits meanwhile, on a network thread: there may be thousands of segments.
     private func deleteFewSegments(below offset: Offset) throws(LogError) -> DeletedFiles {
         try writer.withLock { _ throws(LogError) in
-            let (doomed, files) = try state.withLock { state throws(LogError) in
+            let doomed = try state.withLock { state throws(LogError) -> [Segment] in
                 try state.checkUsable()
                 // How far producers are is known from their batches, or from a snapshot behind them: batches go when that is
                 // written, or has found no room, which they then make.
                 let isKnown = state.producers.producers.isEmpty || state.snapshotsLackRoom
                 let known = isKnown ? .max : state.snapshots.last ?? -1
                 let doomed = state.sealed.prefix(8).prefix { $0.nextOffset <= min(offset, known) }
-                return (Array(doomed), SegmentFiles(storage: storage, directory: state.directory))
+                return Array(doomed)
             }
             guard !doomed.isEmpty else { return DeletedFiles(paths: [], byteCount: 0) }
             try holdPlace()
@@ -85,7 +85,7 @@ extension PartitionLog {
                 let kept = state.logStartOffset
                 state.pendingSnapshots.removeAll { $0.offset < kept }
             }
-            do throws(StorageError) { return try rename(doomed, files) } catch {
+            do throws(StorageError) { return try rename(doomed) } catch {
                 throw state.withLock { $0.fail(error) }
             }
         }
@@ -101,9 +101,7 @@ extension PartitionLog {
     /// Sees to it that the log's end survives whatever becomes of the sealed segments: an empty file stands for it until
     /// there are records behind them. The caller holds `writer`.
     func holdPlace() throws(LogError) {
-        let (file, directory) = state.withLock { state in
-            (state.active.file == nil && !state.sealed.isEmpty ? state.activeFile : nil, state.directory)
-        }
+        let file = state.withLock { $0.active.file == nil && !$0.sealed.isEmpty ? $0.activeFile : nil }
         guard let file else { return }
         do {
             try file.truncate(to: 0)
@@ -113,7 +111,7 @@ extension PartitionLog {
     }
 
     /// Takes segments' files out of the log. Where there is no room for another name, they go at once.
-    func rename(_ segments: [Segment], _ files: SegmentFiles) throws(StorageError) -> DeletedFiles {
+    func rename(_ segments: [Segment]) throws(StorageError) -> DeletedFiles {
         var deleted = DeletedFiles(paths: [], byteCount: 0)
         for segment in segments {
             deleted.byteCount += Int64(segment.size)

@@ -35,12 +35,7 @@ extension PartitionLog {
             old.append(segment)
         }
         if let end = old.last?.nextOffset, end > recoveryPoint { try flush(upTo: end, now: now) }
-        let (isSealed, files, configuration) = state.withLock { state in
-            (
-                state.active.baseOffset > last,
-                SegmentFiles(storage: storage, directory: state.directory), state.configuration
-            )
-        }
+        let (isSealed, configuration) = state.withLock { ($0.active.baseOffset > last, $0.configuration) }
         guard isSealed, zip(old, old.dropFirst()).allSatisfy({ $0.nextOffset == $1.baseOffset }) else { return nothing }
         var rewriting = SegmentRewriting(files: files, configuration: configuration, old: old, now: now)
         do throws(SegmentFailure) {
@@ -73,7 +68,7 @@ extension PartitionLog {
                     do throws(StorageError) { try rewriting.revoke() } catch { throw state.withLock { $0.fail(error) } }
                     return nothing
                 }
-                return try exchange(segment, for: old, files)
+                return try exchange(segment, for: old)
             }
         }
     }
@@ -106,14 +101,12 @@ extension PartitionLog {
     }
 
     /// The files get their names; a crash in between is completed when the log is opened.
-    private func exchange(_ segment: Segment, for old: [Segment], _ files: SegmentFiles) throws(LogError)
-        -> DeletedFiles
-    {
+    private func exchange(_ segment: Segment, for old: [Segment]) throws(LogError) -> DeletedFiles {
         defer { state.withLock { $0.isExchanging = false } }
         let deleted: DeletedFiles
         let path = files.path(segment.baseOffset, .log)
         do throws(StorageError) {
-            deleted = try rename(old, files)
+            deleted = try rename(old)
             try storage.rename(path + ".swap", to: path)
         } catch {
             // The files are half old, half new: nothing may touch them before opening the log anew has completed them.
@@ -127,7 +120,7 @@ extension PartitionLog {
         }
         do throws(StorageError) {
             let areWritten = try files.writeIndexesIfThereIsRoom(of: segment)
-            try storage.secureDirectory(files.directory)
+            try storage.secureDirectory(directory)
             state.withLock { state in
                 if let index = state.sealedIndex(of: segment.baseOffset) {
                     state.sealed[index].indexesAreWritten = areWritten

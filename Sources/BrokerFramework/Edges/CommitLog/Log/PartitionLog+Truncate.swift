@@ -72,8 +72,7 @@ extension PartitionLog {
             (state.segmentIndex(for: offset), state.sealed.map(\.baseOffset) + [state.active.baseOffset])
         }
         guard index < bases.count, let kept = try loadedSegment(bases[index]) else { throw .closed }
-        let files = SegmentFiles(storage: storage, directory: directory)
-        let file = kept.file ?? storage.file(files.path(kept.baseOffset, .log))
+        let file = files.log(of: kept)
         let hint = kept.offsetIndex?.position(for: kept.relative(offset)) ?? 0
         // Damage goes as the batches that it was.
         let limit = kept.damage.first { $0.offsets.upperBound > offset }?.positions.lowerBound ?? kept.size
@@ -82,7 +81,7 @@ extension PartitionLog {
         var segment = try rebuildTail(of: kept, file: file, to: position)
         let end = segment.nextOffset
         let producers = try replay(upTo: end, segments: bases[..<index], tail: segment, file: file, now: now)
-        let stale = try storedSnapshots(files).filter { $0 > end }
+        let stale = try storedSnapshots().filter { $0 > end }
 
         state.withLock { $0.isExchanging = true }
         defer { state.withLock { $0.isExchanging = false } }
@@ -90,7 +89,7 @@ extension PartitionLog {
         do {
             for base in bases[(index + 1)...].reversed() { try files.removeAll(of: base) }
             // Before the cut: a segment that came back would not be told from one whose predecessor lost its end.
-            if index < bases.count - 1 { try storage.secureDirectory(files.directory) }
+            if index < bases.count - 1 { try storage.secureDirectory(directory) }
             try files.removeIndexes(of: kept.baseOffset)
             if kept.size > 0 || index < bases.count - 1 {
                 try file.truncate(to: Int64(position))
@@ -115,7 +114,7 @@ extension PartitionLog {
             state.snapshots.removeAll { $0 > end }
             state.pendingSnapshots.removeAll { $0.offset > end }
         }
-        try writeEpochs(removing: stale, files)
+        try writeEpochs(removing: stale)
         return end
     }
 
@@ -186,12 +185,11 @@ extension PartitionLog {
     private func replay(
         upTo end: Offset, segments: ArraySlice<Offset>, tail: Segment, file: any StorageFile, now: Timestamp
     ) throws(LogError) -> ProducerStateTable {
-        let (snapshots, pending, configuration, directory, known) = state.withLock { state in
-            (state.snapshots, state.pendingSnapshots, state.configuration, state.directory, state.sealed)
+        let (snapshots, pending, configuration, known) = state.withLock { state in
+            (state.snapshots, state.pendingSnapshots, state.configuration, state.sealed)
         }
-        let files = SegmentFiles(storage: storage, directory: directory)
         var sources: [(Segment, any StorageFile)] = known.filter { segments.contains($0.baseOffset) }.map {
-            ($0, $0.file ?? storage.file(files.path($0.baseOffset, .log)))
+            ($0, files.log(of: $0))
         }
         if tail.size > 0 { sources.append((tail, file)) }
         do {
@@ -203,13 +201,9 @@ extension PartitionLog {
 
     private func restart(at offset: Offset, now: Timestamp) throws(LogError) {
         try flusher.withLock { _ throws(LogError) in
-            let (bases, directory) = try state.withLock { state throws(LogError) in
-                try state.checkUsable()
-                return (state.sealed.map(\.baseOffset) + [state.active.baseOffset], state.directory)
-            }
+            let bases = try knownSegments().map(\.baseOffset)
             try makeDirectory()
-            let files = SegmentFiles(storage: storage, directory: directory)
-            let old = try storedSnapshots(files)
+            let old = try storedSnapshots()
             let (oldest, path) = (files.path(bases[0], .log), files.path(offset, .log))
             // An empty file holds the place: without it the log would begin at 0 after a restart. It alone needs room, and is
             // made while nothing has changed.
@@ -246,13 +240,13 @@ extension PartitionLog {
                 state.pendingSnapshots = []
                 state.hasTornTail = false
             }
-            try writeEpochs(removing: old, files)
+            try writeEpochs(removing: old)
         }
     }
 
-    private func writeEpochs(removing snapshots: [Offset], _ files: SegmentFiles) throws(LogError) {
+    private func writeEpochs(removing snapshots: [Offset]) throws(LogError) {
         let epochs = state.withLock { $0.epochs }
-        let path = files.directory + "/" + LogFileName.leaderEpochCheckpoint
+        let path = directory + "/" + LogFileName.leaderEpochCheckpoint
         do throws(StorageError) {
             for offset in snapshots { try storage.remove(files.path(offset, .snapshot)) }
             do throws(StorageError) {
@@ -262,15 +256,15 @@ extension PartitionLog {
                 // Those of before would be believed. The next flush writes them; until then a start reads them from the batches.
                 try storage.remove(path)
             }
-            try storage.secureDirectory(files.directory)
+            try storage.secureDirectory(directory)
         } catch { throw failHalfway(error) }
     }
 
     /// Also those that a flush wrote before it failed, which the state does not know. Where descriptors are short, this is
     /// what finds none.
-    private func storedSnapshots(_ files: SegmentFiles) throws(LogError) -> [Offset] {
+    private func storedSnapshots() throws(LogError) -> [Offset] {
         let entries: [StorageEntry]
-        do throws(StorageError) { entries = try storage.list(files.directory) } catch {
+        do throws(StorageError) { entries = try storage.list(directory) } catch {
             throw state.withLock { $0.fail(error) }
         }
         return entries.compactMap { entry -> Offset? in

@@ -13,8 +13,7 @@ extension PartitionLog {
     ) throws(LogError) {
         for base in bases {
             guard let segment = try loadedSegment(base) else { continue }
-            let file = segment.file ?? storage.file(state.withLock { $0.path(base, .log) })
-            var scanner = BatchScanner(file, from: 0, limit: segment.size, pieceSize: 1 << 20)
+            var scanner = BatchScanner(files.log(of: segment), from: 0, limit: segment.size, pieceSize: 1 << 20)
             do throws(SegmentFailure) {
                 while failure == nil, let batch = try scanner.nextSound(inSegment: base) {
                     guard visit(batch) else { return }

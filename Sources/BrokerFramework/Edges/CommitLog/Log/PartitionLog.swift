@@ -13,7 +13,7 @@ internal import Synchronization
 /// Lazy: a partition that was never written has no directory, file or descriptor, and opening it does no I/O.
 package final class PartitionLog: Sendable {
     package let partition: TopicPartition
-    package let storage: any StorageBackend
+    let files: SegmentFiles
     /// What opening the log found and did.
     package let recovery: LogRecoveryReport
 
@@ -32,7 +32,7 @@ package final class PartitionLog: Sendable {
 
     init(partition: TopicPartition, state: consuming LogState, recovery: LogRecoveryReport, hasDirectory: Bool) {
         self.partition = partition
-        storage = state.storage
+        files = SegmentFiles(storage: state.storage, directory: state.directory)
         self.recovery = recovery
         self.state = Mutex(state)
         self.hasDirectory = Atomic(hasDirectory)
@@ -94,7 +94,8 @@ package final class PartitionLog: Sendable {
         state.withLock { state in state.sealed.reduce(Int64(state.active.size)) { $0 + Int64($1.size) } }
     }
     /// The directory, relative to the storage's root.
-    package var directory: String { state.withLock { $0.directory } }
+    package var directory: String { files.directory }
+    package var storage: any StorageBackend { files.storage }
     /// From `partition.metadata`, or as given when the log was opened.
     package var topicID: KafkaUUID? { state.withLock { $0.topicID } }
     package var configuration: LogConfiguration { state.withLock { $0.configuration } }
@@ -220,8 +221,7 @@ package final class PartitionLog: Sendable {
     /// It becomes durable with the first flush, before the recovery point moves: no fsync on the append path.
     func makeDirectory() throws(LogError) {
         if hasDirectory.load(ordering: .acquiring) { return }
-        let (directory, topicID, failure) = state.withLock { ($0.directory, $0.topicID, $0.failure) }
-        if let failure { throw failure }
+        try checkUsable()
         if let topicID {
             do {
                 try storage.replaceWhole(

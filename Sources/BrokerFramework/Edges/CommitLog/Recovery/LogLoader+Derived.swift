@@ -46,7 +46,7 @@ extension LogLoader {
         let end = state.logEndOffset
         var sources: [(Segment, any StorageFile)] = []
         for segment in state.sealed + [state.active] where segment.size > 0 {
-            sources.append((segment, segment.file ?? files.storage.file(files.path(segment.baseOffset, .log))))
+            sources.append((segment, files.log(of: segment)))
         }
         // Segments that were read again need their aborted transactions again too.
         let firstRead = sources.first { $0.0.offsetIndex != nil && $0.0.aborted == nil }?.0.baseOffset

@@ -3,13 +3,16 @@ internal import BrokerPluginAPI
 internal import NIOCore
 
 /// Reads and writes the files that stand beside a segment's log.
-struct SegmentFiles {
+struct SegmentFiles: Sendable {
     let storage: any StorageBackend
     let directory: String
 
     func path(_ baseOffset: Offset, _ kind: LogFileName.Kind) -> String {
         directory + "/" + LogFileName.segment(baseOffset, kind)
     }
+
+    /// The file that has a segment's batches.
+    func log(of segment: Segment) -> any StorageFile { segment.file ?? storage.file(path(segment.baseOffset, .log)) }
 
     /// The segment with its indexes, from disk if they are sound, otherwise from its batches.
     ///

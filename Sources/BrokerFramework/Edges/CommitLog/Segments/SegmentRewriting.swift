@@ -53,7 +53,7 @@ struct SegmentRewriting {
     private mutating func copy(
         _ source: Segment, to cleaned: any StorageFile, _ keep: (RecordBatch) throws(LogError) -> ByteBuffer?
     ) throws(SegmentFailure) {
-        let file = source.file ?? files.storage.file(files.path(source.baseOffset, .log))
+        let file = files.log(of: source)
         var scanner = BatchScanner(file, from: 0, limit: source.size, pieceSize: 1 << 20)
         while let batch = try scanner.nextSound(inSegment: source.baseOffset) {
             let kept: ByteBuffer?
