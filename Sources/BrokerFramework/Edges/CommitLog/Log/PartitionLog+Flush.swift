@@ -197,7 +197,7 @@ extension PartitionLog {
             return old
         }
         for offset in old {
-            do { try storage.remove(files.path(offset, .snapshot)) } catch { throw state.withLock { $0.fail(error) } }
+            do { try storage.remove(files.path(offset, .snapshot)) } catch { throw fail(error) }
         }
     }
 
@@ -240,7 +240,7 @@ extension PartitionLog {
         }
         do {
             if let file = active.file, preallocates { try file.truncate(to: Int64(active.size)) }
-        } catch { throw state.withLock { $0.fail(error) } }
+        } catch { throw fail(error) }
         _ = try flush(upTo: .max, now: now, durably: durably)
         guard state.withLock({ $0.pendingSnapshots.isEmpty && !$0.epochsAreDirty }) else {
             // A log that is in order is not read again, so what is missing would be forgotten.
@@ -253,7 +253,7 @@ extension PartitionLog {
             // Whoever finds no mark of a clean stop makes those of the last segment anew, whatever is there.
             _ = try files.writeIndexesIfThereIsRoom(of: sealed, durably: durably, inPlace: !durably)
             if durably { try storage.secureDirectory(directory) }
-        } catch { throw state.withLock { $0.fail(error) } }
+        } catch { throw fail(error) }
         try removeOldSnapshots()
     }
 }

@@ -85,9 +85,7 @@ extension PartitionLog {
                 let kept = state.logStartOffset
                 state.pendingSnapshots.removeAll { $0.offset < kept }
             }
-            do throws(StorageError) { return try rename(doomed) } catch {
-                throw state.withLock { $0.fail(error) }
-            }
+            do throws(StorageError) { return try rename(doomed) } catch { throw fail(error) }
         }
     }
 
@@ -95,7 +93,7 @@ extension PartitionLog {
     package func unlink(_ files: DeletedFiles) throws(LogError) {
         do throws(StorageError) {
             for path in files.paths { try storage.remove(path) }
-        } catch { throw state.withLock { $0.fail(error) } }
+        } catch { throw fail(error) }
     }
 
     /// Sees to it that the log's end survives whatever becomes of the sealed segments: an empty file stands for it until
@@ -106,7 +104,7 @@ extension PartitionLog {
         do {
             try file.truncate(to: 0)
             try storage.secureDirectory(directory)
-        } catch { throw state.withLock { $0.fail(error) } }
+        } catch { throw fail(error) }
         state.withLock { $0.hasActiveFile(file) }
     }
 

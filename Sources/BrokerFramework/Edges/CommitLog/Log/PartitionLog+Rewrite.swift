@@ -65,7 +65,7 @@ extension PartitionLog {
             let segment = rewriting.segment
             return try flusher.withLock { _ throws(LogError) in
                 guard try install(segment, for: old, generation: generation) else {
-                    do throws(StorageError) { try rewriting.revoke() } catch { throw state.withLock { $0.fail(error) } }
+                    do throws(StorageError) { try rewriting.revoke() } catch { throw fail(error) }
                     return nothing
                 }
                 return try exchange(segment, for: old)
@@ -80,7 +80,7 @@ extension PartitionLog {
         if failure == nil { try? storage.remove(rewriting.path + "." + LogFileName.Stage.cleaned.rawValue) }
         return switch error {
         case .log(let error): error
-        case .storage(let error): state.withLock { $0.fail(error) }
+        case .storage(let error): fail(error)
         }
     }
 
@@ -110,7 +110,7 @@ extension PartitionLog {
             try storage.rename(path + ".swap", to: path)
         } catch {
             // The files are half old, half new: nothing may touch them before opening the log anew has completed them.
-            throw state.withLock { $0.fail(StorageError(.failed, error.message)) }
+            throw fail(StorageError(.failed, error.message))
         }
         state.withLock { state in
             if let index = state.sealedIndex(of: segment.baseOffset) {
@@ -127,7 +127,7 @@ extension PartitionLog {
                 }
             }
         } catch {
-            guard error.passes else { throw state.withLock { $0.fail(error) } }
+            guard error.passes else { throw fail(error) }
             // The exchange is made, and the next flush does the rest: the old files have to go all the same.
             state.withLock { $0.directoryIsDirty = true }
         }

@@ -211,7 +211,7 @@ extension PartitionLog {
                 let empty = storage.file(path + ".tmp")
                 defer { empty.close() }
                 try empty.truncate(to: 0)
-            } catch { throw state.withLock { $0.fail(error) } }
+            } catch { throw fail(error) }
             state.withLock { $0.isExchanging = true }
             defer { state.withLock { $0.isExchanging = false } }
             do throws(StorageError) {
@@ -264,9 +264,7 @@ extension PartitionLog {
     /// what finds none.
     private func storedSnapshots() throws(LogError) -> [Offset] {
         let entries: [StorageEntry]
-        do throws(StorageError) { entries = try storage.list(directory) } catch {
-            throw state.withLock { $0.fail(error) }
-        }
+        do throws(StorageError) { entries = try storage.list(directory) } catch { throw fail(error) }
         return entries.compactMap { entry -> Offset? in
             guard let file = LogFileName.parse(entry.name), file.kind == .snapshot, file.stage == nil else {
                 return nil
@@ -277,6 +275,6 @@ extension PartitionLog {
 
     /// Once files are gone no error passes: what is appended would go to files that a start does not find, or reads wrongly.
     private func failHalfway(_ error: StorageError) -> LogError {
-        state.withLock { $0.fail(error.passes ? StorageError(.failed, error.message) : error) }
+        fail(error.passes ? StorageError(.failed, error.message) : error)
     }
 }

@@ -110,6 +110,8 @@ package final class PartitionLog: Sendable {
         }
     }
     func checkUsable() throws(LogError) { try state.withLock { state throws(LogError) in try state.checkUsable() } }
+    func fail(_ error: StorageError) -> LogError { state.withLock { $0.fail(error) } }
+
     /// How long ago the active segment was begun, in milliseconds.
     package func activeAge(at now: Timestamp) -> Int64 { state.withLock { now - $0.active.created } }
     /// Whether everything was written that a clean start expects.
@@ -227,7 +229,7 @@ package final class PartitionLog: Sendable {
                 try storage.replaceWhole(
                     directory + "/" + LogFileName.partitionMetadata, with: PartitionMetadata.encode(topicID),
                     durably: .nothing)
-            } catch { throw state.withLock { $0.fail(error) } }
+            } catch { throw fail(error) }
             state.withLock { state in
                 state.metadataIsDirty = true
                 state.directoryIsDirty = true
