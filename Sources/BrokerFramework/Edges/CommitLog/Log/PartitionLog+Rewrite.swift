@@ -64,10 +64,7 @@ extension PartitionLog {
             do throws(SegmentFailure) { try rewriting.decide() } catch { throw drop(rewriting, error) }
             let segment = rewriting.segment
             return try flusher.withLock { _ throws(LogError) in
-                guard try install(segment, for: old, generation: generation) else {
-                    do throws(StorageError) { try rewriting.revoke() } catch { throw fail(error) }
-                    return nothing
-                }
+                try install(segment, for: old)
                 return try exchange(segment, for: old)
             }
         }
@@ -85,18 +82,14 @@ extension PartitionLog {
     }
 
     /// Readers take the new segment from here on, under its temporary name.
-    private func install(_ segment: Segment, for old: [Segment], generation: UInt64) throws(LogError) -> Bool {
+    private func install(_ segment: Segment, for old: [Segment]) throws(LogError) {
         try state.withLock { state throws(LogError) in
             try state.checkUsable()
-            guard state.generation == generation,
-                let first = state.sealedIndex(of: segment.baseOffset),
-                state.sealed.count >= first + old.count
-            else { return false }
+            let first = state.segmentIndex(for: segment.baseOffset)
             for segment in state.sealed[first..<first + old.count] { segment.lease?.end() }
             state.sealed.replaceSubrange(first..<first + old.count, with: [segment])
             state.generation += 1
             state.isExchanging = true
-            return true
         }
     }
 

@@ -46,7 +46,7 @@ struct SegmentRewriting {
     }
 
     /// Takes the decision back. A failure is final: if the log went on, a start would put the file in the place of newer ones.
-    func revoke() throws(StorageError) {
+    private func revoke() throws(StorageError) {
         do { try files.storage.remove(path + ".swap") } catch { throw StorageError(.failed, error.message) }
     }
 
