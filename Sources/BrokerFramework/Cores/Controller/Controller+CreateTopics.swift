@@ -212,7 +212,7 @@ extension Controller {
 
     func newPartition(_ replicas: [NodeID]) -> PartitionImage {
         let directories = replicas.map { image.brokers[$0]?.onlyDirectory ?? .unassignedDirectory }
-        let live = replicas.filter { image.brokers[$0]?.isFenced == false }
+        let live = replicas.filter { image.isThere($0) }
         var partition = PartitionImage(replicas: replicas, leader: live.first ?? -1, directories: directories)
         if live.count < replicas.count, !live.isEmpty { partition.isr = live }
         return partition
@@ -239,7 +239,7 @@ extension Controller {
                 "The manual partition assignment includes a partition with \(replicas.count) replica(s), but this is "
                     + "not consistent with previous partitions, which have \(replicationFactor) replica(s).")
         }
-        if !replicas.contains(where: { image.brokers[$0]?.isFenced == false }) {
+        if !replicas.contains(where: image.isThere) {
             throw KafkaError(
                 .invalidReplicaAssignment, "All brokers specified in the manual partition assignment are fenced.")
         }

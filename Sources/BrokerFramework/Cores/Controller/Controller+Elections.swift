@@ -60,7 +60,7 @@ extension Controller {
             return [change]
         case .unclean:
             // Nothing is taken in while the partition's intake has no leader.
-            let leaderless = [found, image.topics[TopicName.intake(of: found.id)]].compactMap { $0 }
+            let leaderless = [found, image.topics.intake(of: found.id)].compactMap { $0 }
                 .filter { $0.partitions.dropFirst(Int(number)).first?.leader == -1 }
             guard !leaderless.isEmpty else { throw KafkaError(.electionNotNeeded, "Broker \(partition.leader) leads.") }
             let changes = leaderless.compactMap { planner.change(number, of: $0, by: .unclean) }.filter {

@@ -42,7 +42,7 @@ extension Controller {
         }
         let planner = PartitionPlanner(self)
         let topic = image.topics[resource.name]
-        let own = [topic, topic.flatMap { image.topics[TopicName.intake(of: $0.id)] }].compactMap(\.self)
+        let own = [topic, topic.flatMap { image.topics.intake(of: $0.id) }].compactMap(\.self)
         return partitionChanges(of: resource.kind == .broker ? nil : own) { topic, number, partition in
             guard partition.leader != -1, !partition.eligibleLeaderReplicas.isEmpty else { return nil }
             return planner.change(number, of: topic) { $0.eligibleLeaderReplicas = [] }

@@ -16,7 +16,7 @@ extension Controller {
     ) -> [MetadataRecord] {
         var records: [MetadataRecord] = decided.compactMap { record in
             guard case .removeTopic(let removed) = record,
-                let intake = image.topics[TopicName.intake(of: removed.topicID)]
+                let intake = image.topics.intake(of: removed.topicID)
             else { return nil }
             return .removeTopic(RemoveTopicRecord(topicID: intake.id))
         }
@@ -60,7 +60,7 @@ extension Controller {
         for case .partitionChange(let change) in decided {
             guard let changed = image.topics[change.topicID],
                 let topic = TopicName.owner(ofIntake: changed.name).map({ image.topics[$0] }) ?? changed,
-                let intake = image.topics[TopicName.intake(of: topic.id)],
+                let intake = image.topics.intake(of: topic.id),
                 case let number = Int(change.partitionID), intake.partitions.indices.contains(number),
                 done.insert(TopicPartition(topic: topic.name, partition: change.partitionID)).inserted
             else { continue }

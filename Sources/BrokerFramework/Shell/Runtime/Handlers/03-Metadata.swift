@@ -223,8 +223,6 @@ extension MetadataRequest {
 }
 
 extension MetadataImage {
-    func isThere(_ broker: NodeID) -> Bool { brokers[broker]?.isFenced == false }
-
     /// The replicas of a partition whose brokers are not there.
     func offlineReplicas(of partition: PartitionImage) -> [NodeID] { partition.replicas.filter { !isThere($0) } }
 }

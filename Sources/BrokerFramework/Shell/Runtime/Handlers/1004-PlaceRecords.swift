@@ -22,7 +22,7 @@ struct PlaceRecordsHandler: APIHandler {
             try batch.validateChecksum()
             guard RouterProducerID.contains(batch.header.producerID),
                 batch.header.attributes.isDisjoint(with: [.control, .transactional]),
-                partitions.metadata.image.topics[TopicName.intake(of: request.topicID)] != nil
+                partitions.metadata.image.topics.intake(of: request.topicID) != nil
             else {
                 return call.respond(PlaceRecordsResponse(errorCode: .invalidRecord))
             }

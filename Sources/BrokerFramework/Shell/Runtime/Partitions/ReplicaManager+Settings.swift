@@ -133,7 +133,7 @@ extension ReplicaManager {
             resources.contains { $0.kind == .broker }
             ? Array(image.topics.all)
             : resources.lazy.compactMap { $0.kind == .topic ? image.topics[$0.name] : nil }
-                .flatMap { [$0, image.topics[TopicName.intake(of: $0.id)]].compactMap(\.self) }
+                .flatMap { [$0, image.topics.intake(of: $0.id)].compactMap(\.self) }
         let used = state.withLock { state in Set(state.settings.keys) }
         return (concerned.filter { used.contains($0.id) }, concerned.filter { !used.contains($0.id) })
     }

@@ -343,7 +343,7 @@ package final class ReplicaManager: Sendable {
         }
         // The move ends when its leader says that it has recovered, which a partition that nobody has touched does not.
         for (number, image) in topic.partitions.enumerated()
-        where image.leader == nodeID && image.leaderRecoveryState == 1 && image.isBeingReassigned {
+        where image.leader == nodeID && image.isLeaderRecovering && image.isBeingReassigned {
             workers.run { try? self.place(of: id, PartitionIndex(number)).run(for: .asTheyAre) { _ in } }
         }
         followLeaders(of: topic)

@@ -68,7 +68,7 @@ extension ReplicaManager {
             guard let partition = image.topics.partition(key.partition, of: key.topic), partition.isr.contains(nodeID)
             else { return false }
             return partition.isr.count > 1
-                || partition.eligibleLeaderReplicas.contains { image.brokers[$0]?.isFenced == false }
+                || partition.eligibleLeaderReplicas.contains { image.isThere($0) }
         }
     }
 

@@ -47,7 +47,7 @@ extension ReplicaManager {
     /// Takes over where this broker leads a partition and its intake now.
     func resumeRouting(after delta: MetadataDelta, _ image: MetadataImage) {
         let changed = delta.changedTopics.compactMap { image.topics[$0] }.filter { topic in
-            TopicName.owner(ofIntake: topic.name) != nil || image.topics[TopicName.intake(of: topic.id)] != nil
+            TopicName.owner(ofIntake: topic.name) != nil || image.topics.intake(of: topic.id) != nil
         }
         if !changed.isEmpty { workers.run { for topic in changed { self.resumeRouting(topic, image) } } }
     }
@@ -58,7 +58,7 @@ extension ReplicaManager {
     private func resumeRouting(_ changed: TopicImage, _ image: MetadataImage) {
         let owner = TopicName.owner(ofIntake: changed.name).map { image.topics[$0] } ?? changed
         guard isRouting.load(ordering: .acquiring), let topic = owner,
-            let intake = image.topics[TopicName.intake(of: topic.id)]
+            let intake = image.topics.intake(of: topic.id)
         else { return }
         let logs = try? storages.logs(in: settings(of: topic).config.storage)
         for (number, (partition, counterpart)) in zip(topic.partitions, intake.partitions).enumerated()

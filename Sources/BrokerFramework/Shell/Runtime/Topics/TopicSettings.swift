@@ -32,7 +32,7 @@ package final class TopicSettings: Sendable {
         verifiesTransactions = config.flag("transaction.partition.verification.enable")
         self.containment = containment
         codecLanes = previous?.codecLanes ?? (0..<3).map { _ in SideLane(containment.codecThreads) }
-        hasIntake = image.topics[topic].map { image.topics[TopicName.intake(of: $0.id)] != nil } ?? false
+        hasIntake = image.topics[topic].map { image.topics.intake(of: $0.id) != nil } ?? false
         plugins = TopicPlugins(
             config.schemas, topic: topic, codecs: codecs, mode: topicConfig.partitionerMode,
             previous: previous?.plugins, partitionCount: partitionCount, containment: containment, lookup: lookup)

@@ -73,6 +73,9 @@ public struct MetadataImage: Sendable {
         configs.keys.filter { $0.kind == kind }.map(\.name).sorted()
     }
 
+    /// Whether a broker is registered and not fenced, though it may be about to stop.
+    package func isThere(_ broker: NodeID) -> Bool { brokers[broker]?.isFenced == false }
+
     /// The brokers that clients may be told of, by id.
     public var liveBrokers: [BrokerImage] { brokers.values.filter { $0.isLive }.sorted { $0.id < $1.id } }
 

@@ -33,6 +33,9 @@ public struct TopicsImage: Sendable {
     public subscript(id: TopicID) -> TopicImage? { byID[id] }
     public subscript(name: String) -> TopicImage? { ids[name].flatMap { byID[$0] } }
 
+    /// Where the records of a topic wait for its partitioner; nil if it never placed them itself.
+    package func intake(of topic: TopicID) -> TopicImage? { self[TopicName.intake(of: topic)] }
+
     /// The topic whose name would be the same as `name` in metrics, where `.` and `_` are.
     public func collision(with name: String) -> String? { Self.ambiguousForm(of: name).flatMap { metricForms[$0] } }
 
