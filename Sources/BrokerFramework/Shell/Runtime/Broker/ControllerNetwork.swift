@@ -54,7 +54,7 @@ struct ControllerNetwork: Sendable {
         table.add(DescribeAclsHandler(metadata: metadata, keepsAcls: basis.keepsAcls))
         table.add(ListPartitionReassignmentsHandler(metadata: metadata))
         table.add(DescribeControllersHandler(clusterID: basis.cluster.clusterID, controller: controller))
-        table.addVersions(metadata, controller, limit: basis.hooks.versions)
+        table.addVersions(metadata, controller)
         return table
     }
 

@@ -65,7 +65,7 @@ struct HandlerList {
         table.add(
             DescribeTopicPartitionsHandler(
                 metadata: metadata, partitionLimit: config.int("max.request.partition.size.limit")))
-        table.addVersions(metadata, controller, limit: basis.hooks.versions)
+        table.addVersions(metadata, controller)
         return table
     }
 
@@ -150,10 +150,7 @@ extension HandlerTable {
     }
 
     /// Last, since it tells of all the others.
-    mutating func addVersions(
-        _ metadata: MetadataCache, _ controller: ControllerDriver,
-        limit: (APIKey, ClosedRange<Int16>) -> ClosedRange<Int16>?
-    ) {
+    mutating func addVersions(_ metadata: MetadataCache, _ controller: ControllerDriver) {
         add(SaslHandshakeHandler())
         add(SaslAuthenticateHandler())
         var served = served

@@ -20,9 +20,7 @@ extension Partition {
 
     /// Only the followers on these brokers may still be waited for.
     func keepFollowers(_ live: Set<NodeID>) {
-        let replicas = state.withLock { $0.replica.partition.replicas }
-        guard replicas.count > 1 else { return }
-        tell { $0.reachable(live) }
+        if isReplicated { tell { $0.reachable(live) } }
     }
 
     /// Whether all followers that are there have let go of what is below an offset. If not, those that wait for records are told now.

@@ -13,7 +13,7 @@ package struct HandlerTable: Sendable {
     /// Indexed by the APIs' numbers.
     private var routes: [Route?] = []
     private let now: @Sendable () -> Int64
-    private let limit: @Sendable (APIKey, ClosedRange<Int16>) -> ClosedRange<Int16>?
+    let limit: @Sendable (APIKey, ClosedRange<Int16>) -> ClosedRange<Int16>?
 
     /// - Parameters:
     ///   - now: monotonic nanoseconds, on the clock of the connections.

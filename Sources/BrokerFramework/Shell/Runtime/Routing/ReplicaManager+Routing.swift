@@ -82,9 +82,7 @@ extension ReplicaManager {
     /// Brings records to their partition, on whichever broker that is.
     ///
     /// - Parameter then: called once, when all replicas in sync have them, or with the error that keeps them from that; on any thread.
-    func place(
-        _ batch: RoutedBatch, of topic: TopicID, then: @escaping @Sendable (PartitionError?) -> Void
-    ) {
+    func deliver(_ batch: RoutedBatch, of topic: TopicID, then: @escaping @Sendable (PartitionError?) -> Void) {
         let leader = metadata.image.topics.partition(batch.partition, of: topic)?.leader ?? -1
         if leader == nodeID || leader == -1 { return take(batch, of: topic, then: then) }
         let request = PlaceRecordsRequest(

@@ -338,7 +338,7 @@ final class Router: Sendable {
             carriedOut()
             threads.run { self.run() }
         }
-        for batch in batches { partitions.place(batch, of: topic.id, then: settle) }
+        for batch in batches { partitions.deliver(batch, of: topic.id, then: settle) }
         settle(nil)
     }
 
