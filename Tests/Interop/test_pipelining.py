@@ -1,4 +1,5 @@
 """Many requests on one connection before the first answer is read."""
+import os
 import time
 
 from broker import PROMPT
@@ -96,3 +97,14 @@ def test_an_answer_behind_a_waiting_fetch_tells_of_no_earlier_time(broker, topic
         produce(other, name)
         wire.receive(FETCH, 11)
         assert wire.receive(LIST_OFFSETS, 7)[1].topics[0].partitions[0].offset == 1
+
+
+def test_a_producer_gets_no_further_than_the_codec_of_its_topic(connection, topic):
+    """Or its requests would pile up until they are given up on, and be sent again."""
+    plain = topic(message_timestamp_type="LogAppendTime")
+    slow = topic(compression_type="gzip", message_timestamp_type="LogAppendTime")
+    records = batch([Record(os.urandom(400_000).hex().encode())])
+    for name in [slow] * 20 + [plain]:
+        connection.send(PRODUCE, 9, topics=[{"name": name, "partitions": [{"index": 0, "records": records}]}])
+    times = [connection.receive(PRODUCE, 9)[1].topics[0].partitions[0].log_append_time for _ in range(21)]
+    assert times == sorted(times)

@@ -87,6 +87,19 @@ def test_readers_of_committed_records_see_whole_transactions_and_no_aborted_one(
     assert committed(broker, name, 4) == ["0", "2", "3", "5"]
 
 
+def test_batches_of_a_transaction_that_are_compressed_on_other_threads_keep_their_order(broker, topic):
+    name, padding = topic(compression_type="zstd", compression_zstd_level=6), "".join(map(str, range(1200)))
+    with java.producer(broker, transactional_id=fresh()) as producer:
+        producer.initTransactions()
+        for _ in range(60):
+            producer.beginTransaction()
+            record = java.record(name, padding)
+            for _ in range(40):
+                producer.send(record)
+            producer.commitTransaction()
+    assert len(committed(broker, name, 2400)) == 2400
+
+
 def test_a_second_producer_of_the_same_id_shuts_the_first_out(broker, topic):
     name, identity = topic(), fresh()
     settings = {"bootstrap.servers": broker.address, "transactional.id": identity}

@@ -68,10 +68,13 @@ struct ProduceHandler: APIHandler {
             call.peer.noteRefusals(of: request, in: round.answers.response)
         }
         if round.isComplete { return finish(round.answers, request, call) }
+        // The next request would overtake batches that turn out to be unverified, and a fast producer would fill the lane.
+        if call.eventLoop.inEventLoop { call.holdNext() }
         round.finish(partitions.timers) { answers in
             // What was given up on may never come to its partition, and the producer's next batch may wait there already.
             if answers.failure == .kafkaStorageError { call.peer.noteRefusals(of: request, in: answers.response) }
             finish(answers, request, call)
+            if answers.unverified.isEmpty, !answers.unacknowledged.isEmpty { call.letNext() }
         }
     }
 

@@ -4,10 +4,9 @@ internal import Synchronization
 /// Puts the parts of a request to their partitions, each where that may be touched, and gathers what they answer.
 ///
 /// As a rule all answer at once, on this thread. Those that are asked on other threads hold up the rest for ten seconds at
-/// most, and once: a partition that does not answer is not asked again until it does.
+/// most, and once: a partition that does not answer is not asked again until it does. Appends that no plug-in can hold up
+/// have as long as clients wait, since what is given up on while it is appended is sent again.
 package struct PartitionRound<Answers: PartitionAnswers>: Sendable {
-    private static var patienceMilliseconds: Int64 { 10_000 }
-
     package var answers: Answers
     /// How many bytes may still be decompressed on this thread.
     var room: Int
@@ -41,7 +40,8 @@ package struct PartitionRound<Answers: PartitionAnswers>: Sendable {
     package func finish(_ timers: Timers, then: @escaping @Sendable (Answers) -> Void) {
         if isComplete { return then(answers) }
         let gathering = Gathering(answers, left: visits.count)
-        let timer = timers.schedule(afterMilliseconds: Self.patienceMilliseconds) { [visits] in
+        let timer = timers.schedule(afterMilliseconds: visits.allSatisfy(\.isPlainAppend) ? 60_000 : 10_000) {
+            [visits] in
             for visit in visits where visit.giveUp() {
                 if let all = gathering.settle({ $0.note(.failure(.stuck), at: visit.position) }) { then(all) }
             }
@@ -103,6 +103,14 @@ private final class Visit<Answers: PartitionAnswers>: Sendable {
         self.place = place
         use = work.use
         state = Mutex(State(work: work))
+    }
+
+    var isPlainAppend: Bool {
+        if use == .appending, case .here(let partition) = place {
+            !partition.settings.plugins.seeRecords
+        } else {
+            false
+        }
     }
 
     /// - Parameter done: called once, on any thread, unless the visit is given up.
