@@ -257,6 +257,27 @@ import Testing
         #expect(group(bench)?.targets["a"]?.isEmpty == true, "it may know of no topic any more")
     }
 
+    @Test func `a member may change its pattern as often as it likes`() {
+        let bench = GroupBench()
+        var consumer = BenchConsumer(id: "a", topics: nil)
+        for number in 0..<150 {
+            (consumer.pattern, consumer.hasToldAll) = ("t\(number)", false)
+            bench.heartbeat(&consumer, topics)
+            #expect(consumer.refusal == nil)
+        }
+    }
+
+    @Test func `a static member with a pattern gets its partitions back at once`() {
+        let bench = GroupBench()
+        var consumers = [BenchConsumer(id: "a", instance: "i", topics: nil, pattern: "t.*")]
+        bench.reconcile(&consumers, topics)
+        consumers[0].epoch = -2
+        bench.heartbeat(&consumers[0], topics)
+        var again = BenchConsumer(id: "b", instance: "i", topics: nil, pattern: "t.*")
+        bench.heartbeat(&again, topics)
+        #expect(again.owned.count == 6)
+    }
+
     @Test func `a group subscribes to a hundred patterns, and not to one more`() throws {
         let bench = GroupBench()
         var consumers = (0...100).map { BenchConsumer(id: "\($0)", topics: nil, pattern: "t\($0)") }

@@ -126,6 +126,10 @@ package struct ConsumerGroup: Sendable {
         release(id)
         count(-1, subscriber: id)
         members[id] = nil
+    }
+
+    /// Only between decisions: in the middle of one a member may go, and come back with the same pattern.
+    mutating func forgetUnusedPatterns() {
         if patterns.count != subscriberCounts.count { patterns = patterns.filter { subscriberCounts[$0.key] != nil } }
     }
 

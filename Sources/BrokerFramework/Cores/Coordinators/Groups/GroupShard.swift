@@ -126,6 +126,7 @@ package struct GroupShard: CoordinatorShard {
 
     private mutating func replay(_ record: GroupCoordinatorRecord, of group: String) {
         consumerGroups[group, default: ConsumerGroup(id: group)].apply(record)
+        consumerGroups[group]?.forgetUnusedPatterns()
         groups[group] = nil
     }
 
