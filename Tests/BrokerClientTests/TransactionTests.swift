@@ -151,6 +151,20 @@ struct TransactionTests {
         }
     }
 
+    @Test func `a processor has shut out the one before it by the time it reads its offsets`() async throws {
+        try await with { _, cluster in
+            let (old, new, consumer) = (try producer(cluster), try producer(cluster), consumer(cluster, group: "g"))
+            let record = ProducerRecord(topic: "out", value: "1")
+            try await old.transaction { _ = try await $0.send(record) }
+            await consumer.assign([TopicPartition(topic: "in", partition: 0)])
+            try await new.process(consumer, timeoutMilliseconds: 10) { _, _ in }
+            await #expect {
+                try await old.transaction { _ = try await $0.send(record) }
+            } throws: { ($0 as? ClientError)?.server == .producerFenced }
+            await consumer.close()
+        }
+    }
+
     @Test func `who has lost its membership commits no progress`() async throws {
         try await with { _, cluster in
             let producer = try producer(cluster)

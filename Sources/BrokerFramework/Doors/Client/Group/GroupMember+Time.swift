@@ -12,10 +12,10 @@ extension GroupMember {
         case .known:
             if phase == .wantsJoin { times.append(retryAt) }
             if beats, awaitedHeartbeat == nil { times.append(nextHeartbeat) }
+            if watches { times.append(nextWatch) }
         default: break
         }
         if beats { times.append(lastSign.later(by: settings.sessionTimeoutMilliseconds)) }
-        if watches { times.append(nextWatch) }
         return times.min()
     }
 

@@ -37,6 +37,8 @@ extension Producer {
     ) async throws -> Int {
         let session = try session()
         try consumer.checkThatTransactionsMayCommit()
+        // Before offsets are read: until then a former producer may still commit others.
+        try await session.takeOver()
         let records = try await consumer.poll(timeoutMilliseconds: timeoutMilliseconds)
         guard !records.isEmpty else { return 0 }
         let progress = try await consumer.progress(over: records)

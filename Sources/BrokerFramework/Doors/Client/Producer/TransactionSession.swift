@@ -60,6 +60,13 @@ final class TransactionSession: Sendable {
         return value
     }
 
+    /// Shuts out whoever had the transactional id before, and ends what was left open.
+    func takeOver() async throws(ClientError) {
+        try open()
+        defer { state.withLock { $0.isOpen = false } }
+        _ = try await begin()
+    }
+
     private func open() throws(ClientError) {
         let (wasOpen, fencing) = state.withLock { state in
             defer { if state.fencing == nil { state.isOpen = true } }
