@@ -34,6 +34,16 @@ struct EligibleLeadersTests {
         }
     }
 
+    @Test func `a leader that registers anew and is never heard of again is followed by another`() throws {
+        var cluster = try cluster()
+        let image = try #require(cluster.controller.image.brokers[1])
+        try cluster.commit(
+            cluster.controller.register(image, nextOffset: 500, recovered: [], isCaughtUp: false).records)
+        try cluster.commit(cluster.controller.fence(1))
+        #expect(try partition(cluster).leader == 2)
+        #expect(cluster.controller.fence(1).isEmpty)
+    }
+
     @Test func `who was in sync when too few were left may lead, and nobody else`() throws {
         var cluster = try cluster()
         try cluster.commit(cluster.controller.fence(3))

@@ -65,10 +65,11 @@ extension Controller {
 
     /// Decides that a broker is not there any more: it stops, or has been silent for too long.
     package func fence(_ broker: NodeID) -> [MetadataRecord] {
-        guard let registered = image.brokers[broker], !registered.isFenced else { return [] }
+        guard let registered = image.brokers[broker] else { return [] }
         var planner = PartitionPlanner(self)
         planner.live.remove(broker)
-        return [change(of: registered, isFenced: true)]
+        // One that has registered anew is fenced, and has kept its partitions.
+        return (registered.isFenced ? [] : [change(of: registered, isFenced: true)])
             + partitionChanges { topic, number, partition in
                 guard partition.isr.contains(broker) || partition.leader == broker else { return nil }
                 return planner.withdrawal(of: broker, from: number, of: topic)
@@ -85,7 +86,7 @@ extension Controller {
         decision.reply.isCaughtUp = request.currentMetadataOffset >= broker.epoch
         decision.reply.isFenced = broker.isFenced
         if request.wantShutDown || request.wantFence {
-            decision.records = fence(broker.id)
+            if request.wantShutDown || !broker.isFenced { decision.records = fence(broker.id) }
             decision.reply.isFenced = true
             decision.reply.shouldShutDown = request.wantShutDown
         } else if broker.isFenced, decision.reply.isCaughtUp {

@@ -28,7 +28,7 @@ struct ActiveController {
         self.controller = controller
         let config = controller.settings.config
         sessions = BrokerSessions(
-            controller.image.liveBrokers.map(\.id).filter { $0 != config.nodeID },
+            controller.image.brokers.keys.filter { $0 != config.nodeID },
             timeoutMilliseconds: config.long("broker.session.timeout.ms"), at: now)
         committedEnd = controller.image.offset + 1
         balanceDue = now.later(by: Self.balanceInterval(config))
