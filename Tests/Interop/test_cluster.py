@@ -264,3 +264,21 @@ def test_two_that_begin_anew_on_empty_directories_do_not_empty_the_third(executa
     until(lambda: not all(node.alive() for node in cluster.values()) or all(map(has_it, emptied)), 30,
           what="a node that gives up, or the topic on all")
     assert has_it(kept)
+
+
+def test_no_epoch_is_told_both_with_a_leader_and_without(cluster):
+    def told():
+        with other.connect() as wire:
+            return wire.call(METADATA, 9, topics=[{"name": "t"}]).topics[0].partitions[0]
+
+    with cluster[1].connect() as wire:
+        wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "partitions": 1, "replication": 1}])
+    until_known(cluster.values(), "t")
+    only = cluster[leader(cluster, "t")[0]]
+    other = cluster[only.node % 3 + 1]
+    only.stop()
+    until(lambda: told().leader == -1, 30, what="no leader")
+    without = told().leader_epoch
+    only.start()
+    until_known(cluster.values(), "t")
+    assert told().leader_epoch > without

@@ -200,9 +200,11 @@ struct MetadataHandler: APIHandler {
             let isGone =
                 watch.isAway(partition.leader) || !image.isThere(partition.leader) && partition.leader != cluster.nodeID
             let leader = isGone ? -1 : partition.leader
+            // Nor with its epoch: librdkafka 2.4 to 2.6 would not take the leader back without a higher one.
+            let epoch = leader == partition.leader ? partition.leaderEpoch : -1
             return MetadataResponse.MetadataResponsePartition(
                 errorCode: leader == -1 ? .leaderNotAvailable : .none, partitionIndex: Int32(number),
-                leaderID: leader, leaderEpoch: partition.leaderEpoch, replicaNodes: partition.replicas,
+                leaderID: leader, leaderEpoch: epoch, replicaNodes: partition.replicas,
                 isrNodes: partition.isr, offlineReplicas: image.offlineReplicas(of: partition))
         }
         if asksOperations {
