@@ -125,6 +125,11 @@ struct AdministrationTests {
         await broker.stop()
     }
 
+    @Test func `a limit for an address holds however that is spelled`() throws {
+        let config = try BrokerConfig(layers: [["max.connections.per.ip.overrides": "localhost:1,[FD00:0::2]:2"]])
+        #expect(ConnectionMaximum(config).byHost == ["127.0.0.1": 1, "::1": 1, "fd00::2": 2])
+    }
+
     @Test func `connections leave half of the files that may be open to the logs`() throws {
         let config = try BrokerConfig(layers: [[:]])
         #expect(ConnectionMaximum(config, openFileLimit: 1024).total == 448)

@@ -99,22 +99,41 @@ struct ClusterTests {
         #expect([found.principal, found.host, found.listener] == ["User:alice", "192.0.2.7", "OUTSIDE"])
     }
 
-    @Test func `nobody becomes a voter who cannot be reached`() async throws {
-        let brokers = try await TestCluster().start()
-        let active = try #require(brokers.first { $0.controller.standing == .active })
-        func refusal(of node: NodeID = 4, port: Int) async -> ErrorCode? {
+    /// A node of a quorum whose voters are in the log; node 1 is its first.
+    private func start(
+        _ node: NodeID, at ports: [NodeID: Int], roles: String = "broker,controller", joins: Bool = true
+    ) async throws -> Broker {
+        let storage = MemoryStorageBackend()
+        var random = SplitMix(seed: UInt64(node))
+        let listener = Endpoint(name: "CONTROLLER", host: "127.0.0.1", port: ports[node] ?? 0)
+        _ = try LogDirectoryFormat.write(
+            storage, clusterID: "cluster", nodeID: node, voters: node == 1 ? .standalone(listener) : .unknown,
+            generator: &random, now: 0)
+        let clients = roles.contains("broker") ? "PLAINTEXT://127.0.0.1:0," : ""
+        return try await TestBroker(storage: storage).start(
+            TestCluster.timing.merging([
+                "node.id": "\(node)", "listeners": "\(clients)\(listener)", "process.roles": roles,
+                "controller.quorum.bootstrap.servers": "127.0.0.1:\(ports[1] ?? 0)",
+                "controller.quorum.auto.join.enable": "\(joins)",
+            ]) { $1 })
+    }
+
+    @Test func `nobody becomes a voter who cannot be reached, and no stranger is looked for`() async throws {
+        let ports: [NodeID: Int] = [1: await FreePort.next(), 2: await FreePort.next()]
+        let (first, second) = (try await start(1, at: ports), try await start(2, at: ports, joins: false))
+        func refusal(of node: NodeID = 2, port: Int?) async -> String {
             let newcomer = AddRaftVoterRequest(
-                voterID: node, voterDirectoryID: .zero,
-                listeners: [.init(name: "CONTROLLER", host: "127.0.0.1", port: UInt16(port))])
-            do { _ = try await active.controller.submit(newcomer) } catch { return error.code }
-            return nil
+                clusterID: "cluster", voterID: node,
+                voterDirectoryID: first.metadata.image.brokers[2]?.onlyDirectory ?? .zero,
+                listeners: [.init(name: "CONTROLLER", host: "127.0.0.1", port: UInt16(port ?? 0))])
+            do { _ = try await first.controller.submit(newcomer) } catch { return "\(error)" }
+            return ""
         }
-        #expect(await refusal(port: FreePort.next()) == .requestTimedOut)
-        let port = active.controllerListener?.port ?? 0
-        #expect(await refusal(port: port) == .requestTimedOut, "another node answers there")
-        // Then it is judged: this quorum's voters are those of the configuration.
-        #expect(await refusal(of: active.nodeID, port: port) == .inconsistentClusterId)
-        for broker in brokers { await broker.stop() }
+        #expect(await refusal(of: 3, port: FreePort.next()).contains("does not follow"))
+        #expect(await refusal(port: FreePort.next()).contains("does not answer"))
+        #expect(await refusal(port: ports[1]).contains("does not answer"), "another node answers there")
+        #expect(await refusal(port: ports[2]) == "")
+        for broker in [second, first] { await broker.stop() }
     }
 
     @Test func `what was decided stays when the node of the active controller goes`() async throws {
@@ -223,24 +242,9 @@ struct ClusterTests {
     @Test func `a single node grows to a cluster that lives without it`() async throws {
         var ports: [NodeID: Int] = [:]
         for node: NodeID in [1, 2, 3] { ports[node] = await FreePort.next() }
-        func start(_ node: NodeID, roles: String = "broker,controller") async throws -> Broker {
-            let storage = MemoryStorageBackend()
-            var random = SplitMix(seed: UInt64(node))
-            let listener = Endpoint(name: "CONTROLLER", host: "127.0.0.1", port: ports[node] ?? 0)
-            _ = try LogDirectoryFormat.write(
-                storage, clusterID: "cluster", nodeID: node, voters: node == 1 ? .standalone(listener) : .unknown,
-                generator: &random, now: 0)
-            let clients = roles.contains("broker") ? "PLAINTEXT://127.0.0.1:0," : ""
-            return try await TestBroker(storage: storage).start(
-                TestCluster.timing.merging([
-                    "node.id": "\(node)", "listeners": "\(clients)\(listener)", "process.roles": roles,
-                    "controller.quorum.bootstrap.servers": "127.0.0.1:\(ports[1] ?? 0)",
-                    "controller.quorum.auto.join.enable": "true",
-                ]) { $1 })
-        }
-        let first = try await start(1)
+        let first = try await start(1, at: ports)
         try await TestClient(first).create("before")
-        let others = [try await start(2), try await start(3, roles: "controller")]
+        let others = [try await start(2, at: ports), try await start(3, at: ports, roles: "controller")]
         func voters(_ broker: Broker) async -> [Int32] {
             await withCheckedContinuation { continuation in
                 broker.controller.describeQuorum { continuation.resume(returning: $0.voters.ids) }

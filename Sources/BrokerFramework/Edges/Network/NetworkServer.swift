@@ -1,3 +1,4 @@
+internal import BrokerCLibrary
 package import BrokerPluginAPI
 package import BrokerWorld
 package import NIOCore
@@ -122,6 +123,8 @@ package final class NetworkServer: Sendable {
         if host.isEmpty || host == "0.0.0.0" {
             // IPv6's "any" takes IPv4 too, where the machine has IPv6.
             do { channel = try await bootstrap.bind(host: "::", port: port).get() } catch {
+                // Clients that prefer IPv6 would give their passwords to whoever has the port there.
+                if (error as? IOError)?.errnoCode == EADDRINUSE { throw error }
                 channel = try await bootstrap.bind(host: "0.0.0.0", port: port).get()
             }
         } else {

@@ -53,6 +53,7 @@ final class Download: ChannelInboundHandler {
         let answer = loop.makePromise(of: ByteBuffer.self)
         let bootstrap = ClientBootstrap(group: loop).connectTimeout(timeout).channelInitializer { channel in
             channel.eventLoop.makeCompletedFuture {
+                answer.futureResult.whenComplete { _ in channel.close(promise: nil) }
                 let pipeline = channel.pipeline.syncOperations
                 if let tls { try pipeline.addHandler(NIOSSLClientHandler.insisting(on: name, tls)) }
                 try pipeline.addHTTPClientHandlers()
@@ -73,25 +74,19 @@ final class Download: ChannelInboundHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         switch unwrapInboundIn(data) {
         case .head(let head):
-            if head.status != .ok { end(.failure(PluginError.retry("it answered \(head.status)")), context) }
+            if head.status != .ok { answer.fail(PluginError.retry("it answered \(head.status)")) }
         case .body(var part):
             body.writeBuffer(&part)
             if body.readableBytes > Self.maximumByteCount {
-                end(.failure(PluginError.retry("it is too large")), context)
+                answer.fail(PluginError.retry("it is too large"))
             }
-        case .end: end(.success(body), context)
+        case .end: answer.succeed(body)
         }
     }
 
-    func errorCaught(context: ChannelHandlerContext, error: any Error) { end(.failure(error), context) }
+    func errorCaught(context: ChannelHandlerContext, error: any Error) { answer.fail(error) }
 
     func channelInactive(context: ChannelHandlerContext) {
-        end(.failure(PluginError.retry("the connection was closed")), context)
-    }
-
-    /// Only the first end counts.
-    private func end(_ result: Result<ByteBuffer, any Error>, _ context: ChannelHandlerContext) {
-        answer.completeWith(result)
-        context.close(promise: nil)
+        answer.fail(PluginError.retry("the connection was closed"))
     }
 }

@@ -2,6 +2,7 @@ package import BrokerMetadata
 package import BrokerNetwork
 import BrokerPluginAPI
 import BrokerWorld
+import NIOCore
 
 extension NetworkConfig {
     init(_ config: BrokerConfig) {
@@ -30,7 +31,9 @@ extension ConnectionMaximum {
     package init(_ config: BrokerConfig, openFileLimit: Int = Machine.openFileLimit) {
         let room = openFileLimit == 0 ? Int.max : max(16, openFileLimit / 2 - 64)
         let overrides = config.list("max.connections.per.ip.overrides").compactMap(ConfigDefinition.count)
-        let byHost = Dictionary(overrides.map { ($0.name, $0.count) }) { $1 }
+        let byHost = Dictionary(overrides.flatMap { host in Self.addresses(of: host.name).map { ($0, host.count) } }) {
+            $1
+        }
         self.init(
             total: min(config.int("max.connections"), room), perHost: config.int("max.connections.per.ip"),
             byHost: byHost)
@@ -38,5 +41,11 @@ extension ConnectionMaximum {
         if let listener = config.interBrokerListener, config.list("listeners").count > (config.isController ? 2 : 1) {
             reserved = (listener, max(room, total &+ 32))
         }
+    }
+
+    /// As connections tell them. Other names are not looked up: nothing may wait for a name server where configs change.
+    private static func addresses(of host: String) -> [String] {
+        if host == "localhost" { return ["127.0.0.1", "::1"] }
+        return [(try? SocketAddress(ipAddress: host.filter { !"[]".contains($0) }, port: 0))?.ipAddress ?? host]
     }
 }

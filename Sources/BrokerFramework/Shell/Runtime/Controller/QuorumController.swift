@@ -310,8 +310,8 @@ final class QuorumController {
         guard !isStopped, let active else {
             return then(.failure(KafkaError(.notController, "This is not the correct controller.")))
         }
-        if !context.isVoterThere, let voter = (command as? any VoterChange)?.claim,
-            context.rights.allows(.cluster(.alter)), let channel,
+        if !context.isVoterThere, let change = command as? any VoterChange, let voter = change.claim,
+            context.rights.allows(.cluster(.alter)), let channel, (try? voters(after: change)) != nil,
             voter.id != settings.config.nodeID,
             quorum.voters[voter.id]?.endpoints.first?.address != voter.endpoint.address
         {
@@ -400,15 +400,19 @@ final class QuorumController {
         return update as? Response ?? response
     }
 
-    private func carryOut(_ change: any VoterChange) throws {
+    private func voters(after change: any VoterChange) throws -> [VotersRecord.Voter] {
         let (status, now) = (quorum.status, now())
-        let next = try change.voters(
+        return try change.voters(
             after: QuorumMembers(
                 clusterID: settings.clusterID ?? "", kraftVersion: quorum.kraftVersion,
                 voters: quorum.voters.record.voters,
                 caughtUp: status.description.observers.filter { observer in
                     observer.lastCaughtUpAt.map { now - $0 < Self.longestAbsence } ?? false
                 }.map { ($0.key.id, $0.key.directoryID) }))
+    }
+
+    private func carryOut(_ change: any VoterChange) throws {
+        let (status, now, next) = (quorum.status, now(), try voters(after: change))
         guard next != quorum.voters.record.voters else { return }
         let away = status.description.voters.filter { voter in
             guard next.contains(where: { $0.voterID == voter.key.id }) else { return false }

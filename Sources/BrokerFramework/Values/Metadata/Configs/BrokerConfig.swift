@@ -25,12 +25,17 @@ public struct BrokerConfig: Sendable {
             } else if let key = ListenerKey(name), key.judgesTokens {
                 // To go on without it would let in whom it is meant to keep out.
                 let common: String? = joined.values[key.name] ?? schemas.broker[key.name]?.standard
-                if value != common { problems.append("'\(name)' cannot be for one listener: set '\(key.name)'.") }
+                if schemas.broker.normalized(key.name, value) != common.map({ schemas.broker.normalized(key.name, $0) })
+                {
+                    problems.append("'\(name)' cannot be for one listener: set '\(key.name)'.")
+                }
             } else if schemas.broker[name] == nil {
                 if let problem = schemas.problem(startingWith: name) {
                     problems.append(problem)
                 } else {
-                    warnings.append(schemas.unknownOfBroker(name) + " It has no effect.")
+                    // It may be a line of a private key that lacks its backslashes.
+                    let told = name.contains(".") || name.count < 16 ? name : "\(name.prefix(2))…"
+                    warnings.append(schemas.unknownOfBroker(told) + " It has no effect.")
                 }
             } else if let problem = schemas.broker.problem(setting: name, to: value) {
                 problems.append(problem)

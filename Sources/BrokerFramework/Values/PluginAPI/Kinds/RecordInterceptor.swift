@@ -4,7 +4,7 @@ public import BrokerModel
 ///
 /// Called once for each record of a batch, in order, before the batch is appended; by one thread at a time for one
 /// partition, by several for several partitions. A topic's interceptors are asked one after the other, each about what
-/// the one before has left.
+/// the one before has left. A batch may be shown twice: one that is sent again, and the first of a transaction in its partition.
 ///
 /// What it costs: a topic with interceptors gives up the way from socket to file without a copy. Its batches are taken to
 /// another thread and wait there for those before them, and every record is parsed; where one is replaced the batch is

@@ -46,7 +46,8 @@ extension BrokerKeys {
             "How many connections are served at a time from one address.", .notNegative, changes: .clusterWide),
         key(
             "max.connections.per.ip.overrides", .string, "",
-            "Other limits for some addresses, as address:count with commas between them.", .countsByName,
+            "Other limits for some addresses, as address:count with commas between them. Host names are not looked up.",
+            .countsByName,
             changes: .clusterWide),
         inert(
             "max.connection.creation.rate", .int, "2147483647", "How many connections are accepted in a second.",
