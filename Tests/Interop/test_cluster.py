@@ -282,3 +282,12 @@ def test_no_epoch_is_told_both_with_a_leader_and_without(cluster):
     only.start()
     until_known(cluster.values(), "t")
     assert told().leader_epoch > without
+
+
+def test_a_node_that_is_started_without_its_file_does_not_elect_itself(cluster):
+    node = cluster[1]
+    node.stop()
+    ended = subprocess.run([node.executable, "start", "--data", node.data, "--override", f"listeners=PLAINTEXT://{node.address}"],
+                           capture_output=True, text=True, timeout=20)
+    assert ended.returncode != 0 and "with its properties file" in ended.stderr
+    node.start()

@@ -74,6 +74,12 @@ struct BrokerQuorum: Sendable {
             let quorum = try QuorumDriver(
                 directory: opened.directory, log: log, clusterID: clusterID, local: local, voters: configured,
                 configuration: raft, snapshotPolicy: policy, peers: peers, world: world)
+            // It would elect itself, and have other metadata than the rest for good.
+            if quorum.hadConfiguredOthers, named != nil, config.list("controller.quorum.voters").isEmpty {
+                throw BrokerStartError(
+                    "This directory belongs to a cluster whose voters are named by controller.quorum.voters, which is not set. "
+                        + "Start the node with its properties file.")
+            }
             let channel = ControllerChannel(
                 threads.outbound(
                     config, requestTimeout: config.long("controller.socket.timeout.ms"), to: \.controllers),

@@ -52,6 +52,8 @@ package final class QuorumDriver {
     private var strangers: Set<Int32> = []
     /// Those who have not answered when they were last asked. The core goes on believing in a leader until there is another.
     private(set) var silent: Set<Int32> = []
+    /// Whether the log was written with other voters, which only a configuration named.
+    let hadConfiguredOthers: Bool
     private var lastToken: UInt64 = 0
     /// The bytes that came with the answer that is being stepped.
     private var arrived = ByteBuffer()
@@ -71,6 +73,7 @@ package final class QuorumDriver {
         self.world = world
         let membership = try log.membership()
         firstKraftVersion = membership.kraftVersion
+        hadConfiguredOthers = membership.history == nil && membership.lastVoters.contains { $0 != local.id }
         let voters = membership.history ?? VoterHistory(configured)
         snapshotter = MetadataSnapshotter(
             policy: snapshotPolicy, log: log, now: world.monotonicMilliseconds)

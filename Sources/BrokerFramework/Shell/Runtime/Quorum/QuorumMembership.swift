@@ -12,6 +12,8 @@ package struct QuorumMembership: Sendable {
     package private(set) var kraftVersion: Int16 = 0
     /// Nil if the log names none.
     package private(set) var history: VoterHistory?
+    /// The voters that the last leader in the log had, wherever they were named.
+    private(set) var lastVoters: [Int32] = []
 
     package init() {}
 
@@ -29,6 +31,9 @@ package struct QuorumMembership: Sendable {
                 let voters = VoterSet(try ControlRecordBody.decode(VotersRecord.self, value))
                 if history == nil { history = VoterHistory(voters) }
                 history?.add(voters, at: offset ?? batch.header.baseOffset)
+            case .leaderChange:
+                lastVoters =
+                    (try? ControlRecordBody.decode(LeaderChangeMessage.self, value))?.voters.map(\.voterID) ?? []
             default: break
             }
         }
@@ -51,5 +56,4 @@ package struct QuorumMembership: Sendable {
         }
         return all
     }
-
 }
