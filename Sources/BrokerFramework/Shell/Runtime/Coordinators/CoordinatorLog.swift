@@ -82,7 +82,7 @@ struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
             }
             if let damage {
                 // What another replica has is not given up.
-                if partition.isReplicated { throw LogError.corrupt(offset: offset, reason: damage) }
+                if partition.hasOtherCopies { throw LogError.corrupt(offset: offset, reason: damage) }
                 unreadable += 1
             }
             guard let last = batches.last, last.header.nextOffset > offset else { break }

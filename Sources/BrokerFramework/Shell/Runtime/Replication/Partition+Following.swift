@@ -39,6 +39,11 @@ extension Partition {
 
     var isReplicated: Bool { state.withLock { $0.replica.partition.replicas.count > 1 } }
 
+    /// Not counting replicas that are being added.
+    var hasOtherCopies: Bool {
+        state.withLock { $0.replica.partition.replicas.count - $0.replica.partition.addingReplicas.count > 1 }
+    }
+
     /// Whether consumers wait here for records that this replica has, but does not know to be committed yet.
     var isAwaited: Bool { state.withLock { !$0.waiters.isEmpty && $0.replica.highWatermark < $0.replica.logEnd } }
 
