@@ -10,8 +10,9 @@ from broker import Broker, free_port, until
 from clients import Confluent
 from command_line import CommandLine
 from conftest import REPORT
-from messages import CREATE_TOPICS, METADATA
+from messages import CREATE_TOPICS, METADATA, PRODUCE
 from processor import Processor
+from records import Record, batch
 from test_restart import QUICK, Flow
 from test_routing import PARTITIONS, ROUTED, ConfluentLoad, JavaLoad, assert_placed_once, finish, routes
 from test_transactions import committed
@@ -291,3 +292,22 @@ def test_a_node_that_is_started_without_its_file_does_not_elect_itself(cluster):
                            capture_output=True, text=True, timeout=20)
     assert ended.returncode != 0 and "with its properties file" in ended.stderr
     node.start()
+
+
+def test_followers_are_served_while_requests_that_wait_for_them_fill_the_budget(executable):
+    nodes = nodes_of(executable)
+    for node in nodes.values():
+        node.overrides["queued.max.request.bytes"] = 200_000
+    try:
+        start_together(nodes.values())
+        with nodes[1].connect(timeout=60) as wire:
+            wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "partitions": 450, "replication": 3}])
+            until_known(nodes.values(), "t")
+            led = [row.index for row in wire.call(METADATA, 9, topics=[{"name": "t"}]).topics[0].partitions if row.leader == 1]
+            for _ in range(5):
+                answer = wire.call(PRODUCE, 9, acks=-1, timeout=20_000, topics=[{"name": "t", "partitions": [
+                    {"index": index, "records": batch([Record(bytes(1500))])} for index in led]}])
+                assert {row.error for row in answer.topics[0].partitions} == {0}
+    finally:
+        for node in nodes.values():
+            node.discard()

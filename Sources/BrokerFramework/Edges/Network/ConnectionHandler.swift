@@ -252,12 +252,16 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     /// Whether it asks for so little that it is served whatever others have in hand: their requests may wait for days.
     ///
-    /// The last of the room for that is for records: producers go on whatever else is asked.
+    /// The last of the room for that is for records: producers go on whatever else is asked. Followers need none:
+    /// without them the others never end.
     @inline(never)
     private func isModest() -> Bool {
+        guard replies.count == 0 else { return false }
         let halves = accumulator.nextKey.map(handler.hasRecords) == false ? 3 : 4
         let most = budget.isUsed(halves: halves) ? Self.smallByteCount : 1 << 20
-        return replies.count == 0 && accumulator.nextByteCount <= min(most, budget.limit / 64)
+        if accumulator.nextByteCount <= min(most, budget.limit / 64) { return true }
+        guard let peer, let key = accumulator.nextKey, accumulator.nextByteCount <= 2 << 20 else { return false }
+        return handler.isAwaited(key, from: peer)
     }
 
     private static let smallByteCount = 16 << 10

@@ -20,6 +20,9 @@ package protocol FrameHandler: AnyObject, Sendable {
     /// Whether requests of this API stay as they came. Others may become arrays of small things, and wait so.
     func hasRecords(_ key: Int16) -> Bool
 
+    /// Whether requests that are in hand may be waiting for one of this API from this peer.
+    func isAwaited(_ key: Int16, from peer: Peer) -> Bool
+
     /// The connection has gone: no answer reaches the client, but what it had sent before may still come. Called on its
     /// event loop.
     func disconnected(_ peer: Peer)
@@ -29,6 +32,8 @@ extension FrameHandler {
     package func waitsForEarlier(_ key: Int16) -> Bool { false }
 
     package func hasRecords(_ key: Int16) -> Bool { true }
+
+    package func isAwaited(_ key: Int16, from peer: Peer) -> Bool { false }
 }
 
 /// The two ends of a connection that is served.

@@ -105,6 +105,12 @@ package final class Dispatcher: FrameHandler {
         return Self.unawaited.contains { $0.rawValue == key }
     }
 
+    package func isAwaited(_ key: Int16, from peer: Peer) -> Bool {
+        guard key == APIKey.fetch.rawValue else { return false }
+        let context = RequestContext(principal: peer.principal, host: peer.host, listener: peer.listener, clientID: nil)
+        return allowsEverything || authorizer.authorize([.cluster(.clusterAction)], for: context) == [.allowed]
+    }
+
     package func hasRecords(_ key: Int16) -> Bool {
         key == APIKey.produce.rawValue || key == APIKey.placeRecords.rawValue
     }
