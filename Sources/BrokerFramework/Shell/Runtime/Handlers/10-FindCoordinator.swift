@@ -73,7 +73,7 @@ struct FindCoordinatorHandler: APIHandler {
         if let failure { return refuse(failure.code, failure.message) }
         let image = metadata.image
         guard let partition = image.topics.partition(image.topics.home(of: key, in: kind.topic.name)),
-            let broker = image.brokers[partition.leader],
+            let broker = image.brokers[partition.leader], !broker.isFenced,
             let address = endpoints.address(of: broker, for: call.peer)
         else { return refuse(.coordinatorNotAvailable, "The coordinator is not available.") }
         return Found(key: key, nodeID: broker.id, host: address.host, port: Int32(address.port))

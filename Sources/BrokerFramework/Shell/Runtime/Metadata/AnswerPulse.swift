@@ -29,7 +29,9 @@ struct AnswerPulse {
         let slept = now - (lastBeat ?? now) - 2 * Self.intervalMilliseconds
         if slept > 0 { self.askedAt = askedAt + slept }
         let silence = now - (self.askedAt ?? now)
-        guard !isMissed, silence >= min(longestSilence, max(Self.shortestSilence, 4 * usual)) else { return .wait }
+        guard !isMissed, silence >= min(longestSilence, max(Self.shortestSilence, longestSilence / 6, 4 * usual)) else {
+            return .wait
+        }
         isMissed = true
         return .silent
     }
