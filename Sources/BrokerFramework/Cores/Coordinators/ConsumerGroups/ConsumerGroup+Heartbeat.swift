@@ -145,15 +145,21 @@ extension ConsumerGroup {
     private func hash(of all: SubscribableTopics) -> Int64 {
         // Each is looked up once, however many subscribe to it: this is asked after every change of the metadata.
         var names: Set<String> = []
-        for pattern in subscriberCounts.keys { names.formUnion(patterns[pattern]?.names ?? []) }
         for subscribed in Set(members.values.map(\.topics)) { names.formUnion(subscribed) }
-        let topics = names.compactMap(all.find)
+        // Each pattern's apart: it may come to find a topic that was counted for others.
+        let topics = ([names] + subscriberCounts.keys.sorted().map { patterns[$0]?.names ?? [] }).map {
+            $0.compactMap(all.find)
+        }
         var hash: UInt64 = 0xcbf2_9ce4_8422_2325
-        for (id, count) in topics.sorted(by: { $0.id < $1.id }) {
-            for part in [id.high, id.low, UInt64(count)] { hash = (hash ^ part) &* 0x0000_0100_0000_01b3 }
+        for (number, some) in topics.enumerated() {
+            for (id, count) in some.sorted(by: { $0.id < $1.id }) {
+                for part in [id.high, id.low, UInt64(count) + UInt64(number) << 32] {
+                    hash = (hash ^ part) &* 0x0000_0100_0000_01b3
+                }
+            }
         }
         // In Kafka 0 stands for a hash that is not known.
-        return topics.isEmpty ? 0 : Int64(bitPattern: hash | 1)
+        return topics.allSatisfy(\.isEmpty) ? 0 : Int64(bitPattern: hash | 1)
     }
 
     // MARK: Deciding

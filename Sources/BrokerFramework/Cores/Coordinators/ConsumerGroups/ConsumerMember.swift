@@ -115,7 +115,8 @@ extension ConsumerMember {
         ConsumerGroupMemberMetadataValue(
             instanceID: instanceID, rackID: rack, clientID: clientID, clientHost: clientHost,
             subscribedTopicNames: topics, subscribedTopicRegex: pattern, rebalanceTimeoutMs: rebalanceTimeout,
-            serverAssignor: assignor, classicMemberMetadata: classic)
+            serverAssignor: assignor, classicMemberMetadata: classic,
+            unknownTaggedFields: classic == nil ? Self.firstTagAsNull : [])
     }
 
     mutating func take(_ value: ConsumerGroupCurrentMemberAssignmentValue) {
@@ -130,17 +131,17 @@ extension ConsumerMember {
         if !follows || !held.isSubset(of: before.held) { heldSince = isAway ? previousEpoch : epoch }
     }
 
-    /// `AssignmentEpochs` as null. Where it is left out, Kafka 4.3 reads an empty list and logs an error.
-    private static let noEpochs = [UnknownTaggedField(tag: 0, bytes: ByteBuffer(integer: UInt8(0)))]
+    /// Where `AssignmentEpochs` or `ClassicMemberMetadata` is left out, Kafka 4.3 reads an empty one, and goes wrong with it.
+    private static let firstTagAsNull = [UnknownTaggedField(tag: 0, bytes: ByteBuffer(integer: UInt8(0)))]
 
     var assignment: ConsumerGroupCurrentMemberAssignmentValue {
         ConsumerGroupCurrentMemberAssignmentValue(
             memberEpoch: epoch, previousMemberEpoch: previousEpoch, state: state.rawValue,
             assignedPartitions: partitions.byTopic.map {
-                .init(topicID: $0, partitions: $1, unknownTaggedFields: Self.noEpochs)
+                .init(topicID: $0, partitions: $1, unknownTaggedFields: Self.firstTagAsNull)
             },
             partitionsPendingRevocation: revoked.byTopic.map {
-                .init(topicID: $0, partitions: $1, unknownTaggedFields: Self.noEpochs)
+                .init(topicID: $0, partitions: $1, unknownTaggedFields: Self.firstTagAsNull)
             })
     }
 }
