@@ -12,7 +12,7 @@ from command_line import CommandLine
 
 RULES = """
 allow User:* * topic:orders*
-allow User:* describe,idempotentWrite cluster
+allow User:* describe cluster
 deny  User:* write topic:orders.secret
 """
 

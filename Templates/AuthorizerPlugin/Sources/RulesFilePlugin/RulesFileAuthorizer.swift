@@ -69,6 +69,14 @@ public final class RulesFileAuthorizer: Authorizer, Plugin {
         }
     }
 
+    /// Who may write to some topic gets a producer id, which most producers ask for.
+    public func authorize(
+        _ operation: AclOperation, onSome resource: ResourceType, for context: RequestContext
+    ) throws(PluginError) -> AuthorizationResult {
+        let examples = try currentRules().get().map { AuthorizableAction(operation, on: resource, named: $0.example) }
+        return try authorize(examples, for: context).contains(.allowed) ? .allowed : .denied
+    }
+
     private func currentRules() -> Result<[Rule], PluginError> {
         let now = now()
         return state.withLock { state in
@@ -101,6 +109,9 @@ struct Rule: Sendable {
     private let resources: Set<ResourceType>
     private let name: Pattern
     private let host: Pattern
+
+    /// A name that it speaks of.
+    var example: String { name.text }
 
     func matches(_ action: AuthorizableAction, _ context: RequestContext) -> Bool {
         operations.contains(action.operation) && resources.contains(action.resource)
@@ -167,7 +178,7 @@ struct Rule: Sendable {
 
 /// A name, or the beginning of one with a `*` behind it.
 private struct Pattern: Sendable {
-    private let text: String
+    let text: String
     private let isPrefix: Bool
 
     init(_ text: String) {
