@@ -116,7 +116,9 @@ struct DoctorCommand: AsyncParsableCommand {
                 "version", "broker \(BrokerRelease.version), with the protocol of Kafka \(BrokerRelease.kafkaVersion).")
         ]
         findings += ConfigurationChecks.findings(joined, config)
-        let directories = ephemeral ? [] : config.logDirectories.map(DirectoryFacts.gather)
+        let directories =
+            ephemeral || values["storage", default: "file"] != "file"
+            ? [] : config.logDirectories.map(DirectoryFacts.gather)
         findings += directories.flatMap { DirectoryChecks.findings($0, nodeID: config.nodeID) }
         findings += MachineChecks.findings(.gather())
         return findings + (try await networkFindings(config, directories))
