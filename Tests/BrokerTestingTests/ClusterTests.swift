@@ -5,6 +5,22 @@ import Testing
 
 @Suite(.timeLimit(.minutes(2)))
 struct ClusterTests {
+    @Test func `records are found at whichever node leads`() async throws {
+        try await withTestBroker(nodes: 3, topics: [TestTopic("t", partitions: 3)]) { broker in
+            let producer = try broker.producer()
+            for key in 0..<20 { _ = try await producer.send(ProducerRecord(topic: "t", key: "\(key)", value: "v")) }
+            #expect(try broker.records(in: "t").count == 20)
+        }
+    }
+
+    @Test func `the authorizer that the config names is asked`() async throws {
+        try await withTestBroker(config: ["authorizer": "deny-all"]) { broker in
+            _ = await #expect {
+                try await broker.admin.describeTopic("t")
+            } throws: { ($0 as? ClientError)?.server == .topicAuthorizationFailed }
+        }
+    }
+
     @Test func `three brokers are a cluster that goes on without any one of them`() async throws {
         try await withTestBroker(nodes: 3, topics: ["orders"]) { broker in
             #expect(broker.nodes.map(\.nodeID) == [1, 2, 3])

@@ -27,7 +27,7 @@ extension TestBroker {
         sharedCluster(or: Cluster(clientConfiguration))
     }
 
-    /// A producer that sends each record at once, or as `configuration` says.
+    /// A producer that sends each record at once, or as `configuration` says. It hashes keys, as Kafka's do.
     ///
     /// - Parameter compression: how batches are compressed.
     public func producer(

@@ -18,7 +18,6 @@ extension TestBroker {
     /// - Returns: the offsets, in the order of the records.
     @discardableResult
     public func produce(_ records: [ProducerRecord]) throws -> [Offset] {
-        let broker = try running()
         var places: [(partition: TopicPartition, index: Int)] = []
         var builders: [TopicPartition: RecordBatchBuilder] = [:]
         for record in records {
@@ -34,6 +33,7 @@ extension TestBroker {
         var bases: [TopicPartition: Offset] = [:]
         for (partition, builder) in builders.sorted(by: { $0.key < $1.key }) {
             let batch = ProducedBatch(builder.build(), version: 12, acks: .leader, sender: sender)
+            let broker = try leader(of: partition.topic, partition.partition)
             do throws(PartitionError) {
                 var room = Int.max
                 bases[partition] = try broker.partitions.leading(partition.topic, partition.partition)
@@ -62,6 +62,12 @@ extension TestBroker {
         return offsets.last ?? -1
     }
 
+    /// This node, if none leads.
+    private func leader(of topic: String, _ partition: PartitionIndex) throws -> Broker {
+        try nodes.compactMap { try? $0.running() }.first { (try? $0.partitions.leading(topic, partition)) != nil }
+            ?? running()
+    }
+
     private func choosePartition(_ record: ProducerRecord) throws(TestBrokerError) -> PartitionIndex {
         let there = try partitions(of: record.topic)
         let chosen =
@@ -83,11 +89,10 @@ extension TestBroker {
     ///
     /// - Parameter partition: nil for all partitions.
     public func records(in topic: String, partition: PartitionIndex? = nil) throws -> [StoredRecord] {
-        let broker = try running()
         var records: [StoredRecord] = []
         for number in try partitions(of: topic) where partition == nil || partition == number {
             do {
-                let log = try broker.partitions.leading(topic, number).log
+                let log = try leader(of: topic, number).partitions.leading(topic, number).log
                 var offset = log.logStartOffset
                 while true {
                     let slice = try log.read(from: offset, maxBytes: 1 << 20, upperBound: log.logEndOffset)

@@ -5,7 +5,6 @@ internal import BrokerModel
 public import BrokerPluginAPI
 internal import BrokerRuntime
 internal import BrokerWorld
-internal import Codecs
 internal import DefaultPlugins
 internal import Logging
 internal import MemoryStorage
@@ -34,7 +33,8 @@ public final class TestBroker: Sendable {
     }
 
     private let config: [String: String]
-    private let plugins: BrokerPlugins
+    private let authorizer: any Authorizer
+    private let storage: MemoryStorageBackend
     /// All that the broker can be configured with.
     private let composition: PluginSet
     private let virtualClock: VirtualClock?
@@ -68,10 +68,8 @@ public final class TestBroker: Sendable {
         self.versions = versions
         self.composition = composition
         self.world = world
-        let storage = MemoryStorageBackend(now: world.wallTime)
-        plugins = BrokerPlugins(
-            codecs: BuiltInCodecs.all, authorizer: authorizer, storage: { _ throws(StorageError) in storage },
-            ephemeralStorage: { storage })
+        self.authorizer = authorizer
+        storage = MemoryStorageBackend(now: world.wallTime)
         faults = Faults()
         requests = RequestLog()
         faults.attach(self)
@@ -216,8 +214,11 @@ public final class TestBroker: Sendable {
         let running: Broker
         do {
             let config = try BrokerConfig(layers: [place(), self.config], plugins: composition)
-            var plugins = self.plugins
-            plugins.policies = try BrokerPlugins(config).policies
+            var plugins = try BrokerPlugins(config)
+            // Nothing of a test gets to a disk.
+            plugins.storage = { [storage] _ throws(StorageError) in storage }
+            plugins.topicStorages = StorageProviders()
+            if !(authorizer is AllowAll) { plugins.authorizer = authorizer }
             running = try await Broker.start(
                 config: config, plugins: plugins, isEphemeral: false,
                 formatsEmptyDirectories: true, world: world, hooks: hooks,

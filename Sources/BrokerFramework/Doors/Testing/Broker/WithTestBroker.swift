@@ -25,7 +25,7 @@ public import BrokerPluginAPI
 ///     for tests: rebalances begin at once, and internal topics have one partition.
 ///   - clock: `.virtual` for time that passes only when the test says so.
 ///   - apiVersions: `.kafka("2.8")` for a broker that has no more than that release.
-///   - authorizer: decides who may do what; everybody everything by default.
+///   - authorizer: decides who may do what; by default the one that `config` names, or everybody everything.
 ///   - plugins: what the broker has beside the built-in plug-ins, as in a broker of your own: `[Use(RegionRouter.self)]`.
 /// - Returns: what `body` returns.
 /// - Throws: what `body` throws; `TestBrokerError` if the broker cannot start or a topic cannot be created.
