@@ -228,6 +228,23 @@ def test_large_requests_that_come_in_pieces_get_through_a_full_budget(start_brok
         wire.close()
 
 
+@pytest.mark.parametrize("storage", ["file", "memory"])
+def test_answers_of_many_small_partitions_take_little_memory(start_broker, storage):
+    broker = start_broker()
+    name, records = create_topic(broker, partitions=1000, storage=storage), batch([Record(bytes(15_000))])
+    with broker.connect(timeout=60) as wire:
+        assert {produce(wire, name, records, partition=index).error for index in range(1000)} == {0}
+    wires = [broker.connect(timeout=60) for _ in range(30)]
+    for wire in wires:
+        wire.send(FETCH, 11, max_bytes=50 * MIB, topics=[
+            {"name": name, "partitions": [{"index": index, "offset": 0} for index in range(1000)]}])
+        assert select.select([wire.socket], [], [], 60)[0]
+    # Whole in memory they would not fit, and some of their readers would have been sent away.
+    for wire in wires:
+        assert len(wire.frame()) > 4 * MIB
+        wire.close()
+
+
 def test_many_topics_go_that_many_groups_have_never_read(victim, request):
     name = create_topic(victim)
     names = [f"going-{number}" for number in range(2000)]

@@ -120,6 +120,8 @@ final class FetchOperation: Sendable {
         /// How many bytes of records may be answered, and how many are.
         var maxBytes = 0
         var byteCount = 0
+        /// How much of the answer is in memory, where it stays until the client has taken it.
+        var memoryByteCount = 0
         var firstWithRecords = Int.max
         /// Whether there is something that must not wait: an error, a diverging log, or the rest of an older segment.
         var mustAnswer = false
@@ -130,6 +132,7 @@ final class FetchOperation: Sendable {
         func fit(_ read: inout FetchRead, at index: Int) {
             read.maxBytes = min(read.maxBytes, max(0, maxBytes - byteCount))
             read.minOneBatch = index < firstWithRecords
+            read.sparesMemory = memoryByteCount > 1 << 20
         }
 
         private mutating func dropRecords() {
@@ -146,6 +149,9 @@ final class FetchOperation: Sendable {
                     if index == firstWithRecords { dropRecords() } else { fetched.records = .none }
                 }
                 byteCount += fetched.records.byteCount
+                if case .bytes = fetched.records { memoryByteCount += fetched.records.byteCount }
+                memoryByteCount += 16 * (fetched.aborted?.count ?? 0)
+                if memoryByteCount > 4 << 20 { maxBytes = min(maxBytes, byteCount) }
                 if fetched.diverging != nil || fetched.preferredReplica != nil || fetched.hasMoreBehind {
                     mustAnswer = true
                 }
@@ -164,17 +170,14 @@ final class FetchOperation: Sendable {
         let nearest = nearest
         var round = PartitionRound(Results(answers: requests.map { Answer(key: $0.key) }, maxBytes: maxBytes))
         for (index, wanted) in requests.enumerated() {
-            let byteCount = round.answers.byteCount
-            round.ask(for: index) { () throws(PartitionError) in
-                var read = FetchRead(
-                    offset: wanted.fetchOffset, currentLeaderEpoch: wanted.currentLeaderEpoch,
-                    lastFetchedEpoch: wanted.lastFetchedEpoch,
-                    maxBytes: min(max(0, Int(wanted.maxBytes)), maxBytes - min(maxBytes, byteCount)),
-                    minOneBatch: byteCount == 0, isolation: isolation, follower: follower)
-                read.nearest = nearest
-                read.follower?.logStart = wanted.logStartOffset
-                return (read, try place(of: wanted.key))
-            }
+            var read = FetchRead(
+                offset: wanted.fetchOffset, currentLeaderEpoch: wanted.currentLeaderEpoch,
+                lastFetchedEpoch: wanted.lastFetchedEpoch, maxBytes: max(0, Int(wanted.maxBytes)),
+                minOneBatch: true, isolation: isolation, follower: follower)
+            read.nearest = nearest
+            read.follower?.logStart = wanted.logStartOffset
+            round.answers.fit(&read, at: index)
+            round.ask(for: index) { () throws(PartitionError) in (read, try place(of: wanted.key)) }
         }
         if round.isComplete, call.eventLoop.inEventLoop { return judge(round.answers) }
         round.finish(handler.timers) { results in

@@ -14,6 +14,8 @@ package struct FetchRead: Sendable {
     package var maxBytes: Int
     /// Whether a batch larger than `maxBytes` is returned all the same: so it is until a partition has records.
     package var minOneBatch: Bool
+    /// Whether the answer has much in memory already.
+    var sparesMemory = false
     package var isolation: Isolation
     /// The follower that asks; nil for a consumer.
     package var follower: Follower?

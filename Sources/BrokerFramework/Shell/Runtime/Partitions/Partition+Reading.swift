@@ -76,7 +76,7 @@ extension Partition {
                 }
             }
             // Last, since it fails if the cleaner has come between, which forgets the transactions whose records it removes.
-            fetched.records = try records(in: slice, isFirst: wanted.minOneBatch && logs.threads == nil)
+            fetched.records = try records(in: slice, for: wanted)
         } catch {
             // Nobody had what a leader has lost, and followers need what comes after it.
             if wanted.follower != nil, case .corrupt = error, let records = records(behindDamage: wanted, below: limit)
@@ -97,7 +97,7 @@ extension Partition {
                 from: lost.offsets.upperBound, maxBytes: wanted.maxBytes, upperBound: limit,
                 minimumOneBatch: wanted.minOneBatch)
         else { return nil }
-        return try? records(in: slice, isFirst: false)
+        return try? records(in: slice, for: wanted)
     }
 
     /// A follower has everything below `offset`, since it asks for what follows.
@@ -133,11 +133,14 @@ extension Partition {
 
     /// From which size on records go to the socket as a part of a file. That takes an answer three writes instead of one;
     /// but the records of many partitions must not all be in memory.
-    private static func smallestRegion(isFirst: Bool) -> Int { isFirst ? 48 << 10 : 16 << 10 }
+    private func smallestRegion(for wanted: FetchRead) -> Int {
+        if wanted.sparesMemory { return 1 << 10 }
+        return wanted.minOneBatch && logs.threads == nil ? 48 << 10 : 16 << 10
+    }
 
-    private func records(in slice: LogSlice, isFirst: Bool) throws(LogError) -> FetchedPartition.Records {
+    private func records(in slice: LogSlice, for wanted: FetchRead) throws(LogError) -> FetchedPartition.Records {
         do {
-            if slice.byteCount >= Self.smallestRegion(isFirst: isFirst), let region = try slice.region() {
+            if slice.byteCount >= smallestRegion(for: wanted), let region = try slice.region() {
                 return .region(region)
             }
             return .bytes(try slice.read())
