@@ -74,10 +74,11 @@ struct BrokerQuorum: Sendable {
             let quorum = try QuorumDriver(
                 directory: opened.directory, log: log, clusterID: clusterID, local: local, voters: configured,
                 configuration: raft, snapshotPolicy: policy, peers: peers, world: world)
-            // It would elect itself, and have other metadata than the rest for good.
-            if quorum.hadConfiguredOthers, named != nil, config.list("controller.quorum.voters").isEmpty {
+            // It would elect itself and have other metadata than the rest for good, or join them with the default retention.
+            let lacksFile = quorum.voters.count > 1 && config.values["controller.listener.names"] == nil
+            if quorum.hadConfiguredOthers || lacksFile, named != nil, config.list("controller.quorum.voters").isEmpty {
                 throw BrokerStartError(
-                    "This directory belongs to a cluster whose voters are named by controller.quorum.voters, which is not set. "
+                    "This directory belongs to a cluster, but neither controller.quorum.voters nor .bootstrap.servers is set. "
                         + "Start the node with its properties file.")
             }
             let channel = ControllerChannel(
