@@ -42,13 +42,15 @@ struct DescribeClusterCommand: AsyncParsableCommand {
 
     /// A cluster that will not tell is not waited for; one without a leader is.
     ///
-    /// - Parameter first: the leader's time at its first answer. Each voter must be heard of anew, since one that has just gone is not missed yet.
-    private func hasAllVoters(_ admin: AdminClient, since first: inout Timestamp?) async -> Bool {
+    /// - Parameter first: the leader's first answer. Each voter must be heard of anew, since one that has just gone is not missed yet;
+    ///   and one that has a new disk is none for a moment.
+    private func hasAllVoters(_ admin: AdminClient, since first: inout QuorumDescription?) async -> Bool {
         do throws(ClientError) {
             let quorum = try await admin.describeQuorum()
-            let begun = first ?? quorum.voters.compactMap(\.lastFetchTimestamp).max() ?? 0
-            first = begun
-            return quorum.absentVoters.isEmpty
+            let former = first ?? quorum
+            first = former
+            let begun = former.voters.compactMap(\.lastFetchTimestamp).max() ?? 0
+            return quorum.absentVoters.isEmpty && quorum.voters.count >= former.voters.count
                 && quorum.voters.allSatisfy { $0.id == quorum.leader || $0.lastFetchTimestamp ?? begun >= begun }
         } catch {
             guard let answer = error.server else { return error.code == .unsupportedVersion }
@@ -58,12 +60,13 @@ struct DescribeClusterCommand: AsyncParsableCommand {
 
     private func waitUntilInSync(_ admin: AdminClient) async throws {
         let end = ContinuousClock.now + .seconds(connection.timeout)
-        var first: Timestamp?
+        var first: QuorumDescription?
         while true {
             let cluster = try await admin.describeCluster()
             let replicas = ReplicaReport(try await admin.listTopics(includingInternal: true))
+            let hasAllVoters = await hasAllVoters(admin, since: &first)
             // A node that has just gone may still count as in sync.
-            if replicas.isWhole, cluster.fencedBrokers.isEmpty, await hasAllVoters(admin, since: &first) { return }
+            if replicas.isWhole, cluster.fencedBrokers.isEmpty, hasAllVoters { return }
             guard ContinuousClock.now < end else {
                 throw CommandFailure(
                     "Not all replicas and voters are in sync yet.", kind: .timedOut,

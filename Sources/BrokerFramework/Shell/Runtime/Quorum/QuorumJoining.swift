@@ -117,7 +117,10 @@ final class QuorumJoining: Sendable {
             }
             let removal = RemoveRaftVoterRequest(
                 clusterID: clusterID, voterID: key.id, voterDirectoryID: former.key.directoryID)
-            controller.submit(removal) { [self] _ in again() }
+            controller.submit(removal) { [self] result in
+                // At once: meanwhile the quorum bears one loss less.
+                (try? result.get())?.errorCode == ErrorCode.none ? join(replacing: nil) : again()
+            }
         }
     }
 
