@@ -28,7 +28,7 @@ struct ListOffsetsHandler: APIHandler {
             }
         }
         var round = PartitionRound(Answers(request, version: call.version))
-        // What takes longer goes on in its topic's lanes, where it holds up nobody else.
+        // What takes longer goes on in its topic's lanes, which take turns with other topics'.
         let turnEnd = partitions.timers.deadline(afterMilliseconds: 100)
         for (topicIndex, topic) in request.topics.enumerated() {
             for (index, wanted) in topic.partitions.enumerated() {

@@ -74,7 +74,7 @@ package struct TopicPlugins: Sendable {
         _ maker: inout Maker, _ mode: PartitionerMode,
         _ partitionCount: @escaping @Sendable () -> PartitionIndex, _ lookup: ConfigLookup
     ) {
-        let unverified = mode == .route ? "records wait until it is there" : "records are not held against it"
+        let unverified = mode == .route ? "records wait" : "records are not held against it"
         guard let name = lookup(PluginKind.partitioner.prefix),
             let (partitioner, use, _) = maker.make(
                 (any Partitioner).self, .partitioner, name, lookup, without: unverified)
