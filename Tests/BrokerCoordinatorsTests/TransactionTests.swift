@@ -80,7 +80,7 @@ import Testing
         let bench = TransactionBench()
         let producer = try #require(bench.producer(bench.begin(timeout: 5_000)))
         bench.add([0], producer)
-        bench.advance(4_999)
+        bench.advance(6_999)
         #expect(state(bench) == .ongoing)
         // Who takes over gives it another moment.
         try bench.crash()
@@ -242,7 +242,7 @@ import Testing
         bench.add([0], producer)
         bench.holdsWrites = true
         bench.now.monotonic += 1
-        bench.advance(4_999)
+        bench.advance(6_999)
         bench.decide(.notEnoughReplicas)
         bench.holdsWrites = false
         bench.advance(100)

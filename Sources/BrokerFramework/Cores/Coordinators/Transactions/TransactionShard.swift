@@ -17,7 +17,7 @@ package struct TransactionShard: CoordinatorShard {
         /// `transaction.max.timeout.ms`.
         package var maximumTimeout: Int32 = 900_000
         /// `transaction.abort.timed.out.transaction.cleanup.interval.ms`: so long a transaction that took too long can still be ended after
-        /// another broker has taken it over.
+        /// another broker has taken it over; otherwise two seconds at most.
         package var grace: Int64 = 10_000
         /// `transactional.id.expiration.ms`.
         package var expiration: Int64 = 604_800_000
@@ -170,7 +170,9 @@ package struct TransactionShard: CoordinatorShard {
     }
 
     private mutating func setTimeout(of id: String, _ transaction: Transaction, notBefore soonest: Int64 = 0) {
-        let left = max(soonest, Int64(transaction.timeout) - (now.wall - transaction.started))
+        // librdkafka aborts it just after that time, and does not recover if it finds that done.
+        let allowed = Int64(transaction.timeout) + min(settings.grace, 2000)
+        let left = max(soonest, allowed - (now.wall - transaction.started))
         timers.set(.timeout(id), at: now.monotonic + left)
     }
 

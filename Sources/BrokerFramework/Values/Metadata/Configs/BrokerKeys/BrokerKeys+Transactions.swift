@@ -11,7 +11,7 @@ extension BrokerKeys {
             "How long a transactional id may be idle before it is forgotten.", .positive),
         key(
             "transaction.abort.timed.out.transaction.cleanup.interval.ms", .int, "10000",
-            "How long a transaction that took too long can still be ended after another broker has taken it over.",
+            "How long a transaction that took too long can still be ended after another broker has taken it over; otherwise 2 s at most.",
             .positive),
         key(
             "transaction.remove.expired.transaction.cleanup.interval.ms", .int, "3600000",
