@@ -4,6 +4,7 @@ import random
 import shutil
 import signal
 import subprocess
+import threading
 import time
 
 import pytest
@@ -459,3 +460,14 @@ def test_waiting_until_all_are_in_sync_ends_well_only_with_all_nodes(cluster):
     commands.ask("cluster", "describe", "--until-in-sync", "--timeout", 40)
     cluster[3].stop()
     commands.fails("cluster", "describe", "--until-in-sync", "--timeout", 2)
+
+
+def test_a_leader_that_was_given_up_while_it_stood_still_acknowledges_nothing_when_it_goes_on(cluster):
+    topic = create(cluster, [2, 1, 3], {})
+    time.sleep(0.6)  # it knows of the others
+    with cluster[2].connect() as wire:
+        assert produce(wire, topic, batch([Record(b"kept")]), acks=-1).error == 0
+        cluster[2].process.send_signal(signal.SIGSTOP)
+        end({1: cluster[1], 3: cluster[3]}, topic, {1, 3})
+        threading.Timer(0.2, cluster[2].process.send_signal, [signal.SIGCONT]).start()
+        assert produce(wire, topic, batch([Record(b"lost")]), acks=1).error == 6, "NOT_LEADER_OR_FOLLOWER"

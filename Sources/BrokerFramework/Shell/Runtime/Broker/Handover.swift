@@ -7,27 +7,55 @@ import Synchronization
 
 /// Lets other brokers lead what this one leads before it stops, so that no producer notices more than a moment: what it has
 /// taken is with them by then, however little its producers asked for, and it goes on answering until clients know whom to turn to.
+///
+/// The lead may also be taken from a process that stands still. When that goes on, it takes no records until it can have heard of
+/// it: with `acks=1` all that has gathered in its sockets would be acknowledged, and cut off a moment later.
 package final class Handover: Sendable {
-    /// Requests that wait until others lead; nil while nothing is handed over.
-    private let held = Mutex<[@Sendable () -> Void]?>(nil)
-    private let isHolding = Atomic(false)
+    private struct State {
+        var held: [@Sendable () -> Void] = []
+        var beat: Timers.Timer?
+        /// When a process that stood still has had time to hear who leads, in monotonic nanoseconds.
+        var doubtsUntil = Int64.min
+    }
 
-    /// Whether nothing may be appended now; then `later` is called when that is over.
-    func holds(_ later: @autoclosure () -> @Sendable () -> Void) -> Bool {
-        guard isHolding.load(ordering: .relaxed) else { return false }
-        return held.withLock { held in
-            guard held != nil else { return false }
-            held?.append(later())
+    private let state = Mutex(State())
+    /// Requests that come from then on wait, in monotonic nanoseconds. Changed under the lock.
+    private let holdsFrom = Atomic(Int64.max)
+
+    /// Whether a request that came at `time` may append nothing now; then `later` is called when that is over.
+    func holds(_ time: Int64, _ later: @autoclosure () -> @Sendable () -> Void) -> Bool {
+        guard time >= holdsFrom.load(ordering: .relaxed) else { return false }
+        return state.withLock { state in
+            guard time >= holdsFrom.load(ordering: .relaxed) else { return false }
+            state.held.append(later())
             return true
         }
+    }
+
+    /// Notices from now on when the process has stood still, until ``run(_:on:leave:)``.
+    func watch(_ partitions: ReplicaManager) {
+        let timers = partitions.timers
+        let beat = timers.every(milliseconds: AnswerPulse.intervalMilliseconds) { [self, weak partitions] in
+            let hasSuccessors = partitions?.hasSuccessors == true
+            letGo { state in
+                guard state.beat != nil else { return nil }
+                guard hasSuccessors else { return .max }
+                let (now, due) = (timers.now(), holdsFrom.load(ordering: .relaxed))
+                if now >= due, state.doubtsUntil < due {
+                    state.doubtsUntil = timers.deadline(afterMilliseconds: Self.doubt)
+                }
+                return now < state.doubtsUntil ? nil : timers.deadline(afterMilliseconds: AnswerPulse.shortestSilence)
+            }
+        }
+        state.withLock { $0.beat = beat }
     }
 
     /// - Parameter leave: tells the cluster that this broker goes; returns when others lead.
     func run(_ partitions: ReplicaManager, on loops: any EventLoopGroup, leave: () async -> Void) async {
         let timers = partitions.timers
-        guard partitions.hasSuccessors else { return }
-        held.withLock { $0 = [] }
-        isHolding.store(true, ordering: .sequentiallyConsistent)
+        state.withLock { $0.beat.take() }?.cancel()
+        guard partitions.hasSuccessors else { return letGo() }
+        state.withLock { _ in holdsFrom.store(.min, ordering: .sequentiallyConsistent) }
         let patience = timers.schedule(afterMilliseconds: Self.longestHold) { [self] in letGo() }
         // What was on its way into a log is in it, or in its lane, when each loop has come round.
         for loop in loops.makeIterator() { try? await loop.submit {}.get() }
@@ -40,11 +68,18 @@ package final class Handover: Sendable {
         await timers.pause(milliseconds: Self.farewell)
     }
 
-    private func letGo() {
-        isHolding.store(false, ordering: .relaxed)
-        for request in held.withLock({ $0.take() }) ?? [] { request() }
+    /// - Parameter next: from when requests are held again; nil to go on holding them.
+    private func letGo(until next: (inout State) -> Int64? = { _ in .max }) {
+        let held = state.withLock { state -> [@Sendable () -> Void] in
+            guard let time = next(&state) else { return [] }
+            holdsFrom.store(time, ordering: .relaxed)
+            return exchange(&state.held, with: [])
+        }
+        for request in held { request() }
     }
 
+    /// How long it takes to catch up with the metadata after standing still, in milliseconds.
+    private static let doubt: Int64 = 900
     /// How long producers may be kept waiting, in milliseconds. It takes a few, if everybody is well.
     private static let longestHold: Int64 = 500
     /// So long clients at work have time to ask once more, in milliseconds. Of a connection that ends librdkafka does not

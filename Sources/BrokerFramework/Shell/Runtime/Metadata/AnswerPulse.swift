@@ -10,7 +10,7 @@ struct AnswerPulse {
     }
 
     static let intervalMilliseconds: Int64 = 500
-    private static let shortestSilence: Int64 = 1500
+    static let shortestSilence: Int64 = 1500
 
     private var askedAt: Int64?
     private var lastBeat: Int64?
