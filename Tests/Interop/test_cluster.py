@@ -286,7 +286,10 @@ def test_no_epoch_is_told_both_with_a_leader_and_without(cluster):
 
 
 def test_a_node_that_is_started_without_its_file_does_not_elect_itself(cluster):
-    node = cluster[1]
+    assert_needs_its_file(cluster[1])
+
+
+def assert_needs_its_file(node):
     node.stop()
     ended = subprocess.run([node.executable, "start", "--data", node.data, "--override", f"listeners=PLAINTEXT://{node.address}"],
                            capture_output=True, text=True, timeout=20)

@@ -1,16 +1,22 @@
 """Which addresses nodes tell, and what they make of those that are wrong or slow."""
+import base64
+import re
 import select
+import shutil
 import socket
 import socketserver
+import struct
 import threading
 import time
 
 import pytest
 
 from broker import free_port, until
+from command_line import CommandLine
 from messages import CREATE_TOPICS, METADATA
 from talk import produce
-from test_cluster import PROPERTIES, Node, start_together, until_known
+from test_cluster import PROPERTIES, Node, assert_needs_its_file, start_together, until_known
+from test_operations import Door
 
 
 @pytest.fixture
@@ -52,11 +58,41 @@ def test_a_broker_finds_its_only_voter_where_its_own_file_says(node):
     assert broker.start().alive()
 
 
-def test_a_voter_is_not_believed_an_address_where_it_does_not_answer(node):
+def voters_in_the_log(node):
     controllers = {id: f"127.0.0.1:{free_port()}" for id in (1, 2, 3)}
     template = PROPERTIES.replace("voters={voters}", "bootstrap.servers=" + ",".join(controllers.values()))
     initial = ",".join(f"{id}@{address}:{id}{'x' * 20}A" for id, address in controllers.items())
-    nodes = [node(id, controllers, template=template, options=["--initial-controllers", initial]) for id in controllers]
+    return controllers, [node(id, controllers, template=template, options=["--initial-controllers", initial]) for id in controllers]
+
+
+@pytest.mark.parametrize("gate", ["readyz", "until-in-sync"])
+def test_a_node_with_a_new_disk_is_waited_for_until_it_has_its_vote(node, gate):
+    _, nodes = voters_in_the_log(node)
+    start_together(nodes[:2])
+    replaced, commands = nodes[2].start(), CommandLine(nodes[0].executable, nodes[0])
+    replaced.stop()
+    shutil.rmtree(replaced.data)
+    change(replaced, "http.listener=off", f"http.listener=127.0.0.1:{free_port()}\ncontroller.quorum.auto.join.enable=true")
+    replaced.start()
+    if gate == "readyz":
+        until(lambda: Door.of(replaced).status("/readyz") == 200, 40, what="readiness")
+    else:
+        commands.ask("cluster", "describe", "--until-in-sync", "--timeout", 40)
+    nodes[0].kill()
+    nodes[1].kill()
+    directory = re.search(r"directory.id=(\S+)", (replaced.data / "meta.properties").read_text())[1]
+    voter = struct.pack(">i", 3) + base64.urlsafe_b64decode(directory + "==")
+    assert any(has_stored(each, voter) for each in nodes)
+
+
+def test_a_node_whose_log_names_other_voters_does_not_start_without_its_file(node):
+    _, nodes = voters_in_the_log(node)
+    start_together(nodes)
+    assert_needs_its_file(nodes[0])
+
+
+def test_a_voter_is_not_believed_an_address_where_it_does_not_answer(node):
+    controllers, nodes = voters_in_the_log(node)
     start_together(nodes[:2])
     moved = controllers[3].replace("127.0.0.1", "127.0.0.9")
     change(nodes[2], "advertised.listeners=", f"advertised.listeners=CONTROLLER://{moved},")

@@ -117,6 +117,7 @@ struct BrokerAssembly {
         // Not before it serves: the quorum would count on a node that could not start.
         let joining = QuorumJoining(basis, port: controllerListener?.port, quorum.controller)
         joining.begin()
+        operations.requireReady { joining.health }
         shutdown.add { joining.stop() }
         let renewal = threads.timers.every(milliseconds: 10_000) { [logger] in
             threads.workers.run {

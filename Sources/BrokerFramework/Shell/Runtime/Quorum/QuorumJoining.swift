@@ -23,6 +23,7 @@ final class QuorumJoining: Sendable {
     private let timers: Timers
     private let logger: Logger
     private let registration: ControllerRegistrationRequest
+    private let awaitsVote: Atomic<Bool>
     private let isRegistered = Atomic(false)
     private let isStopped = Atomic(false)
     private let refusalCount = Atomic(0)
@@ -51,10 +52,18 @@ final class QuorumJoining: Sendable {
             })
         isController = config.isController
         joins = config.flag("controller.quorum.auto.join.enable")
+        awaitsVote = Atomic(config.isController && joins)
         isNamed = !config.list("controller.quorum.voters").isEmpty
         self.controller = controller
         timers = basis.threads.timers
         logger = basis.logger
+    }
+
+    /// Who goes on to the next node once this one is ready must not take the quorum's majority by that.
+    var health: HealthCheck {
+        awaitsVote.load(ordering: .relaxed)
+            ? HealthCheck("vote", isOK: false, "This node has not got its vote in the metadata quorum yet.")
+            : HealthCheck("vote", isOK: true, "None is awaited.")
     }
 
     func stop() { isStopped.store(true, ordering: .relaxed) }
@@ -64,6 +73,9 @@ final class QuorumJoining: Sendable {
         guard isController, !isStopped.load(ordering: .relaxed) else { return }
         controller.describeQuorum { [self] quorum in
             register()
+            if quorum.kraftVersion == 0 || quorum.voters[key.id]?.key == key {
+                awaitsVote.store(false, ordering: .relaxed)
+            }
             guard quorum.kraftVersion > 0 else { return }
             guard let own = quorum.voters[key.id], own.key == key else {
                 if !joins, isNamed || quorum.voters[key.id] != nil {
@@ -94,6 +106,7 @@ final class QuorumJoining: Sendable {
             listeners: [.init(name: endpoint.name, host: endpoint.host, port: UInt16(clamping: endpoint.port))])
         controller.submit(addition) { [self] result in
             guard (try? result.get())?.errorCode == ErrorCode.none else { return again() }
+            awaitsVote.store(false, ordering: .relaxed)
             logger.notice("this node is a voter of the metadata quorum now")
         }
     }
