@@ -196,6 +196,9 @@ final class OutboundLink: Sendable {
 }
 
 /// In place of SwiftNIO's resolver, where the attempts to reach a node whose name is gone would pile up before all others.
+///
+/// The kinds of addresses are exchanged so that IPv4 is tried first, as in Java: a listener on `localhost` has only that, and
+/// anybody on the machine may wait for passwords at the other.
 private struct Lookup: Resolver, Sendable {
     private let found: EventLoopFuture<[SocketAddress]>
 
@@ -208,11 +211,11 @@ private struct Lookup: Resolver, Sendable {
     }
 
     func initiateAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> {
-        found.map { $0.filter { $0.protocol == .inet } }
+        found.map { $0.filter { $0.protocol == .inet6 } }
     }
 
     func initiateAAAAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> {
-        found.map { $0.filter { $0.protocol == .inet6 } }
+        found.map { $0.filter { $0.protocol == .inet } }
     }
 
     func cancelQueries() {}
