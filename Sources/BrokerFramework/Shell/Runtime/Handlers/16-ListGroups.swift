@@ -9,16 +9,16 @@ struct ListGroupsHandler: APIHandler {
 
     static var waitsForShards: Bool { true }
 
-    /// Who may not describe the cluster sees the groups it may describe.
-    func actions(for request: ListGroupsRequest) -> [AuthorizableAction] {
-        [.cluster(.describe)] + ((try? list(request)) ?? []).map { .group(.describe, $0.groupID) }
-    }
+    func actions(for request: ListGroupsRequest) -> [AuthorizableAction] { [.cluster(.describe)] }
 
     func handle(_ request: ListGroupsRequest, _ call: Call<ListGroupsRequest>) {
         var response = ListGroupsResponse()
         do throws(KafkaError) {
-            let seesAll = call.rights.allows(.cluster(.describe))
-            response.groups = try list(request).filter { seesAll || call.rights.allows(.group(.describe, $0.groupID)) }
+            response.groups = try list(request)
+            if !call.rights.allows(.cluster(.describe)) {
+                let rights = call.rights { response.groups.map { .group(.describe, $0.groupID) } }
+                response.groups.removeAll { !rights.allows(.group(.describe, $0.groupID)) }
+            }
         } catch { response.errorCode = error.code }
         call.respond(response)
     }

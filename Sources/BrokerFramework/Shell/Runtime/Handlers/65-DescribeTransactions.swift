@@ -13,7 +13,6 @@ struct DescribeTransactionsHandler: APIHandler {
 
     func actions(for request: DescribeTransactionsRequest) -> [AuthorizableAction] {
         request.transactionalIDs.map { .transaction(.describe, $0) }
-            + request.transactionalIDs.once { $0 }.flatMap(topics).map { .topic(.describe, $0) }
     }
 
     func handle(_ request: DescribeTransactionsRequest, _ call: Call<DescribeTransactionsRequest>) {
@@ -26,7 +25,7 @@ struct DescribeTransactionsHandler: APIHandler {
                         guard let known = try coordinator.ask(id, { shard, _ in shard.transactions[id] }) else {
                             throw KafkaError(.transactionalIdNotFound)
                         }
-                        return describe(known, id, call.rights)
+                        return describe(known, id, call.rights { known.partitions.map { .topic(.describe, $0.topic) } })
                     } catch { return Described(errorCode: error.code, transactionalID: id) }
                 }))
     }
@@ -39,10 +38,5 @@ struct DescribeTransactionsHandler: APIHandler {
             producerEpoch: transaction.epoch,
             topics: topics.filter { rights.allows(.topic(.describe, $0.key)) }
                 .map { .init(topic: $0, partitions: $1.map(\.partition).sorted()) })
-    }
-
-    private func topics(of id: String) -> [String] {
-        let partitions = (try? coordinator.ask(id) { shard, _ in shard.transactions[id]?.partitions }) ?? []
-        return Set(partitions.map(\.topic)).sorted()
     }
 }

@@ -16,9 +16,7 @@ struct ConsumerGroupDescribeHandler: APIHandler {
 
     func actions(for request: ConsumerGroupDescribeRequest) -> [AuthorizableAction] {
         request.groupIDs.once { $0 }.flatMap { name in
-            let group = try? groups.ask(name) { shard, _ in shard.consumerGroups[name] }
-            return [.group(.describe, name)]
-                + (group.map(topics) ?? []).map { .topic(.describe, $0) }
+            [.group(.describe, name)]
                 + (request.includeAuthorizedOperations ? AuthorizedOperations.actions(onGroup: name) : [])
         }
     }
@@ -34,8 +32,9 @@ struct ConsumerGroupDescribeHandler: APIHandler {
                     let why = isClassic ? "is not a consumer group" : "not found"
                     throw KafkaError(.groupIdNotFound, "Group \(id.excerpt) \(why).")
                 }
-                let hidden = topics(of: group).first { !call.rights.allows(.topic(.describe, $0)) }
-                guard hidden == nil else {
+                let actions = topics(of: group).map { AuthorizableAction.topic(.describe, $0) }
+                let rights = call.rights { actions }
+                guard actions.allSatisfy({ rights.allows($0) }) else {
                     throw KafkaError(
                         .topicAuthorizationFailed,
                         "The group has described topic(s) that the client is not authorized to describe.")
