@@ -426,6 +426,8 @@ final class QuorumController {
             )
         }
         active?.appended(to: try quorum.change(to: VoterSet(VotersRecord(voters: next))))
+        let addresses = next.map { voter in voter.endpoints.map { "\(voter.voterID)@\($0.host):\($0.port)" } }
+        logger.notice("the voters change", metadata: ["voters": "\(addresses.joined().joined(separator: ","))"])
     }
 
     /// How long ago a new voter may have had the whole log, in milliseconds.
