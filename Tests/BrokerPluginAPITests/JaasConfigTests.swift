@@ -2,6 +2,10 @@ import BrokerPluginAPI
 import Testing
 
 struct JaasConfigTests {
+    @Test func `a backslash before a letter means what it does in Java`() throws {
+        #expect(try JaasConfig(#"M required a="x\ty\\t\q";"#).options == ["a": "x\ty\\tq"])
+    }
+
     @Test func `blanks may stand around the sign, and be missing behind a quote`() throws {
         #expect(try JaasConfig(#"M required a = "1" b="2"c="3";"#).options == ["a": "1", "b": "2", "c": "3"])
     }

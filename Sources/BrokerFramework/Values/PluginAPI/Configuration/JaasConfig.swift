@@ -41,7 +41,7 @@ public struct JaasConfig: Sendable {
             } else if quote == nil, next == "\"" || next == "'" {
                 quote = next
             } else if next == "\\", let escaped = text.popFirst() {
-                word.append(escaped)
+                word.append(Self.escapes[escaped] ?? escaped)
             } else {
                 word.append(next)
             }
@@ -49,6 +49,11 @@ public struct JaasConfig: Sendable {
         guard quote == nil else { throw error("has a quote that nothing closes") }
         return word
     }
+
+    /// As Java reads them.
+    private static let escapes: [Character: Character] = [
+        "a": "\u{7}", "b": "\u{8}", "t": "\t", "n": "\n", "v": "\u{B}", "f": "\u{C}", "r": "\r",
+    ]
 
     private static func error(_ problem: String) -> JaasConfigError {
         JaasConfigError(message: "sasl.jaas.config \(problem).")
