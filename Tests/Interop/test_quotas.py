@@ -278,7 +278,7 @@ def test_changes_are_slowed_where_the_controller_is_another_node(executable):
 
 def test_an_address_connects_so_often_and_no_more(start_broker):
     broker = start_broker()
-    with limited(broker, entity(ip="127.0.0.1"), connection_creation_rate=10) as admin:
+    with limited(broker, entity(ip="127.0.0.1"), connection_creation_rate=1) as admin:
         def serves():
             try:
                 with broker.connect(timeout=3) as wire:
@@ -287,7 +287,7 @@ def test_an_address_connects_so_often_and_no_more(start_broker):
                 return False
 
         served = [serves() for _ in range(30)]
-        assert any(served) and not all(served)
+        assert all(served[:10]) and not all(served)
         until(serves, 10, what="a connection after a while")
         assert alter(admin, entity(ip="127.0.0.1"), connection_creation_rate=None) == NONE
         assert all(serves() for _ in range(30))

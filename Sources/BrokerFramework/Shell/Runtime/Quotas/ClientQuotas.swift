@@ -129,7 +129,10 @@ package final class ClientQuotas: Sendable {
         return rate(.connectionCreationRate, limit, of: network) { [window] meter, now in
             // What is refused is not counted, or a client that tries again and again would never get in.
             let debt = meter.debtMilliseconds(limit: limit.value, at: now, in: window)
-            guard debt == 0 else { return min(debt, window.sampleMilliseconds) }
+            // A window's worth may come at once, as in Kafka: some clients open one for each partition.
+            guard debt <= window.milliseconds - window.sampleMilliseconds else {
+                return min(debt, window.sampleMilliseconds)
+            }
             meter.record(1, at: now, in: window)
             return nil
         }
