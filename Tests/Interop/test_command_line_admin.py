@@ -217,3 +217,8 @@ def test_what_people_see_is_stable(cli, topic):
         ["topics", "alter", "cli-golden", "--reset", "retention.ms"], ["topics", "delete", "cli-golden"])).decode()
     expected = GOLDEN.replace("ID", described["id"]).replace("NODE", f"{node:<4}").replace(" \n", "\n")
     assert [line.rstrip() for line in said.splitlines()] == [line.rstrip() for line in expected.splitlines()]
+
+
+def test_a_broker_of_another_name_is_completed_by_that(executable, tmp_path):
+    (tmp_path / "shop").symlink_to(executable)
+    assert CommandLine(tmp_path / "shop").run("completion", "bash").stdout.split()[-2:] == [b"_broker", b"shop"]

@@ -38,6 +38,15 @@ struct CompletionCommand: AsyncParsableCommand {
             }
         var script = BrokerCommand.completionScript(for: kind)
         if shell == .bash { script = Self.knowingEqualsSigns(script) }
+        // A broker of one's own has another name.
+        if let name = CommandLine.arguments.first?.split(separator: "/").last {
+            for registration in [
+                "-F _broker ", "#compdef ", "compdef _broker ", "complete -c '", "_options \"", "_positional \"",
+                "\n    case '",
+            ] {
+                script.replace(registration + "broker", with: registration + name)
+            }
+        }
         var out = Output()
         switch output {
         case .text: out.line(script)

@@ -13,7 +13,7 @@ struct ConsumeCommand: AsyncParsableCommand {
             Begins at the beginning and waits for more at the end, until stopped or until \
             --count or --exit says so. Without --group nothing is remembered, and nobody else is \
             disturbed. With it, what was written is committed for the group, the next reader \
-            goes on from there, and several at once share the topic.
+            goes on from there whatever --from says, and several at once share the topic.
 
             PLACES TO BEGIN (--from, -o)
               beginning, end     the first record there is, or the next one to come

@@ -14,7 +14,7 @@ struct ProduceCommand: AsyncParsableCommand {
             A line is a record's value; with -K it is a key, the separator and a value. With \
             --input json a line is an object as 'broker consume --output json' or 'kcat -J' \
             writes it, so that topics can be copied through a pipe: keys, values, headers and \
-            timestamps come out as they went in, binary ones and nulls, too.
+            timestamps come out as they went in, binary ones and nulls, too (kcat's only as text).
 
             Records with the same key go to the same partition, in order. Delivery is \
             idempotent: a record is written once, however often the connection fails on the way. \
