@@ -2,6 +2,7 @@ import ArgumentParser
 import BrokerClient
 import BrokerMetadata
 import BrokerModel
+import BrokerPrimitives
 import Testing
 
 @testable import BrokerAdmin
@@ -177,10 +178,14 @@ struct DoctorTests {
     }
 
     @Test func `advertised addresses that mean another machine are pointed out`() {
-        #expect(verdicts(NetworkChecks.findings(advertised: "0.0.0.0", listenerHost: "")) == ["advertised fail"])
-        #expect(verdicts(NetworkChecks.findings(advertised: "localhost", listenerHost: "")) == ["advertised warn"])
-        #expect(NetworkChecks.findings(advertised: "localhost", listenerHost: "127.0.0.1").isEmpty)
-        #expect(NetworkChecks.findings(advertised: "broker1", listenerHost: "").isEmpty)
+        func findings(_ told: String, at host: String = "") -> [Finding] {
+            NetworkChecks.findings(
+                advertised: Endpoint(name: "A", host: told, port: 1), for: Endpoint(name: "A", host: host, port: 1))
+        }
+        #expect(verdicts(findings("0.0.0.0")) == ["advertised fail"])
+        #expect(verdicts(findings("localhost")) == ["advertised warn"])
+        #expect(findings("localhost", at: "127.0.0.1").isEmpty)
+        #expect(findings("broker1").isEmpty)
     }
 
     // MARK: Clusters

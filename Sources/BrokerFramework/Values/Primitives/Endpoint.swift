@@ -31,6 +31,9 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
     /// `host:port`, as an address is written.
     public var address: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 
+    /// Whether it stands for all addresses of the machine, so that nobody can connect to it.
+    package var hasEveryAddress: Bool { ["", "0.0.0.0", "::", "[::]"].contains(host) }
+
     /// Whether it means another machine to each who hears it.
     package var isLoopback: Bool { host == "localhost" || host == "127.0.0.1" || host == "::1" }
 

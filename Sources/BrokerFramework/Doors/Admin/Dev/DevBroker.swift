@@ -66,7 +66,7 @@ struct DevBroker {
 
     private func seed(_ broker: Broker) async throws {
         guard !topics.topics.isEmpty, let listener = broker.listeners.first else { return }
-        let address = BrokerAddress(host: ReadyLine.reachable(listener.host), port: listener.port)
+        let address = BrokerAddress(host: ReadyLine.reachable(listener), port: listener.port)
         let login: ClientSecurity?
         do throws(ClientError) { login = try security?.login(of: "admin") } catch {
             throw CommandFailure(error.message)
@@ -80,7 +80,7 @@ struct DevBroker {
         Output.note(
             """
             Ready on \(listener.host):\(listener.port). Everything is in memory; Control-C ends it. In another terminal:
-              export BROKER_BOOTSTRAP=\(ReadyLine.reachable(listener.host)):\(listener.port)
+              export BROKER_BOOTSTRAP=\(ReadyLine.reachable(listener)):\(listener.port)
             """)
         if let security {
             Output.note(

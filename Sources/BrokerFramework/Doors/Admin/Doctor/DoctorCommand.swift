@@ -138,13 +138,11 @@ struct DoctorCommand: AsyncParsableCommand {
             for listener in config.list("listeners").compactMap({ Endpoint($0) })
             where !controllers.contains(listener.name) && listener.port != 0 {
                 let told = advertised.first { $0.name == listener.name }
-                if let told {
-                    findings += NetworkChecks.findings(advertised: told.host, listenerHost: listener.host)
-                }
-                let anyAddress = ["", "0.0.0.0", "::"].contains(listener.host)
+                if let told { findings += NetworkChecks.findings(advertised: told, for: listener) }
+                let host = listener.hasEveryAddress ? "localhost" : listener.host
                 probes.append(
                     (
-                        BrokerAddress(host: anyAddress ? "localhost" : listener.host, port: listener.port), listener,
+                        BrokerAddress(host: host, port: listener.port), listener,
                         told.map { BrokerAddress(host: $0.host, port: $0.port) }
                     ))
             }

@@ -1,3 +1,5 @@
+import BrokerPrimitives
+
 /// Judges listeners.
 enum NetworkChecks {
     /// - Parameters:
@@ -85,16 +87,16 @@ enum NetworkChecks {
     }
 
     /// What can be said of an advertised address without a broker: addresses that mean another machine to each client.
-    static func findings(advertised host: String, listenerHost: String) -> [Finding] {
-        let loopback: Set<String> = ["localhost", "127.0.0.1", "::1"]
-        if host == "0.0.0.0" || host == "::" {
+    static func findings(advertised told: Endpoint, for listener: Endpoint) -> [Finding] {
+        let host = told.host
+        if told.hasEveryAddress {
             return [
                 .fail(
                     "advertised", "advertised.listeners names '\(host)', which is no address to connect to.",
                     advice: "Set it to a name or address by which clients reach this machine, or leave it unset.")
             ]
         }
-        guard loopback.contains(host), !loopback.contains(listenerHost) else { return [] }
+        guard told.isLoopback, !listener.isLoopback else { return [] }
         return [
             .warn(
                 "advertised",

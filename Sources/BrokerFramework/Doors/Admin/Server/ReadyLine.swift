@@ -13,7 +13,7 @@ struct ReadyLine {
     ///   - security: for a broker with users of its own.
     init(_ broker: Broker, others: [Broker] = [], topics: [String]? = nil, security: DevSecurity? = nil) {
         let listeners = ([broker] + others).flatMap(\.listeners)
-            .map { BrokerAddress(host: Self.reachable($0.host), port: $0.port).description }
+            .map { BrokerAddress(host: Self.reachable($0), port: $0.port).description }
         var value: JSONValue = [
             "event": .string("ready"), "nodeId": .integer(broker.nodeID), "clusterId": .string(broker.clusterID),
             "bootstrapServers": .string(listeners.joined(separator: ",")),
@@ -33,13 +33,11 @@ struct ReadyLine {
     }
 
     private static func json(_ listener: Endpoint) -> JSONValue {
-        ["name": .string(listener.name), "host": .string(reachable(listener.host)), "port": .integer(listener.port)]
+        ["name": .string(listener.name), "host": .string(reachable(listener)), "port": .integer(listener.port)]
     }
 
     /// An address of this machine, where the broker listens on all of them.
-    static func reachable(_ host: String) -> String {
-        ["", "0.0.0.0", "::"].contains(host) ? "127.0.0.1" : host
-    }
+    static func reachable(_ listener: Endpoint) -> String { listener.hasEveryAddress ? "127.0.0.1" : listener.host }
 
     func print() {
         var output = Output()

@@ -116,7 +116,3 @@ struct ListenerPlan: Sendable {
         }
     }
 }
-
-extension Endpoint {
-    var hasEveryAddress: Bool { ["", "0.0.0.0", "::", "[::]"].contains(host) }
-}

@@ -12,7 +12,7 @@ struct AccessRules: Sendable {
     init(token: String?, listener: Endpoint) {
         // An empty one, as templates leave it, everybody would have.
         self.token = token.flatMap { $0.isEmpty ? nil : Array($0.utf8) }
-        isLocal = listener.host == "localhost" || listener.host == "::1" || listener.host.hasPrefix("127.")
+        isLocal = listener.isLoopback || listener.host.hasPrefix("127.")
     }
 
     /// Whether a client may see more than whether the broker is well.
