@@ -20,7 +20,7 @@ extension Partition {
 
     /// Only the followers on these brokers may still be waited for.
     func keepFollowers(_ live: Set<NodeID>) {
-        if isReplicated { tell { $0.reachable(live) } }
+        if state.withLock({ $0.replica.partition.replicas.count > 1 }) { tell { $0.reachable(live) } }
     }
 
     /// Whether all followers that are there have let go of what is below an offset. If not, those that wait for records are told now.
@@ -36,8 +36,6 @@ extension Partition {
     var isInSync: Bool { state.withLock { $0.replica.partition.isr.contains($0.replica.id) } }
 
     var lacksReplicas: Bool { state.withLock { $0.replica.partition.isr.count < $0.replica.partition.replicas.count } }
-
-    var isReplicated: Bool { state.withLock { $0.replica.partition.replicas.count > 1 } }
 
     /// Not counting replicas that are being added.
     var hasOtherCopies: Bool {
