@@ -1,4 +1,3 @@
-internal import BrokerCLibrary
 internal import BrokerClient
 internal import BrokerMetadata
 internal import BrokerWorld
@@ -7,7 +6,8 @@ internal import NIOCore
 /// What `broker dev --secure` protects itself with: an authority, a certificate and two users, in a folder that goes with the broker.
 struct DevSecurity: Sendable {
     /// Has a file of client settings for each user.
-    let directory: String
+    private let place: TemporaryDirectory
+    private var directory: String { place.path }
     private let passwords: [String: String]
 
     /// Who may do everything, and who may do nothing yet.
@@ -17,7 +17,7 @@ struct DevSecurity: Sendable {
     ///
     /// - Parameter host: where the broker listens.
     init(host: String) throws(CommandFailure) {
-        directory = try TemporaryDirectory(for: "dev").path
+        place = try TemporaryDirectory(for: "dev")
         var generator = World.system.generator
         passwords = Dictionary(uniqueKeysWithValues: Self.users.map { ($0, Self.password(&generator)) })
         do throws(CommandFailure) {
@@ -110,12 +110,5 @@ struct DevSecurity: Sendable {
     }
 
     /// Takes the folder away again.
-    func remove() {
-        let made = [
-            "authority.key", "authority.pem", "authority.srl", "broker.key", "broker.csr", "broker.crt", "broker.pem",
-            "names",
-        ]
-        for name in made + Self.users.map({ "\($0).properties" }) { WholeTextFile.remove("\(directory)/\(name)") }
-        rmdir(directory)
-    }
+    func remove() { place.remove() }
 }
