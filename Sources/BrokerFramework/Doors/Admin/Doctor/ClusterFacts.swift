@@ -40,10 +40,7 @@ struct ClusterFacts: Hashable, Sendable {
         }
         facts.controllers = await controllers.reached(by: logins.controllers, within: seconds)
         guard let broker else { return facts }
-        var configuration = ClientConfiguration(bootstrapServers: [broker])
-        configuration.wait(seconds)
-        configuration.security = logins.brokers
-        let cluster = Cluster(configuration)
+        let cluster = Cluster(ClientConfiguration(probing: broker, by: logins.brokers, within: seconds))
         let admin = AdminClient(cluster: cluster)
         if let told = try? await admin.describeCluster() {
             facts.brokers = await told.liveBrokers.map { Node(id: $0.id, address: $0.address) }
@@ -68,9 +65,7 @@ extension [ClusterFacts.Node] {
         await withTaskGroup(of: (Int, String?).self) { group in
             for (index, node) in enumerated() {
                 group.addTask {
-                    var configuration = ClientConfiguration(bootstrapServers: [node.address])
-                    configuration.wait(seconds)
-                    configuration.security = security
+                    let configuration = ClientConfiguration(probing: node.address, by: security, within: seconds)
                     do throws(ClientError) {
                         try await BrokerConnection.open(to: node.address, configuration: configuration).close()
                         return (index, nil)
@@ -85,8 +80,10 @@ extension [ClusterFacts.Node] {
 }
 
 extension ClientConfiguration {
-    /// Waits no longer than that for anything.
-    mutating func wait(_ seconds: Double) {
+    /// The doctor's, which waits no longer than that for anything.
+    init(probing address: BrokerAddress, by login: ClientSecurity, within seconds: Double) {
+        self.init(bootstrapServers: [address])
+        security = login
         clientID = "broker-doctor"
         operationTimeoutMilliseconds = Int64(seconds * 1000)
         requestTimeoutMilliseconds = operationTimeoutMilliseconds

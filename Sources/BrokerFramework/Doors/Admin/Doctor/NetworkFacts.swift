@@ -47,8 +47,7 @@ struct ListenerFacts: Hashable, Sendable {
                 facts.answer = .foreign("\(error)")
                 return facts
             }
-            let problem = await listener.flatMapAsync(problemOpening)
-            facts.answer = problem.map { .unusable($0) } ?? .free
+            if let listener, let problem = await problemOpening(listener) { facts.answer = .unusable(problem) }
         }
         return facts
     }
@@ -56,9 +55,7 @@ struct ListenerFacts: Hashable, Sendable {
     private static func ask(
         _ address: BrokerAddress, nodeID: Int32, _ logins: DoctorLogins, seconds: Double
     ) async throws(ClientError) -> Told {
-        var configuration = try ClientConfiguration(bootstrapServers: "\(address)")
-        configuration.wait(seconds)
-        configuration.security = logins.brokers
+        let configuration = ClientConfiguration(probing: address, by: logins.brokers, within: seconds)
         let cluster = Cluster(configuration)
         let metadata: ClusterMetadata
         do { metadata = try await cluster.refreshAll() } catch {
@@ -87,12 +84,5 @@ struct ListenerFacts: Hashable, Sendable {
                 .close()
             return nil
         } catch { return ListenFailure.reason(error) }
-    }
-}
-
-extension Optional {
-    fileprivate func flatMapAsync<Result>(_ body: (Wrapped) async -> Result?) async -> Result? {
-        guard let self else { return nil }
-        return await body(self)
     }
 }
