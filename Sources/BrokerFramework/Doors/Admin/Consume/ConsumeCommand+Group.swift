@@ -18,7 +18,7 @@ extension ConsumeCommand {
             if !assignor.isEmpty { membership.assignors = assignor.map(\.value) }
             var configuration = ConsumerConfiguration()
             configuration.group = membership
-            configuration.isolation = committed ? .readCommitted : .readUncommitted
+            configuration.isolation = isolation
             configuration.offsetReset = from == [.start(.end)] ? .latest : .earliest
             configuration.maximumPollRecordCount = 4_096
             let consumer = Consumer(
@@ -37,14 +37,11 @@ extension ConsumeCommand {
         }
     }
 
-    private func endsOfTopic(_ cluster: Cluster) async throws(ClientError) -> [TopicPartition: Offset] {
+    private func endsOfTopic(_ cluster: Cluster) async throws -> [TopicPartition: Offset] {
         let admin = AdminClient(cluster: cluster)
-        let known = try await admin.describeTopic(topic)
-        guard exit else { return [:] }
-        let specs = known.partitions.map { (TopicPartition(topic: topic, partition: $0.index), OffsetSpec.latest) }
-        let isolation: IsolationLevel = committed ? .readCommitted : .readUncommitted
-        return try await admin.listOffsets(Dictionary(uniqueKeysWithValues: specs), isolation: isolation)
-            .compactMapValues(\.offset)
+        let partitions = try await admin.partitions([], of: topic)
+        let bounds = PartitionBounds(partitions: partitions, isolation: isolation, admin: admin)
+        return try await bounds.find(start: .beginning, endsAtEnd: exit).ends
     }
 }
 

@@ -96,6 +96,8 @@ struct ConsumeCommand: AsyncParsableCommand {
     var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
+    var isolation: IsolationLevel { committed ? .readCommitted : .readUncommitted }
+
     func validate() throws {
         if let count, count < 0 { throw ValidationError("--count must not be negative.") }
         if partition.contains(where: { $0 < 0 }) { throw ValidationError("--partition must not be negative.") }
@@ -163,11 +165,10 @@ struct ConsumeCommand: AsyncParsableCommand {
             let partitions = try await AdminClient(cluster: cluster).partitions(partition, of: topic)
             Interruption.listen()
             let bounds = PartitionBounds(
-                partitions: partitions, isolation: committed ? .readCommitted : .readUncommitted,
-                admin: AdminClient(cluster: cluster))
+                partitions: partitions, isolation: isolation, admin: AdminClient(cluster: cluster))
             let (starts, ends) = try await bounds.find(start: start, endsAtEnd: exit)
             var configuration = ConsumerConfiguration()
-            configuration.isolation = committed ? .readCommitted : .readUncommitted
+            configuration.isolation = isolation
             // An offset that is named is meant; any other place may be gone by the time it is read.
             configuration.offsetReset = if case .offset = start { .none } else { .earliest }
             configuration.maximumPollRecordCount = 4_096

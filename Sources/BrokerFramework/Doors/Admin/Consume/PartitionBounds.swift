@@ -53,7 +53,7 @@ struct PartitionBounds {
         }
     }
 
-    private func offsets(_ spec: OffsetSpec) async throws(ClientError) -> [TopicPartition: ListedOffset] {
+    func offsets(_ spec: OffsetSpec) async throws(ClientError) -> [TopicPartition: ListedOffset] {
         try await admin.listOffsets(
             Dictionary(uniqueKeysWithValues: partitions.map { ($0, spec) }), isolation: isolation)
     }

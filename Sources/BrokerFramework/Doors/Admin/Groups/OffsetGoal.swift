@@ -15,11 +15,11 @@ enum OffsetGoal: Hashable, Sendable {
     func targets(
         of partitions: [TopicPartition], committed: [TopicPartition: Offset], _ admin: AdminClient
     ) async throws -> [TopicPartition: Offset] {
-        let specs = { (spec: OffsetSpec) in Dictionary(uniqueKeysWithValues: partitions.map { ($0, spec) }) }
-        let starts = try await admin.listOffsets(specs(.earliest))
-        let ends = try await admin.listOffsets(specs(.latest))
+        let bounds = PartitionBounds(partitions: partitions, isolation: .readUncommitted, admin: admin)
+        let starts = try await bounds.offsets(.earliest)
+        let ends = try await bounds.offsets(.latest)
         var times: [TopicPartition: ListedOffset] = [:]
-        if case .time(let time) = self { times = try await admin.listOffsets(specs(.timestamp(time))) }
+        if case .time(let time) = self { times = try await bounds.offsets(.timestamp(time)) }
         var targets: [TopicPartition: Offset] = [:]
         for partition in partitions {
             let start = starts[partition]?.offset ?? 0

@@ -32,11 +32,11 @@ struct DescribeTopicCommand: AsyncParsableCommand {
             for (index, name) in names.enumerated() {
                 let topic = try await admin.describeTopic(name)
                 let reachable = topic.available.map { TopicPartition(topic: name, partition: $0) }
-                let specs = { (spec: OffsetSpec) in Dictionary(uniqueKeysWithValues: reachable.map { ($0, spec) }) }
-                let starts = try await admin.listOffsets(specs(.earliest))
+                let bounds = PartitionBounds(partitions: reachable, isolation: .readUncommitted, admin: admin)
+                let starts = try await bounds.offsets(.earliest)
                 // A leader that has too few in sync may not know its end, and then the rest is wanted most.
                 var ends: [TopicPartition: ListedOffset] = [:]
-                do { ends = try await admin.listOffsets(specs(.latest)) } catch {
+                do { ends = try await bounds.offsets(.latest) } catch {
                     Output.note("The ends are not known: \(error)")
                 }
                 var shown: [ConfigEntry]?
@@ -49,17 +49,17 @@ struct DescribeTopicCommand: AsyncParsableCommand {
                 switch output {
                 case .text:
                     if index > 0 { out.line("") }
-                    write(topic, starts.mapValues(\.offset), ends.mapValues(\.offset), shown ?? [], to: &out)
+                    write(topic, starts, ends, shown ?? [], to: &out)
                     if case let replicas = await ReplicaReport([topic], asking: admin), !replicas.isWhole {
                         replicas.write(to: &out)
                     }
-                case .json: out.line("\(json(topic, starts.mapValues(\.offset), ends.mapValues(\.offset), shown))")
+                case .json: out.line("\(json(topic, starts, ends, shown))")
                 }
             }
         }
     }
 
-    private typealias Offsets = [TopicPartition: Offset?]
+    private typealias Offsets = [TopicPartition: ListedOffset]
 
     private func write(
         _ topic: TopicMetadata, _ starts: Offsets, _ ends: Offsets, _ entries: [ConfigEntry], to out: inout Output
@@ -68,8 +68,8 @@ struct DescribeTopicCommand: AsyncParsableCommand {
         var table = TextTable(["PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END", "RECORDS"])
         for partition in topic.partitions {
             let key = TopicPartition(topic: topic.name, partition: partition.index)
-            let start = starts[key].flatMap(\.self)
-            let end = ends[key].flatMap(\.self)
+            let start = starts[key]?.offset
+            let end = ends[key]?.offset
             let count = start.flatMap { start in end.map { "\($0 &- start)" } }
             table.append([
                 "\(partition.index)", partition.leader.map { "\($0)" } ?? "none", list(partition.replicas),
@@ -98,8 +98,8 @@ struct DescribeTopicCommand: AsyncParsableCommand {
                 "leaderEpoch": .integer(partition.leaderEpoch),
                 "replicas": .array(partition.replicas.map(JSONValue.integer)),
                 "inSync": .array(partition.inSyncReplicas.map(JSONValue.integer)),
-                "start": .optional(starts[key].flatMap(\.self)),
-                "end": .optional(ends[key].flatMap(\.self)),
+                "start": .optional(starts[key]?.offset),
+                "end": .optional(ends[key]?.offset),
             ]
         }
         let values = entries?.map { entry -> JSONValue in
