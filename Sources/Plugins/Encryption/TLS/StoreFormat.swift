@@ -11,7 +11,7 @@ enum StoreFormat {
             self = .jks
         } else if bytes.first == 0x30 {
             self = .pkcs12
-        } else if bytes.contains(subsequence: Array("-----BEGIN ".utf8)) {
+        } else if bytes.firstRange(of: Array("-----BEGIN ".utf8)) != nil {
             self = .pem
         } else {
             return nil
@@ -22,14 +22,5 @@ enum StoreFormat {
         .reject(
             "\(path) is a JKS file, which only Java can read. Convert it: keytool -importkeystore -srckeystore \(path) "
                 + "-destkeystore store.p12 -deststoretype PKCS12")
-    }
-}
-
-extension [UInt8] {
-    fileprivate func contains(subsequence wanted: [UInt8]) -> Bool {
-        guard count >= wanted.count else { return false }
-        return (0...(count - wanted.count)).contains { start in
-            self[start] == wanted[0] && self[start..<(start + wanted.count)].elementsEqual(wanted)
-        }
     }
 }

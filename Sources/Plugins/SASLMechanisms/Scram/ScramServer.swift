@@ -87,7 +87,7 @@ struct ScramServer: SASLServer {
         guard let message = ScramMessage(text), message.value("c", at: 0) != nil,
             message.value("r", at: 1).map(nonces.contains) == true,
             let proof = message.last("p").flatMap(ScramMessage.bytes),
-            proof.count == credential.storedKey.count, let mark = text.range(of: ",p=")
+            proof.count == credential.storedKey.count, let mark = text.ranges(of: ",p=").last
         else { throw refusal }
         let whole = Array("\(spoken),\(text[..<mark.lowerBound])".utf8)
         let clientKey = zip(proof, hash.hmac(credential.storedKey, whole)).map { $0 ^ $1 }
@@ -97,9 +97,4 @@ struct ScramServer: SASLServer {
             user: login.user, message: Array("v=\(signature)".utf8), expiry: login.expiry,
             isDelegated: login.expiry != nil)
     }
-}
-
-extension String {
-    /// Where `text` begins last.
-    fileprivate func range(of text: String) -> Range<String.Index>? { ranges(of: text).last }
 }
