@@ -118,10 +118,7 @@ package final class HTTPServer: Sendable {
 
     /// Closes everything and ends the thread.
     package func stop() async {
-        let channel = listening.withLock { channel in
-            defer { channel = nil }
-            return channel
-        }
+        let channel = listening.withLock { $0.take() }
         try? await channel?.close()
         for channel in open.withLock({ $0.channels.values.map(\.channel) }) { channel.close(promise: nil) }
         try? await group.shutdownGracefully()

@@ -84,9 +84,7 @@ package struct FrameAccumulator {
         take(upTo: whole)
         guard partial.readableBytes == whole else { return .needsMore }
         partial.moveReaderIndex(forwardBy: Self.lengthByteCount)
-        let frame = partial
-        partial = ByteBuffer()
-        return .frame(frame)
+        return .frame(exchange(&partial, with: ByteBuffer()))
     }
 
     private func isAllowed(_ length: Int32) -> Bool { length >= 0 && Int(length) <= maximumFrameByteCount }

@@ -32,8 +32,7 @@ final class HandshakeTurn: ChannelInboundHandler {
     }
 
     private func goOn(_ context: ChannelHandlerContext) {
-        let data = waiting
-        waiting = []
+        let data = exchange(&waiting, with: [])
         guard context.channel.isActive else { return }
         for data in data { context.fireChannelRead(data) }
         context.fireChannelReadComplete()

@@ -219,10 +219,7 @@ package final class NetworkServer: Sendable {
 
     /// Accepts no more connections.
     package func stopAccepting() async {
-        let channels = listening.withLock { channels in
-            defer { channels = [] }
-            return channels
-        }
+        let channels = listening.withLock { exchange(&$0, with: []) }
         for channel in channels { try? await channel.close() }
     }
 

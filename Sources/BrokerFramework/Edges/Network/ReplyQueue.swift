@@ -65,8 +65,7 @@ struct ReplyQueue<Outcome> {
     mutating func discard(_ number: UInt64) -> Int {
         guard number >= headNumber, number - headNumber < UInt64(count) else { return 0 }
         let index = Int(number - headNumber)
-        defer { entries[index].byteCount = 0 }
-        return entries[index].byteCount
+        return exchange(&entries[index].byteCount, with: 0)
     }
 
     /// The next answer whose turn it is, if it is there.

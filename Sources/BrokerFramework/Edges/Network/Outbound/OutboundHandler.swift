@@ -139,9 +139,7 @@ final class OutboundHandler: ChannelInboundHandler {
         failure = error
         timer?.task.cancel()
         timer = nil
-        let waiting = pending
-        pending = []
-        for (request, _) in waiting { request.complete(.failure(error)) }
+        for (request, _) in exchange(&pending, with: []) { request.complete(.failure(error)) }
         context?.close(promise: nil)
     }
 
