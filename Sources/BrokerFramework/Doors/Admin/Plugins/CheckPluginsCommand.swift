@@ -101,7 +101,7 @@ struct CheckPluginsCommand: AsyncParsableCommand {
                 advice: EditDistance.nearest(to: name ?? "", among: all.map(\.name)).map { "Did you mean '\($0)'?" }
                     ?? "'broker plugins list' shows all.")
         }
-        return found.enumerated().sorted { ($0.element.kind, $0.offset) < ($1.element.kind, $1.offset) }.map(\.element)
+        return found.sorted { $0.kind < $1.kind }
     }
 
     /// The values of -c, each of which must be an option of a plug-in that is examined.

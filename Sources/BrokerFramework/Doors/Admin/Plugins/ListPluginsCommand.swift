@@ -20,9 +20,7 @@ struct ListPluginsCommand: AsyncParsableCommand {
     var output: OutputFormat = .text
 
     func run() async throws {
-        let all = AdminPlugins.current.registrations.enumerated().sorted {
-            ($0.element.kind, $0.offset) < ($1.element.kind, $1.offset)
-        }.map(\.element)
+        let all = AdminPlugins.current.registrations.sorted { $0.kind < $1.kind }
         output.list(
             all, ["KIND", "NAME", "OPTIONS", "WHAT IT DOES"],
             row: { [$0.kind.rawValue, $0.name, "\($0.definitions.count)", $0.summary] }, json: \.json)
