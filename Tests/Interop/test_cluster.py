@@ -314,3 +314,8 @@ def test_followers_are_served_while_requests_that_wait_for_them_fill_the_budget(
     finally:
         for node in nodes.values():
             node.discard()
+
+
+def test_a_node_whose_vote_cannot_be_taken_is_not_called_drained(cluster):
+    for node in (2, 3):
+        CommandLine(cluster[1].executable, cluster[1]).fails("cluster", "drain", node)

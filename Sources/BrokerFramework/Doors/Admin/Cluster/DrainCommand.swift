@@ -35,7 +35,7 @@ struct DrainCommand: AsyncParsableCommand {
             }
             var held = try await desk.findPartitions { $0.replicas.contains(node) }
             var plan = try await desk.plan(of: node, brokers: others, balances: false)
-            let voter = try? await admin.describeQuorum().voters.first { $0.id == node }
+            let voter = try await admin.describeQuorum().voters.first { $0.id == node }
             guard voter != nil || !plan.changes.isEmpty || known.brokers.contains(where: { $0.id == node }) else {
                 throw CommandFailure("The cluster knows no node \(node).", kind: .notFound)
             }
@@ -50,7 +50,13 @@ struct DrainCommand: AsyncParsableCommand {
             }
             if known.liveBrokers.contains(where: { $0.id == node }) { try await checkHidden(admin) }
             // With fewer voters fewer make a majority, also when it has stopped.
-            if let voter, voter.directoryID != .zero {
+            if let voter {
+                guard voter.directoryID != .zero else {
+                    throw CommandFailure(
+                        "Node \(node) has no partition any more, but keeps its vote: controller.quorum.voters names it.",
+                        advice:
+                            "Let it run on: without it the quorum bears one loss less.")
+                }
                 try await admin.removeVoter(node, directoryID: voter.directoryID)
             }
             Output.note("Node \(node) has no partition and no vote any more: it can be stopped.")
