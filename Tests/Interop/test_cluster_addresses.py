@@ -133,3 +133,13 @@ def test_a_far_follower_copies_while_topics_come_faster_than_its_answers(node):
             time.sleep(0.005)
     way.shutdown()
     assert errors == [0] * 5
+
+
+def test_a_node_whose_file_names_another_as_the_only_voter_founds_no_cluster_of_its_own(node):
+    first, second = (f"127.0.0.1:{free_port()}" for _ in range(2))
+    node(1, {1: first}).start()
+    mistaken = node(2, {2: second}, template=PROPERTIES.replace("{voters}", f"1@{first}"))
+    change(mistaken, "broker,controller", "broker")
+    change(mistaken, f",CONTROLLER://{second}", "")
+    with mistaken.start().connect() as wire:
+        assert len(wire.call(METADATA, 9, topics=[]).brokers) == 2

@@ -81,6 +81,11 @@ struct BrokerQuorum: Sendable {
                     "This directory belongs to a cluster, but neither controller.quorum.voters nor .bootstrap.servers is set. "
                         + "Start the node with its properties file.")
             }
+            if !config.isController, quorum.voters.count == 1, quorum.voters[local.id]?.key == local {
+                throw BrokerStartError(
+                    "This directory is that of its cluster's only controller. Give the node that role, or an empty directory to join others."
+                )
+            }
             let channel = ControllerChannel(
                 threads.outbound(
                     config, requestTimeout: config.long("controller.socket.timeout.ms"), to: \.controllers),

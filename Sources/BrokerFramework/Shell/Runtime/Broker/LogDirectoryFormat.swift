@@ -56,7 +56,7 @@ package enum LogDirectoryFormat {
                 self = voters.isEmpty ? .unknown : .configured
                 return
             }
-            if voters.count > 1 {
+            if voters.contains(where: { !$0.hasPrefix("\(config.nodeID)@") }) {
                 self = .configured
             } else if let isFirst {
                 self = isFirst ? .standalone(own) : .unknown
