@@ -55,7 +55,8 @@ struct BundleCommand: AsyncParsableCommand {
         }
         for path in ["/livez?verbose", "/readyz?verbose", "/startupz", "/metrics"] {
             let answer = HTTPProbe.get(host: address.host, port: address.port, path: path, token: token)
-            write("http://\(http)\(path)", [answer?.body ?? "nobody answers in plain HTTP"], ended: answer?.status)
+            let lines = (answer?.body ?? "nobody answers in plain HTTP").split(separator: "\n").map(String.init)
+            write("http://\(http)\(path)", lines, ended: answer?.status)
         }
     }
 

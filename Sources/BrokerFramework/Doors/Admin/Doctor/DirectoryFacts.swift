@@ -74,7 +74,7 @@ struct DirectoryFacts: Hashable, Sendable {
         defer { closedir(stream) }
         var count = 0
         while readdir(stream) != nil { count += 1 }
-        return count <= 2
+        return count <= (access(path + "/lost+found", F_OK) == 0 ? 3 : 2)
     }
 
     /// Who holds a record lock; asks without taking it.

@@ -153,7 +153,8 @@ struct DoctorCommand: AsyncParsableCommand {
         var answering: BrokerAddress?
         for probe in probes {
             let facts = await ListenerFacts.gather(
-                probe.address, listener: probe.listener, configured: probe.configured, nodeID: config.nodeID,
+                probe.address, listener: probe.listener, configured: probe.configured,
+                nodeID: server != nil && properties == nil ? nil : config.nodeID,
                 logins: logins, seconds: timeout)
             if case .broker = facts.answer { answering = probe.address }
             findings += NetworkChecks.findings(

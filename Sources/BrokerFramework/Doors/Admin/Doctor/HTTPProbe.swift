@@ -18,14 +18,17 @@ enum HTTPProbe {
         var found: UnsafeMutablePointer<addrinfo>?
         guard getaddrinfo(host, "\(port)", &hints, &found) == 0, let found else { return nil }
         defer { freeaddrinfo(found) }
-        let file = socket(found.pointee.ai_family, found.pointee.ai_socktype, found.pointee.ai_protocol)
+        // As listeners choose.
+        let all = sequence(first: found.pointee) { $0.ai_next?.pointee }
+        let address = all.first { $0.ai_family == AF_INET } ?? found.pointee
+        let file = socket(address.ai_family, address.ai_socktype, address.ai_protocol)
         guard file >= 0 else { return nil }
         defer { close(file) }
         var limit = timeval(tv_sec: 3, tv_usec: 0)
         let size = socklen_t(MemoryLayout<timeval>.size)
         setsockopt(file, SOL_SOCKET, SO_RCVTIMEO, &limit, size)
         setsockopt(file, SOL_SOCKET, SO_SNDTIMEO, &limit, size)
-        guard connect(file, found.pointee.ai_addr, found.pointee.ai_addrlen) == 0 else { return nil }
+        guard connect(file, address.ai_addr, address.ai_addrlen) == 0 else { return nil }
         let login = token.map { "Authorization: Bearer \($0)\r\n" } ?? ""
         let request = Array("GET \(path) HTTP/1.1\r\nHost: \(host)\r\n\(login)Connection: close\r\n\r\n".utf8)
         guard send(file, request, request.count, Int32(MSG_NOSIGNAL)) == request.count else { return nil }

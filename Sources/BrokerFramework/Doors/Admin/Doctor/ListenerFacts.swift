@@ -35,8 +35,10 @@ struct ListenerFacts: Hashable, Sendable {
     var answer: Answer
 
     /// Asks at the address by which this machine reaches a listener.
+    ///
+    /// - Parameter nodeID: nil if no node in particular is meant.
     static func gather(
-        _ address: BrokerAddress, listener: Endpoint?, configured: BrokerAddress?, nodeID: Int32,
+        _ address: BrokerAddress, listener: Endpoint?, configured: BrokerAddress?, nodeID: Int32?,
         logins: DoctorLogins, seconds: Double
     ) async -> ListenerFacts {
         var facts = ListenerFacts(address: address, configured: configured, answer: .free)
@@ -53,7 +55,7 @@ struct ListenerFacts: Hashable, Sendable {
     }
 
     private static func ask(
-        _ address: BrokerAddress, nodeID: Int32, _ logins: DoctorLogins, seconds: Double
+        _ address: BrokerAddress, nodeID: Int32?, _ logins: DoctorLogins, seconds: Double
     ) async throws(ClientError) -> Told {
         let configuration = ClientConfiguration(probing: address, by: logins.brokers, within: seconds)
         let cluster = Cluster(configuration)
@@ -65,7 +67,7 @@ struct ListenerFacts: Hashable, Sendable {
         await cluster.close()
         var told = Told(
             clusterID: metadata.clusterID, brokerCount: metadata.brokers.count,
-            advertised: metadata.brokers[nodeID]?.address)
+            advertised: (nodeID ?? metadata.brokers.keys.min()).flatMap { metadata.brokers[$0]?.address })
         if let advertised = told.advertised {
             do throws(ClientError) {
                 try await BrokerConnection.open(to: advertised, configuration: configuration).close()

@@ -33,6 +33,12 @@ enum NetworkChecks {
                     "listener", "Nobody answers at \(address), and the port cannot be opened: \(why).",
                     advice: "See who has it with 'ss -ltnp', or choose another port in listeners or with --port.")
             ]
+        case .foreign(let why) where process != nil:
+            return [
+                .warn(
+                    "listener", "The listener at \(address) could not be asked: \(why)",
+                    advice: "If it wants another login, give that with --command-config.")
+            ]
         case .foreign(let why):
             return [
                 .fail(
