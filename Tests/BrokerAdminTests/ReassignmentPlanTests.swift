@@ -22,6 +22,10 @@ struct ReassignmentPlanTests {
         return after
     }
 
+    @Test func `fewer replicas stay in different racks`() throws {
+        #expect(try plan([[1, 2, 3]], racks: ["a", "a", "b"], factor: 2) == [[1, 3]])
+    }
+
     @Test func `what is even already stays where it is`() throws {
         let now: [[NodeID]] = [[1, 2], [2, 3], [3, 1]]
         #expect(try plan(now, racks: [nil, nil, nil]) == now)

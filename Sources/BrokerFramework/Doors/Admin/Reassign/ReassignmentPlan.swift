@@ -88,15 +88,17 @@ struct ReassignmentPlan {
         }?.id
     }
 
-    /// Moves replicas from brokers that would still have more to do than those that take them.
+    /// Moves replicas from brokers that would still have more to do than those that take them, and to racks that have none.
     private mutating func relieve(_ replicas: inout [NodeID], of partition: Partition) {
         let weight = self.weight(partition)
         for index in replicas.indices.reversed() {
             let (busy, others) = (replicas[index], replicas.filter { $0 != replicas[index] })
             let rackCount = { [racks] (replicas: [NodeID]) in Set(replicas.compactMap { racks[$0] }).count }
-            guard let idle = best(beside: replicas), load[busy, default: 0] - load[idle, default: 0] > weight,
-                rackCount(others + [idle]) >= rackCount(replicas)
-            else { continue }
+            guard let idle = best(beside: replicas) else { continue }
+            let gained = rackCount(others + [idle]) - rackCount(replicas)
+            guard gained > 0 || gained == 0 && load[busy, default: 0] - load[idle, default: 0] > weight else {
+                continue
+            }
             load[busy, default: 0] -= weight
             load[idle, default: 0] += weight
             replicas[index] = idle

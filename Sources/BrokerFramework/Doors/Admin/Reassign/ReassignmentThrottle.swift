@@ -25,15 +25,19 @@ struct ReassignmentThrottle {
             for (partition, replicas) in targets {
                 let now = partitions.first { $0.index == partition.partition }?.replicas ?? []
                 let new = (replicas ?? []).filter { !now.contains($0) }
+                // Also of a move that runs already, which so gets another rate.
+                brokers.formUnion(now + new)
                 guard !new.isEmpty else { continue }
                 copied[.leader, default: []] += now.map { "\(partition.partition):\($0)" }
                 copied[.follower, default: []] += new.map { "\(partition.partition):\($0)" }
-                brokers.formUnion(now + new)
             }
+            // Nothing can be added to what names all.
+            let set = try await admin.describeConfigs(ConfigResource(.topic, name), keys: Side.allCases.map(\.replicas))
+            copied = copied.filter { side, _ in !set.contains { $0.name == side.replicas && $0.value == "*" } }
             guard !copied.isEmpty else { continue }
             try await admin.alterConfigs(
                 ConfigResource(.topic, name),
-                Dictionary(uniqueKeysWithValues: copied.map { ($0.replicas, .set($1.joined(separator: ","))) }))
+                Dictionary(uniqueKeysWithValues: copied.map { ($0.replicas, .append($1.joined(separator: ","))) }))
         }
         // One that is away copies nothing, and cannot be asked.
         for broker in try await admin.describeCluster().liveBrokers.map(\.id) where brokers.contains(broker) {

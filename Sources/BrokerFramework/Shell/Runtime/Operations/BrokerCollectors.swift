@@ -147,7 +147,9 @@ struct BrokerCollectors: Sendable {
                 guard partition.leader == node else { continue }
                 tally.led += 1
                 if partition.isBeingReassigned { tally.reassigning += 1 }
-                if partition.isr.count < partition.replicas.count { tally.underReplicated += 1 }
+                if partition.isr.count < partition.replicas.count - partition.addingReplicas.count {
+                    tally.underReplicated += 1
+                }
                 if partition.isr.count < partition.requiredInSyncCount(minimum) { tally.underMinISR += 1 }
                 if partition.isr.count == minimum, partition.replicas.count > minimum { tally.atMinISR += 1 }
             }
