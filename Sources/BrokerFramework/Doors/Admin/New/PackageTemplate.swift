@@ -80,11 +80,11 @@ struct PackageTemplate: Sendable {
     /// framework's location gives way to `framework`, a path or a URL. Nothing else changes.
     func files(named name: PackageName, framework: String) -> [PackageFile] {
         files.map { file in
-            var text = file.text
+            var text = renamed(file.text, name)
             if file.path == "Package.swift" {
                 text = text.replacing(#""../..""#, with: Self.literal(framework))
             }
-            return PackageFile(path: renamed(file.path, name), text: renamed(text, name))
+            return PackageFile(path: renamed(file.path, name), text: text)
         }
     }
 

@@ -24,6 +24,7 @@ struct FirstUser {
         guard let iterations = Int(fields["iterations"] ?? "8192"), (4096...16_384).contains(iterations) else {
             throw Self.failure("must have iterations from 4096 to 16384")
         }
+        guard fields["saltedpassword"] == nil || fields["salt"] != nil else { throw Self.failure("has no salt") }
         var generator = World.system.generator
         let salt = try Self.bytes(fields["salt"]) ?? (0..<24).map { _ in .random(in: .min ... .max, using: &generator) }
         guard

@@ -43,7 +43,7 @@ public enum CommandRunner {
         if arguments.first == "---completion", root.exitCode(for: error) != .success { return EXIT_FAILURE }
         switch error {
         case let failure as CommandFailure: return Speech.tell(failure)
-        case let error as ClientError: return Speech.tell(CommandFailure(error, servers: ConnectionOptions().servers))
+        case let error as ClientError: return Speech.tell(CommandFailure(error, servers: "its address"))
         default: break
         }
         switch root.exitCode(for: error) {
