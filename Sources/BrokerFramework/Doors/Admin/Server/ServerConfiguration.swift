@@ -30,7 +30,7 @@ struct ServerConfiguration {
         if let data { flags["log.dirs"] = data }
         if let port {
             let joined = layers.reduce(into: [:]) { $0.merge($1) { _, new in new } }
-            flags["listeners"] = listeners(joined["listeners"], with: port)
+            flags["listeners"] = listeners(of: joined, with: port)
         }
         layers.append(flags)
         return layers
@@ -47,13 +47,15 @@ struct ServerConfiguration {
         return values
     }
 
-    /// The configured listeners, the first of them on another port.
-    private static func listeners(_ configured: String?, with port: Int) -> String {
-        var listeners = ConfigDefinition.items(of: configured ?? "PLAINTEXT://:9092")
+    /// The configured listeners, the first of the clients' on another port.
+    private static func listeners(of values: [String: String], with port: Int) -> String {
+        var listeners = ConfigDefinition.items(of: values["listeners"] ?? "PLAINTEXT://:9092")
+        let controllers = ConfigDefinition.items(of: values["controller.listener.names"]?.uppercased() ?? "")
+        let index = listeners.firstIndex { !controllers.contains(Endpoint($0)?.name ?? "") } ?? 0
         // What cannot be read stays for the start to refuse: nothing that is open to all must take its place.
-        if var first = listeners.first.flatMap({ Endpoint($0) }) {
+        if var first = listeners.dropFirst(index).first.flatMap({ Endpoint($0) }) {
             first.port = port
-            listeners[0] = first.description
+            listeners[index] = first.description
         }
         return listeners.joined(separator: ",")
     }
