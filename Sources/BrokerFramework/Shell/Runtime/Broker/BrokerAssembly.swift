@@ -173,6 +173,7 @@ struct BrokerAssembly {
         }
         let guards = [
             "builder.class", "server.callback.handler.class", "jwt.validator.class", "policy.class.name",
+            "engine.factory.class",
         ]
         for (name, value) in config.values
         where guards.contains(where: name.hasSuffix) && !value.isEmpty && !value.hasPrefix("org.apache.kafka.") {

@@ -22,6 +22,9 @@ public struct BrokerConfig: Sendable {
             if let definition = schemas.ofListener(name) {
                 values[name] = definition.normalized(value)
                 if let problem = definition.problem(with: value) { problems.append(problem) }
+                if let key = ListenerKey(name), let warning = Self.warning(setting: key.name, to: value) {
+                    warnings.append(warning)
+                }
             } else if let key = ListenerKey(name), key.judgesTokens {
                 // To go on without it would let in whom it is meant to keep out.
                 let common: String? = joined.values[key.name] ?? schemas.broker[key.name]?.standard
