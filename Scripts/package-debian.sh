@@ -14,8 +14,7 @@ install -Dm644 Deploy/server.properties "$root/etc/broker/server.properties"
 install -Dm644 --target-directory "$root/usr/share/man/man1" dist/man/*.1
 gzip -9n "$root"/usr/share/man/man1/*
 install -d "$root/lib/systemd/system" "$root/usr/share/bash-completion/completions" "$root/DEBIAN"
-sed -e '1,2d' -e 's|/usr/local/bin|/usr/bin|; s|--data /var/lib/broker|/etc/broker/server.properties|' Deploy/broker.service \
-    >"$root/lib/systemd/system/broker.service"
+sed -e '1,2d' -e 's|/usr/local/bin|/usr/bin|' Deploy/broker.service >"$root/lib/systemd/system/broker.service"
 dist/broker completion bash >"$root/usr/share/bash-completion/completions/broker"
 echo /etc/broker/server.properties >"$root/DEBIAN/conffiles"
 cat >"$root/DEBIAN/control" <<END
