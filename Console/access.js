@@ -51,16 +51,18 @@ export function accessPage(cluster) {
   }
 
   function ruleForm() {
-    const [principal, name, host] = [field("Principal", { value: "User:", required: true }), field("Name", { required: true }), field("From", { value: "*" })];
+    const [principal, name, host] = [field("Principal", { value: "User:", required: true }), field("Name", { required: true, placeholder: "Name, or prefix*" }),
+      field("From", { value: "*" })];
     const may = choice("May", [h("option", { value: `${ALLOWED}` }, "may"), h("option", { value: `${DENIED}` }, "may not")]);
     const [operation, resource] = [choice("Operation", options(OPERATIONS, 2)), choice("Resource", options(RESOURCES, 2))];
-    const isPrefix = h("input", { type: "checkbox" });
+    const isPrefix = () => /.\*$/.test(name.value);
     const add = async () => (await cluster.ask("CreateAcls", { creations: [{
-      resourceType: Number(resource.value), resourceName: name.value, resourcePatternType: isPrefix.checked ? PREFIXED : LITERAL,
+      resourceType: Number(resource.value), resourceName: isPrefix() ? name.value.slice(0, -1) : name.value,
+      resourcePatternType: isPrefix() ? PREFIXED : LITERAL,
       principal: principal.value, host: host.value, operation: Number(operation.value), permissionType: Number(may.value),
     }] })).results;
     return h("form.bar", { onsubmit: (event) => { event.preventDefault(); run(add); } }, principal, may, operation, resource, name,
-      h("label", {}, isPrefix, " and all that begin so"), host, h("button.main", {}, "Add"));
+      host, h("button.main", {}, "Add"));
   }
 
   function userForm() {

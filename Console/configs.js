@@ -77,6 +77,7 @@ export function configsTab(cluster, name) {
     const answer = h("output");
     const run = (operation, value) => () => propose(answer, () => plan(config, operation, value()));
     input.addEventListener("input", () => answer.replaceChildren());
+    input.addEventListener("keydown", (event) => event.key === "Enter" && run(SET, () => input.value)());
     return h("details.record", {},
       h("summary", {}, h("strong", {}, config.name),
         h("span", {}, config.isSensitive ? "…" : config.value || "–", h("span.muted", {}, inWords(config))),

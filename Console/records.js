@@ -9,10 +9,11 @@ const COMMITTED = 1;
 function readable(value, isCut = false) {
   if (value === null) return null;
   try {
-    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(value, { stream: isCut });
-  } catch {
-    return [...value.subarray(0, 512)].map((byte) => byte.toString(16).padStart(2, "0")).join(" ") + (value.length > 512 ? " …" : "");
-  }
+    const text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(value, { stream: isCut });
+    // Small integers are valid UTF-8, too.
+    if (!text.includes("\0")) return text;
+  } catch { /* No text. */ }
+  return [...value.subarray(0, 512)].map((byte) => byte.toString(16).padStart(2, "0")).join(" ") + (value.length > 512 ? " …" : "");
 }
 
 /** JSON in lines. Only the space between its words changes: parsed and written again, large numbers would be others. */

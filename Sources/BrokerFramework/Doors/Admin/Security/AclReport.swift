@@ -33,6 +33,7 @@ enum AclReport {
     }
 
     private static func pattern(_ entry: AccessControlEntry) -> String {
-        entry.pattern == .prefixed ? entry.name + "*" : entry.name
+        if entry.pattern == .prefixed { return entry.name + "*" }
+        return entry.name.count > 1 && entry.name.hasSuffix("*") ? "'\(entry.name)' (no prefix)" : entry.name
     }
 }
