@@ -83,7 +83,7 @@ struct DescribeGroupCommand: AsyncParsableCommand {
             out.line("  Lag in all: \(Self.total(lags))")
             for topic in Self.missingTopics(lags) {
                 out.line(
-                    "  Topic '\(TextTable.escaped(topic))' is not there any more: 'broker groups delete-offsets' forgets what was committed."
+                    "  Topic '\(TextTable.escaped(topic))' has no leader, or is not there any more; if it was deleted, 'broker groups delete-offsets' forgets what was committed."
                 )
             }
         }
