@@ -302,7 +302,9 @@ final class FetchOperation: Sendable {
 
     private func append(_ answer: Answer, to response: inout FetchResponse, regions: inout [StorageRegion]) {
         let (topicID, topic) = (answer.key.topicID, answer.key.topic)
-        let data = answer.partition?.send(as: answer.key.partition, regions: &regions) ?? answer.refusal(call.version)
+        let data =
+            answer.partition?.send(as: answer.key.partition, toConsumer: replica.id < 0, regions: &regions)
+            ?? answer.refusal(call.version)
         if response.responses.last.map({ $0.topicID == topicID && $0.topic == topic }) == true {
             response.responses[response.responses.count - 1].partitions.append(data)
         } else {
@@ -343,8 +345,10 @@ extension FetchOperation.Answer {
 }
 
 extension FetchedPartition {
-    /// What it is in an answer; its records count as sent.
-    fileprivate func send(as index: PartitionIndex, regions: inout [StorageRegion]) -> FetchResponse.PartitionData {
+    /// What it is in an answer; a consumer's records count as sent.
+    fileprivate func send(as index: PartitionIndex, toConsumer: Bool, regions: inout [StorageRegion])
+        -> FetchResponse.PartitionData
+    {
         let payload: RecordsPayload
         switch records {
         case .bytes(let bytes): payload = .bytes(bytes)
@@ -352,7 +356,7 @@ extension FetchedPartition {
             payload = .deferred(byteCount: region.count)
             regions.append(region)
         }
-        if payload.byteCount > 0 { partition.sent(payload.byteCount) }
+        if toConsumer, payload.byteCount > 0 { partition.sent(payload.byteCount) }
         return FetchResponse.PartitionData(
             partitionIndex: index, highWatermark: highWatermark, lastStableOffset: lastStableOffset,
             logStartOffset: logStartOffset,
