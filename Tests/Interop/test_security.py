@@ -17,6 +17,8 @@ from certificates import Authority, openssl
 from clients import LIBRARIES, Message, named
 from command_line import CommandLine
 from conftest import create_topic
+from messages import METADATA
+from wire import Connection
 
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 MECHANISMS = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"]
@@ -354,3 +356,16 @@ def test_a_certificate_for_an_address_is_none_for_a_name_that_leads_there(start_
     door = Door(broker, "SASL_SSL", authority, "PLAIN")
     assert "another name" in CommandLine(broker.executable, door).fails(
         "topics", "list", "--timeout", "3", "--command-config", door.file(tmp_path))
+
+
+def test_an_idle_connection_does_not_keep_room_for_its_largest_answer(start_broker, authority):
+    broker, kept = guarded(start_broker, authority), []
+    context = ssl.create_default_context(cafile=authority.certificate)
+    names = [{"name": f"{number}".ljust(30_000, "x")} for number in range(300)]
+    for number in range(30):
+        kept.append(wire := Connection("127.0.0.1", Door(broker, "SSL").port, 30))
+        wire.socket = context.wrap_socket(wire.socket, server_hostname="localhost")
+        assert len(wire.call(METADATA, 9, topics=names).topics) == 300
+        if number == 9:
+            before = broker.rss()
+    until(lambda: broker.rss() - before < 100 << 20, 25, what="less than five of each answer's nine megabytes kept")

@@ -57,3 +57,23 @@ def test_a_certificate_that_breaks_its_own_policy_ends_no_broker(secure, authori
     broker = secure(ssl_truststore_location=tmp_path / "trusted", ssl_client_auth="required")
     assert not is_served(broker, authority, signed(tmp_path, "mallory", "policyConstraints=requireExplicitPolicy:0", root))
     assert is_served(broker, authority, signed(tmp_path, "alice", "basicConstraints=CA:FALSE", root))
+
+
+@pytest.mark.parametrize("size, is_taken", [(20_000, True), (40_000, False)])
+def test_a_chain_is_taken_if_java_would(secure, authority, tmp_path, size, is_taken):
+    identity, filler = issued(authority, tmp_path, 2048, "sha256"), authority.certificate.read_text()
+    identity.write_text(identity.read_text() + filler * (size // len(ssl.PEM_cert_to_DER_cert(filler))))
+    broker = secure(ssl_client_auth="required")
+    assert {is_served(broker, authority, identity) for _ in range(150)} == {is_taken}
+
+
+def test_the_certificates_of_a_client_that_has_left_are_not_kept(secure, authority, tmp_path):
+    broker, session = secure(ssl_client_auth="required"), None
+    context = ssl.create_default_context(cafile=authority.certificate)
+    context.maximum_version, context.options = ssl.TLSVersion.TLSv1_2, context.options | ssl.OP_NO_TICKET
+    context.load_cert_chain(issued(authority, tmp_path, 2048, "sha256"))
+    for _ in range(2):
+        with Connection("127.0.0.1", broker.ports["SSL"]) as opened:
+            opened.socket = context.wrap_socket(opened.socket, server_hostname="localhost", session=session)
+            assert opened.call(API_VERSIONS, 0).error == 0 and not opened.socket.session_reused
+            session = opened.socket.session

@@ -40,6 +40,7 @@ package final class NetworkServer: Sendable {
     private let halfReadBudget: InFlightBudget
     /// For what clients send that have not logged in.
     private let strangerBudget: InFlightBudget
+    private let handshakeBudget = InFlightBudget(limit: 2 << 20)
     private let untakenBudget: InFlightBudget
     private let largeReaders = LargeReaders()
     /// For answers that wait for earlier ones.
@@ -170,7 +171,8 @@ package final class NetworkServer: Sendable {
             if let encryption {
                 try encryption.protect(channel, host: nil)
                 let turn = HandshakeTurn(
-                    handshakeTurns[ObjectIdentifier(channel.eventLoop)] ?? LoopTurns(channel.eventLoop), host: host)
+                    handshakeTurns[ObjectIdentifier(channel.eventLoop)] ?? LoopTurns(channel.eventLoop), host: host,
+                    budget: handshakeBudget)
                 try channel.pipeline.syncOperations.addHandler(turn, position: .first)
                 handshake = turn
                 try channel.pipeline.syncOperations.addHandler(RegionReader())

@@ -2,6 +2,8 @@ import NIOCore
 
 /// Reads ranges of files for a connection that encrypts, and so cannot leave them to sendfile: piece by piece, as the client takes
 /// them. What a client asks for and does not take stays on the disk.
+///
+/// What is in memory goes in pieces, too, but at once: a connection keeps room for the most that it has ever encrypted together.
 final class RegionReader: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
@@ -14,10 +16,7 @@ final class RegionReader: ChannelDuplexHandler {
     private var waiting: CircularBuffer<(data: IOData, promise: EventLoopPromise<Void>?)> = []
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
-        let data = unwrapOutboundIn(data)
-        guard waiting.isEmpty, case .byteBuffer(let bytes) = data else { return waiting.append((data, promise)) }
-
-        context.write(wrapOutboundOut(bytes), promise: promise)
+        waiting.append((unwrapOutboundIn(data), promise))
     }
 
     func flush(context: ChannelHandlerContext) {
@@ -46,20 +45,22 @@ final class RegionReader: ChannelDuplexHandler {
     /// Hands on what waits as long as the client takes it.
     private func goOn(_ context: ChannelHandlerContext) {
         var unflushed = 0
-        while context.channel.isWritable, let next = waiting.first {
-            switch next.data {
+        while let next = waiting.first {
+            let piece: ByteBuffer?
+            var rest = next.data
+            switch rest {
             case .byteBuffer(let bytes):
-                waiting.removeFirst()
-                unflushed += bytes.readableBytes
-                context.write(wrapOutboundOut(bytes), promise: next.promise)
-            case .fileRegion(var region):
-                guard let piece = Self.piece(of: region) else { return context.close(promise: nil) }
-                region.moveReaderIndex(forwardBy: piece.readableBytes)
-                let isLast = region.readableBytes == 0
-                if isLast { waiting.removeFirst() } else { waiting[waiting.startIndex].data = .fileRegion(region) }
-                unflushed += piece.readableBytes
-                context.write(wrapOutboundOut(piece), promise: isLast ? next.promise : nil)
+                piece = bytes.getSlice(at: bytes.readerIndex, length: min(bytes.readableBytes, Self.pieceByteCount))
+            case .fileRegion(let region):
+                guard context.channel.isWritable else { return }
+                piece = Self.piece(of: region)
             }
+            guard let piece else { return context.close(promise: nil) }
+            rest.moveReaderIndex(forwardBy: piece.readableBytes)
+            let isLast = rest.readableBytes == 0
+            if isLast { waiting.removeFirst() } else { waiting[waiting.startIndex].data = rest }
+            unflushed += piece.readableBytes
+            context.write(wrapOutboundOut(piece), promise: isLast ? next.promise : nil)
             // Only what is flushed is encrypted, and counts against the channel.
             if unflushed >= Self.pieceByteCount {
                 unflushed = 0

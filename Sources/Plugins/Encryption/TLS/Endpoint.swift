@@ -2,12 +2,13 @@ import BrokerPluginAPI
 import NIOCore
 import NIOSSL
 import NIOTLS
+import Synchronization
 
 /// One side's keys, certificates and rules, ready for connections.
 struct Endpoint: TLSEndpoint {
     private let settings: TLSSettings
     private let isServer: Bool
-    private let context: NIOSSLContext
+    private let contexts: Contexts
     private let trusted: TrustStore
     /// What the files said.
     private let files: [[UInt8]]
@@ -19,7 +20,9 @@ struct Endpoint: TLSEndpoint {
         let material = try Material(settings, isServer: isServer)
         trusted = TrustStore(material.authorities)
         let configuration = try material.configuration(settings, isServer: isServer)
-        do { context = try NIOSSLContext(configuration: configuration) } catch {
+        // To make one takes as long as there are authorities.
+        let uses = isServer && settings.clientAuthentication != .none ? material.authorities.count : .max
+        do { contexts = try Contexts(configuration, uses: uses) } catch {
             throw .reject("TLS cannot be set up with these keys and certificates: \(error)")
         }
     }
@@ -39,19 +42,20 @@ struct Endpoint: TLSEndpoint {
         guard isServer else {
             // An address is no name that a server can be asked for; it is looked for in the certificate all the same.
             let isAddress = host.map { (try? SocketAddress(ipAddress: $0, port: 0)) != nil } ?? true
-            let handler = try trusted.client(context, name: isAddress ? nil : host, checksName: settings.checksHost)
+            let handler = try trusted.client(
+                contexts.next(), name: isAddress ? nil : host, checksName: settings.checksHost)
             try pipeline.addHandler(handler)
             try pipeline.addHandler(HandshakeProblem())
             return try pipeline.addHandler(CertificateCheck(handler))
         }
         let note = RequestedHost()
-        let (context, bound) = (context, NIOLoopBound((note, pipeline), eventLoop: channel.eventLoop))
+        let bound = NIOLoopBound((note, pipeline), eventLoop: channel.eventLoop)
         let reader = ByteToMessageHandler(
             SNIHandler { result in
                 let (note, pipeline) = bound.value
                 if case .hostname(let name) = result { note.name = name }
                 return bound.eventLoop.makeCompletedFuture {
-                    let handler = try trusted.server(context)
+                    let handler = try trusted.server(contexts.next())
                     try pipeline.addHandler(handler, position: .after(note))
                     try pipeline.addHandlers(
                         [HandshakeProblem(), CertificateCheck(handler)], position: .after(handler))
@@ -76,6 +80,27 @@ struct Endpoint: TLSEndpoint {
             peer.certificate = ClientCertificate(subject: SubjectName.text(ofCertificate: der) ?? "", der: der)
         }
         return peer
+    }
+}
+
+/// Gives a context to only so many connections. It keeps the certificates of 20,000 clients that have left, however large, and
+/// SwiftNIO has no way to turn that off.
+private final class Contexts: Sendable {
+    private let configuration: TLSConfiguration
+    private let uses: Int
+    private let current: Mutex<(context: NIOSSLContext, left: Int)>
+
+    init(_ configuration: TLSConfiguration, uses: Int) throws {
+        (self.configuration, self.uses) = (configuration, uses)
+        current = Mutex((try NIOSSLContext(configuration: configuration), uses))
+    }
+
+    func next() throws -> NIOSSLContext {
+        try current.withLock { current in
+            if current.left == 0 { current = (try NIOSSLContext(configuration: configuration), uses) }
+            current.left -= 1
+            return current.context
+        }
     }
 }
 
