@@ -471,3 +471,17 @@ def test_a_leader_that_was_given_up_while_it_stood_still_acknowledges_nothing_wh
         end({1: cluster[1], 3: cluster[3]}, topic, {1, 3})
         threading.Timer(0.2, cluster[2].process.send_signal, [signal.SIGCONT]).start()
         assert produce(wire, topic, batch([Record(b"lost")]), acks=1).error == 6, "NOT_LEADER_OR_FOLLOWER"
+
+
+def test_a_producer_does_not_outrun_its_quota_while_followers_are_waited_for(cluster):
+    with cluster[1].connect() as wire:
+        wire.call(ALTER_CLIENT_QUOTAS, 1, entries=[{
+            "entity": [{"type": "client-id", "name": None}], "ops": [{"key": "producer_byte_rate", "value": 100, "remove": False}]}])
+        topic = create(cluster, [1, 2, 3], {})
+        topics = [{"name": topic, "partitions": [{"index": 0, "records": batch([Record(bytes(1000))])}]}]
+        cluster[2].process.send_signal(signal.SIGSTOP)
+        for _ in range(20):
+            wire.send(PRODUCE, 9, acks=-1, timeout=20_000, topics=topics)
+        cluster[2].process.send_signal(signal.SIGCONT)
+        until(lambda: end(cluster, topic, {1, 2, 3}), what="the first record")
+        assert sum(file.stat().st_size for file in cluster[1].data.glob(f"{topic}-0/*.log")) < 5000
