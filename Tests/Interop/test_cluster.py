@@ -319,3 +319,11 @@ def test_followers_are_served_while_requests_that_wait_for_them_fill_the_budget(
 def test_a_node_whose_vote_cannot_be_taken_is_not_called_drained(cluster):
     for node in (2, 3):
         CommandLine(cluster[1].executable, cluster[1]).fails("cluster", "drain", node)
+
+
+def test_asking_for_a_new_topic_holds_up_no_connection_while_the_quorum_is_away(cluster):
+    cluster[2].kill()
+    cluster[3].kill()
+    for name in "abc":
+        with cluster[1].connect(timeout=15) as wire:
+            assert wire.call(METADATA, 1, topics=[{"name": name}]).topics[0].error != 0

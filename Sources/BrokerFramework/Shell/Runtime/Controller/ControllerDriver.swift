@@ -83,25 +83,29 @@ package final class ControllerDriver: Sendable {
         submit(command, for: context, by: timers.deadline(afterMilliseconds: milliseconds), channel, then)
     }
 
-    /// The same for callers that can wait, but no longer than that: who is asked may be cut off. The change may still be made then.
+    /// The same, but `then` is called after so long at the latest: who is asked may be cut off. The change may still be made then.
+    func submit<Command: ControllerCommand>(
+        _ command: Command, for context: ControllerRequestContext = .broker, givingUpAfter milliseconds: Int64,
+        then: @escaping @Sendable (Result<Command.Response, KafkaError>) -> Void
+    ) {
+        let first = Once()
+        let patience = timers.schedule(afterMilliseconds: milliseconds) {
+            if first.claim() { then(.failure(Self.noController)) }
+        }
+        submit(command, for: context, within: milliseconds) { result in
+            patience.cancel()
+            if first.claim() { then(result) }
+        }
+    }
+
+    /// The same for callers that can wait.
     package func submit<Command: ControllerCommand>(
         _ command: Command, within milliseconds: Int64 = 30_000
     ) async throws(KafkaError) -> Command.Response {
-        let result = await withCheckedContinuation { continuation in
-            let first = Once()
-            let answer: @Sendable (Result<Command.Response, KafkaError>) -> Void = { result in
-                if first.claim() { continuation.resume(returning: result) }
-            }
+        try await withCheckedContinuation { continuation in
             // However little time there is: a decision takes as long as the disk needs.
-            let patience = timers.schedule(afterMilliseconds: max(milliseconds, 1000)) {
-                answer(.failure(Self.noController))
-            }
-            submit(command, within: milliseconds) { result in
-                patience.cancel()
-                answer(result)
-            }
-        }
-        return try result.get()
+            submit(command, givingUpAfter: max(milliseconds, 1000)) { continuation.resume(returning: $0) }
+        }.get()
     }
 
     private static let noController = KafkaError(

@@ -59,7 +59,9 @@ struct MetadataHandler: APIHandler {
         )
         // No version knows the error for what is over the quota.
         let quota = call.mutationQuota(strictSince: .max)
-        controller.submit(creation, for: ControllerRequestContext(call, quota)) { result in
+        // Another node may be away for long, and answers about topics that are well wait behind this one.
+        let patience = controller.standing == .active ? 5000 : controller.leader < 0 ? 0 : Self.longestElection
+        controller.submit(creation, for: ControllerRequestContext(call, quota), givingUpAfter: patience) { result in
             let decided = (try? result.get())?.topics ?? []
             for topic in decided where topic.errorCode == .policyViolation {
                 policyReview.refusedSilently(topic.name, topic.errorMessage ?? "")
@@ -68,7 +70,10 @@ struct MetadataHandler: APIHandler {
             // Whatever came of it, the answer tells what exists now.
             goOn(with: request) {
                 call.respond(response(request, call), throttleMilliseconds: wait) {
-                    decided.filter { $0.errorCode == .none }.map { "topic \($0.name)" }
+                    // What was given up on may still be made.
+                    (decided.isEmpty ? missing : decided.filter { $0.errorCode == .none }.map(\.name)).map {
+                        "topic \($0)"
+                    }
                 }
             }
         }
