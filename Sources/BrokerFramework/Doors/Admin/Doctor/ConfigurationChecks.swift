@@ -26,7 +26,7 @@ enum ConfigurationChecks {
             guard let definition = schemas.ofListener(name) ?? schema[name] else {
                 findings.append(
                     .warn(
-                        "config.unknown", schema.unknown(name),
+                        "config.unknown", schemas.unknownInFile(name),
                         advice: "It has no effect; correct or remove it."))
                 continue
             }

@@ -36,9 +36,7 @@ public struct BrokerConfig: Sendable {
                 if let problem = schemas.problem(startingWith: name) {
                     problems.append(problem)
                 } else {
-                    // It may be a line of a private key that lacks its backslashes.
-                    let told = name.contains(".") || name.count < 16 ? name : "\(name.prefix(2))…"
-                    warnings.append(schemas.unknownOfBroker(told) + " It has no effect.")
+                    warnings.append(schemas.unknownInFile(name) + " It has no effect.")
                 }
             } else if let problem = schemas.broker.problem(setting: name, to: value) {
                 problems.append(problem)

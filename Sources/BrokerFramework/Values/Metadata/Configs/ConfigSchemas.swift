@@ -208,6 +208,11 @@ extension ConfigSchemas {
         return "'\(name)' is for one listener alone, which '\(all.name)' cannot be set for; it is for all of them."
     }
 
+    /// The same for a name in a file, where it may be a line of a private key that lacks its backslashes.
+    package func unknownInFile(_ name: String) -> String {
+        unknownOfBroker(name.contains(".") || name.count < 16 ? name : "\(name.prefix(2))…")
+    }
+
     /// What is known of a key that is set for one listener, or for one SASL mechanism of it; nil if it is none.
     package func ofListener(_ name: String) -> ConfigDefinition? {
         guard let key = ListenerKey(name), key.canBeSet else { return nil }
