@@ -36,7 +36,8 @@ enum ConsolePages {
         if name == "facts" {
             return rules.admit(request, to: console)
                 ? .json(console.facts)
-                : .text("Set http.token, or open the console on the broker's own machine.\n", status: .unauthorized)
+                : .text(
+                    "Set http.token, or have http.listener on 127.0.0.1 and open it there.\n", status: .unauthorized)
         }
         guard let text = files[name.isEmpty ? "index.html" : name] else {
             return .text("There is nothing here.\n", status: .notFound)
