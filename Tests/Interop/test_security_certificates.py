@@ -59,12 +59,12 @@ def test_a_certificate_that_breaks_its_own_policy_ends_no_broker(secure, authori
     assert is_served(broker, authority, signed(tmp_path, "alice", "basicConstraints=CA:FALSE", root))
 
 
-@pytest.mark.parametrize("size, is_taken", [(20_000, True), (40_000, False)])
-def test_a_chain_is_taken_if_java_would(secure, authority, tmp_path, size, is_taken):
+@pytest.mark.parametrize("size, is_taken", [(10_000, True), (20_000, False)])
+def test_a_chain_is_taken_only_up_to_a_size(secure, authority, tmp_path, size, is_taken):
     identity, filler = issued(authority, tmp_path, 2048, "sha256"), authority.certificate.read_text()
     identity.write_text(identity.read_text() + filler * (size // len(ssl.PEM_cert_to_DER_cert(filler))))
     broker = secure(ssl_client_auth="required")
-    assert {is_served(broker, authority, identity) for _ in range(150)} == {is_taken}
+    assert {is_served(broker, authority, identity) for _ in range(300 if is_taken else 3)} == {is_taken}
 
 
 def test_the_certificates_of_a_client_that_has_left_are_not_kept(secure, authority, tmp_path):

@@ -15,7 +15,6 @@ final class ConnectionHandler: ChannelInboundHandler {
     var session: Session
     private let encryption: (any TLSEndpoint)?
     private let isEncrypted: Bool
-    private let handshake: HandshakeTurn?
     let turnedAway: (String, AuthenticationContext) -> Void
     /// There on a listener whose clients log in.
     let login: ConnectionLogin?
@@ -66,7 +65,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     ///   - identify: says who a client is that has shown what its listener wants to see; nil if it is not to be served.
     init(
         id: UInt64, session: Session, security: ListenerSecurity, encryption: (any TLSEndpoint)?,
-        handshake: HandshakeTurn?, writer: ReplyWriter,
+        writer: ReplyWriter,
         identify: @escaping (AuthenticationContext) -> String?, handler: any FrameHandler,
         limits: ConnectionLimits, budget: InFlightBudget, heldBudget: InFlightBudget,
         halfReadBudget: InFlightBudget, strangerBudget: InFlightBudget, turns: LoopTurns,
@@ -76,7 +75,6 @@ final class ConnectionHandler: ChannelInboundHandler {
         self.session = session
         self.encryption = encryption
         isEncrypted = encryption != nil
-        self.handshake = handshake
         self.writer = writer
         turnedAway = security.turnedAway
         login = session.facts.securityProtocol.usesSASL ? security.logins.map(ConnectionLogin.init) : nil
@@ -203,7 +201,6 @@ final class ConnectionHandler: ChannelInboundHandler {
         } else if event is EndPauseEvent {
             endPause()
         } else if case .handshakeCompleted? = event as? TLSUserEvent {
-            handshake?.isOver = true
             session.handshakeEnded(with: encryption?.peer(of: context.channel) ?? TLSPeer())
             if !openSession() { context.close(promise: nil) }
         } else {

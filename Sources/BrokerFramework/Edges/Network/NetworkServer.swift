@@ -40,7 +40,6 @@ package final class NetworkServer: Sendable {
     private let halfReadBudget: InFlightBudget
     /// For what clients send that have not logged in.
     private let strangerBudget: InFlightBudget
-    private let handshakeBudget = InFlightBudget(limit: 2 << 20)
     private let untakenBudget: InFlightBudget
     private let largeReaders = LargeReaders()
     /// For answers that wait for earlier ones.
@@ -50,8 +49,7 @@ package final class NetworkServer: Sendable {
     private let refused = Atomic<Int>(0)
     private let counts: ConnectionCounts
     private let turns: [ObjectIdentifier: LoopTurns]
-    /// Of TLS handshakes alone, so that nobody waits for them who is being served.
-    private let handshakeTurns: [ObjectIdentifier: LoopTurns]
+    private let handshakes = Handshakes()
     private let nextPeerID = Atomic<UInt64>(1)
     private let open = Mutex<[ObjectIdentifier: any Channel]>([:])
     private let securities = Mutex<[String: ListenerSecurity]>([:])
@@ -79,11 +77,7 @@ package final class NetworkServer: Sendable {
         untakenBudget = InFlightBudget(limit: min(config.maximumInFlightByteCount, 256 << 20))
         heldBudget = InFlightBudget(limit: untakenBudget.limit)
         counts = ConnectionCounts(config.maximumConnections)
-        func turns() -> [ObjectIdentifier: LoopTurns] {
-            Dictionary(uniqueKeysWithValues: group.makeIterator().map { (ObjectIdentifier($0), LoopTurns($0)) })
-        }
-        self.turns = turns()
-        handshakeTurns = turns()
+        turns = Dictionary(uniqueKeysWithValues: group.makeIterator().map { (ObjectIdentifier($0), LoopTurns($0)) })
     }
 
     /// From now on accepts so many connections; those that are open stay.
@@ -167,14 +161,8 @@ package final class NetworkServer: Sendable {
                 try channel.syncOptions?.setOption(.socketOption(.so_rcvbuf), value: .init(size))
             }
             let encryption = security.securityProtocol.usesTLS ? security.encryption() : nil
-            var handshake: HandshakeTurn?
             if let encryption {
-                try encryption.protect(channel, host: nil)
-                let turn = HandshakeTurn(
-                    handshakeTurns[ObjectIdentifier(channel.eventLoop)] ?? LoopTurns(channel.eventLoop), host: host,
-                    budget: handshakeBudget)
-                try channel.pipeline.syncOperations.addHandler(turn, position: .first)
-                handshake = turn
+                try handshakes.protect(channel, by: encryption)
                 try channel.pipeline.syncOperations.addHandler(RegionReader())
                 // What waits is in memory, encrypted.
                 try channel.syncOptions?.setOption(
@@ -182,7 +170,7 @@ package final class NetworkServer: Sendable {
             }
             try channel.pipeline.syncOperations.addHandler(
                 ConnectionHandler(
-                    id: id, session: Session(facts), security: security, encryption: encryption, handshake: handshake,
+                    id: id, session: Session(facts), security: security, encryption: encryption,
                     writer: ReplyWriter(
                         socket: encryption == nil && config.opened == nil ? PlainSocket(channel) : nil,
                         untakenBudget: untakenBudget, largeReaders: largeReaders, timers: timers), identify: identify,

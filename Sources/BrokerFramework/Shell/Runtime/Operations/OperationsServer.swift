@@ -1,6 +1,7 @@
 import BrokerHTTP
 import BrokerMetadata
 import BrokerMetrics
+import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWorld
@@ -29,8 +30,11 @@ struct OperationsServer: Sendable {
         } opened: { request, channel in
             operations.console?.open(request, channel, rules) ?? channel.close()
         }
-        let server = HTTPServer(protect: { try encryption?.endpoint.protect($0, host: nil) }, door: door) {
-            request, eventLoop in
+        let handshakes = Handshakes()
+        let protect: @Sendable (any Channel) throws -> Void = { channel in
+            if let encryption { try handshakes.protect(channel, by: encryption.endpoint) }
+        }
+        let server = HTTPServer(protect: protect, door: door) { request, eventLoop in
             if let answer = ConsolePages.answer(request, operations.console, rules) {
                 return eventLoop.makeSucceededFuture(answer)
             }
