@@ -1,5 +1,6 @@
 """Three nodes, set up as Kafka's documentation does it: what a majority has acknowledged survives the loss of one."""
 import shutil
+import signal
 import subprocess
 import time
 
@@ -327,3 +328,25 @@ def test_asking_for_a_new_topic_holds_up_no_connection_while_the_quorum_is_away(
     for name in "abc":
         with cluster[1].connect(timeout=15) as wire:
             assert wire.call(METADATA, 1, topics=[{"name": name}]).topics[0].error != 0
+
+
+def test_a_producer_that_waits_for_followers_does_not_get_far_ahead_of_them(executable):
+    nodes = nodes_of(executable)
+    for node in nodes.values():
+        node.overrides["broker.session.timeout.ms"] = 300_000  # nobody is given up
+    try:
+        start_together(nodes.values())
+        with nodes[1].connect() as wire:
+            wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "partitions": -1, "replication": -1,
+                                                 "assignments": [{"index": 0, "brokers": [1, 2]}]}])
+            until_known(nodes.values(), "t")
+            topics = [{"name": "t", "partitions": [{"index": 0, "records": batch([Record(bytes(900_000))])}]}]
+            nodes[2].process.send_signal(signal.SIGSTOP)
+            wire.socket.settimeout(4)
+            with pytest.raises(TimeoutError):
+                for _ in range(100):
+                    wire.send(PRODUCE, 9, acks=-1, timeout=60_000, topics=topics)
+            assert sum(file.stat().st_size for file in nodes[1].data.glob("t-0/*.log")) < 3 << 20
+    finally:
+        for node in nodes.values():
+            node.discard()

@@ -243,8 +243,11 @@ final class ConnectionHandler: ChannelInboundHandler {
     }
 
     /// Whether the next request is begun before those in hand are answered.
+    ///
+    /// A producer must not get far ahead of the followers that it waits for: they would fall out of sync, and it would send again.
     private var mayOverlap: Bool {
-        !replies.budget.isExhausted && accumulator.nextKey.map(handler.waitsForEarlier) != true
+        replies.openByteCount < 2 << 20 && !replies.budget.isExhausted
+            && accumulator.nextKey.map(handler.waitsForEarlier) != true
     }
 
     /// Whether it asks for so little that it is served whatever others have in hand: their requests may wait for days.

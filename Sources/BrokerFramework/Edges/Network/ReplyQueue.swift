@@ -16,6 +16,9 @@ struct ReplyQueue<Outcome> {
     /// The number of the oldest request whose answer was not given out.
     private var headNumber: UInt64 = 0
 
+    /// Of the requests that are being worked on.
+    private(set) var openByteCount = 0
+
     /// The memory of answers that wait for others.
     private(set) var heldByteCount = 0
 
@@ -29,6 +32,7 @@ struct ReplyQueue<Outcome> {
 
     /// Takes in a request of that many bytes; answers its number.
     mutating func open(byteCount: Int) -> UInt64 {
+        openByteCount &+= byteCount
         entries.append(Entry(byteCount: byteCount, outcome: nil))
         return headNumber + UInt64(entries.count) - 1
     }
@@ -40,7 +44,9 @@ struct ReplyQueue<Outcome> {
     mutating func endNext(_ number: UInt64) -> Int? {
         guard isNext(number) else { return nil }
         headNumber += 1
-        return entries.popFirst()?.byteCount
+        let byteCount = entries.removeFirst().byteCount
+        openByteCount &-= byteCount
+        return byteCount
     }
 
     /// Notes the answer to a request that is not the oldest, and answers how many bytes that had; nil if it was answered before.
@@ -52,6 +58,7 @@ struct ReplyQueue<Outcome> {
         guard entries[index].outcome == nil else { return nil }
         heldByteCount += size
         budget.take(size)
+        openByteCount -= entries[index].byteCount
         return exchange(&entries[index], with: Entry(byteCount: 0, outcome: outcome, heldByteCount: size)).byteCount
     }
 
@@ -65,6 +72,7 @@ struct ReplyQueue<Outcome> {
     mutating func discard(_ number: UInt64) -> Int {
         guard number >= headNumber, number - headNumber < UInt64(count) else { return 0 }
         let index = Int(number - headNumber)
+        openByteCount -= entries[index].byteCount
         return exchange(&entries[index].byteCount, with: 0)
     }
 
