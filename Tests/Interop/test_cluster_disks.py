@@ -128,3 +128,18 @@ def test_three_controllers_are_formatted_as_the_first_ones(executable):
     finally:
         for node in nodes.values():
             node.discard()
+
+
+def test_a_power_cut_that_tears_a_segment_and_leaves_the_next_empty_stops_no_replica(cluster):  # noqa: F811
+    create(cluster)
+    write(cluster, range(5))
+    for node in cluster.values():
+        node.process.kill()
+    for node in cluster.values():
+        node.kill()
+        for base in (20, 30):
+            (node.data / "t-0" / f"{base:020}.log").touch()
+    start_together(cluster.values())
+    in_sync(cluster)
+    write(cluster, range(5, 10))
+    assert read(cluster, "t", 10) == [(number, number) for number in range(10)]

@@ -82,8 +82,10 @@ extension DirectoryLogs {
                 guard let log = entries[name]?.log else {
                     return RecoveredLog(topic.id, name.partition, ends: [.unknown], isDamaged: true)
                 }
-                let ends = log.ends(upTo: log.recovery.firstGap ?? log.logEndOffset)
                 let partition = topic.partitions[Int(name.partition)]
+                let wasFlushed = log.logEndOffset <= opened.recoveryPoints[name] ?? 0
+                if !opened.wasClean, partition.replicas.count > 1 || !wasFlushed { cutEmptyEnd(of: log) }
+                let ends = log.ends(upTo: min(log.recovery.firstGap ?? .max, log.logEndOffset))
                 if partition.replicas.count > 1 { cutDamagedEnd(of: log) } else { log.settleGap() }
                 let countedOn = partition.isr + partition.eligibleLeaderReplicas
                 let isDamaged = isShort(name, endingAt: ends[0].offset)
@@ -105,6 +107,18 @@ extension DirectoryLogs {
                     !wasInOrder || isDamaged || countedOn.count <= 1 && !countedOn.contains(broker)
                 return isTold ? RecoveredLog(topic.id, name.partition, ends: ends, isDamaged: isDamaged) : nil
             }
+    }
+
+    /// A power cut can tear a segment and leave the next one empty. No reader and no follower gets to an end where no batch ends.
+    private func cutEmptyEnd(of log: PartitionLog) {
+        while case let end = log.logEndOffset, end == log.activeBaseOffset, end > log.logStartOffset,
+            log.recovery.damage.last?.offsets.upperBound != end,
+            (try? log.read(from: end - 1, maxBytes: 1, upperBound: end))?.byteCount == 0,
+            let cut = try? log.truncate(to: end - 1, now: world.wallTime())
+        {
+            truncated(log, to: cut)
+            needCheckpoint()
+        }
     }
 
     /// If it is elected all the same, no follower could get as far as it is. The checkpoints tell of the loss until the controller knows.
