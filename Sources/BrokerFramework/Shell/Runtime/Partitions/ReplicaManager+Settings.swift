@@ -27,7 +27,7 @@ extension ReplicaManager {
     ) -> TopicSettings {
         TopicSettings(
             topic: topic.name, image: image, config: config.file, codecs: codecs, containment: containment,
-            previous: previous
+            routers: routers, previous: previous
         ) {
             [metadata, id = topic.id] in
             PartitionIndex(clamping: metadata.image.topics[id]?.partitions.count ?? 1)

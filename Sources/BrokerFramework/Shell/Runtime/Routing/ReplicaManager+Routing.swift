@@ -19,12 +19,14 @@ extension ReplicaManager {
             // The topic was deleted, or has just got the partition.
             throw PartitionError(.leaderNotAvailable, "The topic's intake is not there yet; try again.")
         }
+        let lanes = partition.settings.routerLanes
+        let lane = lanes[Int(partition.topic.partition) % lanes.count]
         let router = intake.state.withLock { state -> Router? in
             guard !state.isGone else { return nil }
             let router =
                 state.reader
                 ?? Router(
-                    from: partition, by: intake, partitions: self, threads: routers, timers: timers, world: world,
+                    from: partition, by: intake, partitions: self, lane: lane, timers: timers, world: world,
                     logger: logger)
             state.reader = router
             return router

@@ -81,22 +81,21 @@ final class Router: Sendable {
     let intake: Partition
     private let topic: TopicID
     private weak let partitions: ReplicaManager?
-    private let threads: any WorkThreads
+    private let lane: SideLane
     private let timers: Timers
     private let world: World
     private let logger: Logger
     private let state = Mutex(State())
 
     init(
-        from source: Partition, by intake: Partition, partitions: ReplicaManager, threads: any WorkThreads,
-        timers: Timers,
+        from source: Partition, by intake: Partition, partitions: ReplicaManager, lane: SideLane, timers: Timers,
         world: World, logger: Logger
     ) {
         self.source = source.topic
         self.intake = intake
         topic = source.id
         self.partitions = partitions
-        self.threads = threads
+        self.lane = lane
         self.timers = timers
         self.world = world
         self.logger = logger
@@ -114,7 +113,7 @@ final class Router: Sendable {
             if !state.isRunning { state.newest = batch }
             return !exchange(&state.isRunning, with: true)
         }
-        if begins { threads.run { self.run() } }
+        if begins { lane.inTurn { self.run() } }
     }
 
     /// Calls `then` once everything below `end` of the intake is as safe there as `acks` says, as
@@ -194,7 +193,7 @@ final class Router: Sendable {
             let (kept, held) = heldByAll + byteCount < Self.mostHeld / 2 ? (work, byteCount) : (nil, 0)
             hold(held)
             intake.whenAcknowledged(below: work.end, by: .all, within: .max) { [self] error in
-                threads.run { [self] in
+                lane.inTurn { [self] in
                     hold(-held)
                     do throws(PartitionError) {
                         if let error { throw error }
@@ -214,7 +213,7 @@ final class Router: Sendable {
 
     /// Goes on with what is large when it is decompressed, while no other router does.
     private func runAlone() {
-        threads.runLong { [self] in partitions?.largeBatches.withLock { _ in run(room: .max) } }
+        partitions?.routers.runLong { [self] in partitions?.largeBatches.withLock { _ in run(room: .max) } }
     }
 
     private struct Work: Sendable {
@@ -336,7 +335,7 @@ final class Router: Sendable {
             hold(-held)
             if let problem { return pause(because: problem) }
             carriedOut()
-            threads.run { self.run() }
+            lane.inTurn { self.run() }
         }
         for batch in batches { partitions.deliver(batch, of: topic.id, then: settle) }
         settle(nil)
@@ -373,7 +372,7 @@ final class Router: Sendable {
     private func runLater() {
         _ = timers.schedule(afterMilliseconds: Self.pauseMilliseconds) { [weak self] in
             guard let self else { return }
-            threads.run { self.run() }
+            lane.inTurn { self.run() }
         }
     }
 

@@ -15,6 +15,8 @@ package final class TopicSettings: Sendable {
     let verifiesTransactions: Bool
     /// Where its large batches are decompressed: fewer than there are threads for that, however many partitions it has.
     let codecLanes: [SideLane]
+    /// The same for its routers.
+    let routerLanes: [SideLane]
     private let containment: PluginContainment
 
     /// - Parameters:
@@ -23,7 +25,7 @@ package final class TopicSettings: Sendable {
     ///   - partitionCount: how many partitions the topic has at the time of the call.
     package init(
         topic: String, image: MetadataImage, config: BrokerConfig, codecs: CodecRegistry,
-        containment: PluginContainment, previous: TopicSettings? = nil,
+        containment: PluginContainment, routers: any WorkThreads, previous: TopicSettings? = nil,
         partitionCount: @escaping @Sendable () -> PartitionIndex
     ) {
         let lookup = config.topicLookup(topic, image: image)
@@ -32,6 +34,7 @@ package final class TopicSettings: Sendable {
         verifiesTransactions = config.flag("transaction.partition.verification.enable")
         self.containment = containment
         codecLanes = previous?.codecLanes ?? (0..<3).map { _ in SideLane(containment.codecThreads) }
+        routerLanes = previous?.routerLanes ?? (0..<3).map { _ in SideLane(routers) }
         hasIntake = image.topics[topic].map { image.topics.intake(of: $0.id) != nil } ?? false
         plugins = TopicPlugins(
             config.schemas, topic: topic, codecs: codecs, mode: topicConfig.partitionerMode,
