@@ -446,6 +446,14 @@ import Testing
         #expect(group(bench)?.state == .stable)
     }
 
+    @Test func `who leaves while another's leaving is written is heard, too`() {
+        let bench = GroupBench()
+        for var consumer in ["a", "b"].map({ BenchConsumer(id: $0) }) { bench.heartbeat(&consumer, topics) }
+        for id in ["a", "b"] { bench.shard.remove([.init(memberID: id)], from: "g", bench.call(), at: bench.now) }
+        bench.settle()
+        #expect(bench.shard.consumerGroups["g"]?.members.isEmpty == true)
+    }
+
     @Test func `a static member is taken out by its instance, but not by who had its place before`() {
         let bench = GroupBench()
         var consumer = BenchConsumer(id: "a", instance: "one")

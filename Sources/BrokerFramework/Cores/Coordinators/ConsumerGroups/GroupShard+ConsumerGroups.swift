@@ -152,6 +152,7 @@ extension GroupShard {
             switch waiting {
             case .heartbeat(let heartbeat, let call): self.heartbeat(heartbeat, call, at: context.now)
             case .join(let join): self.join(join, at: context.now)
+            case .leave(let member, let call): remove([member], from: id, call, at: context.now)
             }
         }
     }
@@ -166,6 +167,8 @@ extension GroupShard {
             return context.reply(call, .left(answers))
         }
         let isBusy = context.isChanging(id)
+        // A member that closes does not ask again.
+        if isBusy, members.count == 1 { return context.wait(for: id, .leave(members[0], call)) }
         var instances: [String: String] = [:]
         for member in group.members.values {
             if let instance = member.instanceID { instances[instance] = member.id }

@@ -48,6 +48,7 @@ struct GroupContext: Sendable {
     enum Waiting: Sendable {
         case heartbeat(ConsumerHeartbeat, CallToken)
         case join(GroupJoin)
+        case leave(LeaveGroupRequest.MemberIdentity, CallToken)
     }
 
     let settings: GroupSettings
@@ -115,6 +116,10 @@ struct GroupContext: Sendable {
 
     private mutating func refuse(_ waiting: Waiting, _ code: ErrorCode) {
         switch waiting {
+        case .leave(let member, let call):
+            reply(
+                call,
+                .left([.init(memberID: member.memberID, groupInstanceID: member.groupInstanceID, errorCode: code)]))
         case .heartbeat(_, let call): reply(call, .heartbeat(.failure(KafkaError(code))))
         case .join(let join):
             reply(
