@@ -35,7 +35,8 @@ public struct DeletePolicy: CleanupPolicy, Plugin {
     }
 
     public func plan(for log: CleanupLog) -> CleanupPlan {
-        var plan = CleanupPlan(sealsActive: log.active.map { isExpired($0, now: log.now) } ?? false)
+        var plan = CleanupPlan(
+            sealsActive: log.active.map { isExpired($0, now: log.now) || configuration.retentionBytes == 0 } ?? false)
         var excess = configuration.retentionBytes < 0 ? 0 : max(0, log.byteCount - configuration.retentionBytes)
         // A segment that another policy has emptied has no age and no size: it goes with the one behind it.
         for segment in log.segments where segment.byteCount > 0 {

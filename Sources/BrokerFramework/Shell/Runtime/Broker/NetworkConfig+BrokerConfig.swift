@@ -19,7 +19,7 @@ extension NetworkConfig {
                 maximumUnansweredRequests: config.int("queued.max.requests"),
                 idleMilliseconds: idle < 0 ? nil : idle),
             maximumConnections: ConnectionMaximum(config),
-            maximumInFlightByteCount: inFlight < 0 ? memory / 4 : Int(inFlight),
+            maximumInFlightByteCount: inFlight <= 0 ? memory / 4 : Int(inFlight),
             backlog: config.int("socket.listen.backlog.size"),
             sendBufferByteCount: size("socket.send.buffer.bytes"),
             receiveBufferByteCount: size("socket.receive.buffer.bytes"))

@@ -202,7 +202,7 @@ final class ReplicaFetcher: Sendable {
                 request.maxWaitMs = min(request.maxWaitMs, Self.shortWaitMilliseconds)
             } else if state.emptyCount >= Self.quietCount {
                 // New records end the wait, and each request is about all partitions.
-                request.maxWaitMs = limits.quietWaitMilliseconds
+                (request.maxWaitMs, request.minBytes) = (limits.quietWaitMilliseconds, 1)
             }
             // Producers may be waiting for one that rests.
             if let end = state.resting.values.min() {
