@@ -17,7 +17,9 @@ export function pluginsPage(cluster) {
   const get = (path) => fetch(path, { headers: cluster.token ? { Authorization: `Bearer ${cluster.token}` } : {}, signal: AbortSignal.timeout(8000) });
 
   async function refresh() {
-    const { ok, detail } = (await (await get("/readyz?verbose")).json()).checks.find((check) => check.name === "plugins");
+    const ready = await get("/readyz?verbose");
+    if (ready.status === 401) throw new Error(await ready.text());
+    const { ok, detail } = (await ready.json()).checks.find((check) => check.name === "plugins");
     health.replaceChildren(ok ? note("All plug-ins work.", "good") : note(detail, "warn"));
     const answer = await get("/metrics");
     const rows = new Map();

@@ -91,6 +91,10 @@ struct DevCommand: AsyncParsableCommand {
             nodes: nodes, address: "\(host):\(port)", security: security,
             configure: { [overrides] settings in
                 let settings = security?.protecting(settings) ?? settings
+                // An address can be only one node's.
+                let overrides = overrides.filter {
+                    settings["http.listener"] != "off" || !$0.hasPrefix("http.listener=")
+                }
                 let config = try ServerConfiguration(
                     file: nil, data: "(memory)", port: nil,
                     overrides: DevBroker.defaults + settings.map { "\($0)=\($1)" } + overrides, isEphemeral: true

@@ -63,7 +63,8 @@ public final class TestBroker: Sendable {
         let world = virtualClock?.world ?? .system
         var defaults = Self.defaults(hasVirtualClock: virtualClock != nil)
         if membership != nil { defaults["offsets.topic.replication.factor"] = nil }
-        self.config = defaults.merging(config) { _, given in given }
+        // An address can be only one node's.
+        self.config = defaults.merging(config.filter { nodeID == 1 || $0.key != "http.listener" }) { _, given in given }
         self.virtualClock = virtualClock
         self.versions = versions
         self.composition = composition
