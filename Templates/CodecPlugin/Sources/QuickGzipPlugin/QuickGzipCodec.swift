@@ -6,7 +6,8 @@ import CQuickGzipPlugin
 /// What it writes is gzip (RFC 1952), so every client reads it: put it in the place of the built-in `gzip`. Reads any
 /// number of gzip members, one behind the other. Safe on any thread: each call works with a stream of its own.
 public struct QuickGzipCodec: CompressionCodec, Plugin {
-    public static let name = "quick-gzip"
+    /// Kafka's numbers go with Kafka's names; by this it takes the built-in's place.
+    public static let name = "gzip"
     public static let summary = "Gzip for busy processors: less work, larger batches."
 
     /// Where zlib looks for what it can save.
