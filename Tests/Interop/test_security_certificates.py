@@ -64,7 +64,7 @@ def test_a_chain_is_taken_only_up_to_a_size(secure, authority, tmp_path, size, i
     identity, filler = issued(authority, tmp_path, 2048, "sha256"), authority.certificate.read_text()
     identity.write_text(identity.read_text() + filler * (size // len(ssl.PEM_cert_to_DER_cert(filler))))
     broker = secure(ssl_client_auth="required")
-    assert {is_served(broker, authority, identity) for _ in range(300 if is_taken else 3)} == {is_taken}
+    assert {is_served(broker, authority, identity) for _ in range(450 if is_taken else 3)} == {is_taken}
 
 
 def test_the_certificates_of_a_client_that_has_left_are_not_kept(secure, authority, tmp_path):

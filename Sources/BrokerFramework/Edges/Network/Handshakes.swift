@@ -1,4 +1,5 @@
 package import BrokerPluginAPI
+internal import BrokerWorld
 package import NIOCore
 internal import NIOTLS
 internal import Synchronization
@@ -7,13 +8,13 @@ internal import Synchronization
 ///
 /// Each takes a millisecond for its signature, and many may come at once: those of an event loop take turns. A certificate is parsed
 /// before it is judged, which can take twenty times its bytes and a time that grows with their square: their size is bounded, and
-/// a host that has been costly waits.
+/// one that was costly ends, and leaves its host only small ones for a while.
 package final class Handshakes: Sendable {
     private let turns = Mutex<[ObjectIdentifier: LoopTurns]>([:])
-    /// For what handshakes have beyond their first piece, which is all of an ordinary one.
-    private let budget = InFlightBudget(limit: 2 << 20)
-    private static let pieceByteCount = 8 << 10
-    /// Until when hosts wait.
+    /// An ordinary handshake has no more bytes; others may have so many beyond them, while the budget lasts.
+    private static let (smallByteCount, extraByteCount) = (6 << 10, 10 << 10)
+    private let budget = InFlightBudget(limit: 4 << 20)
+    /// Until when hosts have no large handshakes.
     private let costly = Mutex<[String: NIODeadline]>([:])
 
     package init() {}
@@ -32,13 +33,18 @@ package final class Handshakes: Sendable {
         try channel.pipeline.syncOperations.addHandler(Completion(gate))
     }
 
-    /// A turn has not ended the handshake.
-    private func charge(_ host: String, from begun: NIODeadline, to now: NIODeadline) {
-        guard now - begun > .milliseconds(20) else { return }
+    private func noteCostly(_ host: String, at now: NIODeadline) {
         costly.withLock { costly in
             costly = costly.filter { $0.value > now }
-            costly[host] = now + min(10 * (now - begun), .seconds(3))
+            costly[host] = now + .seconds(3)
         }
+    }
+
+    /// Answers how many bytes more a handshake may have, which are to be released.
+    private func takeExtra(for host: String, at now: NIODeadline) -> Int {
+        guard !budget.isExhausted, costly.withLock({ $0[host] }) ?? now <= now else { return 0 }
+        budget.take(Self.extraByteCount)
+        return Self.extraByteCount
     }
 
     /// Stands before the encryption.
@@ -63,51 +69,44 @@ package final class Handshakes: Sendable {
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {
             guard !isOver || !waiting.isEmpty else { return context.fireChannelRead(data) }
             waiting.append(unwrapInboundIn(data))
-            if waiting.count == 1 { awaitTurn(context) }
+            guard waiting.count == 1 else { return }
+            let bound = NIOLoopBound((gate: self, context: context), eventLoop: context.eventLoop)
+            turns.wait(of: host) { bound.value.gate.goOn(bound.value.context) }
         }
 
         func channelReadComplete(context: ChannelHandlerContext) {
             if waiting.isEmpty { context.fireChannelReadComplete() }
         }
 
-        private func awaitTurn(_ context: ChannelHandlerContext) {
-            let bound = NIOLoopBound((gate: self, context: context), eventLoop: context.eventLoop)
-            turns.wait(of: host) { [all, host] in
-                guard bound.value.context.channel.isActive else { return }
-                guard let end = all.costly.withLock({ $0[host] }), end > bound.eventLoop.now else {
-                    return bound.value.gate.goOn(bound.value.context)
-                }
-                bound.eventLoop.scheduleTask(deadline: end) { bound.value.gate.awaitTurn(bound.value.context) }
-            }
-        }
-
         private func goOn(_ context: ChannelHandlerContext) {
-            let begun = context.eventLoop.now
-            // So few bytes cannot be what took long.
-            defer { if !isOver, passedByteCount > 3000 { all.charge(host, from: begun, to: context.eventLoop.now) } }
+            guard context.channel.isActive else { return }
             for var bytes in exchange(&waiting, with: []) {
                 while !isOver, bytes.readableBytes > 0 {
-                    guard case let count = min(room(), bytes.readableBytes), count > 0,
-                        let piece = bytes.readSlice(length: count)
-                    else {
-                        context.fireErrorCaught(PluginError.reject("the client sends more than there is room for"))
+                    guard pass(&bytes, context) else {
+                        context.fireErrorCaught(
+                            PluginError.reject(
+                                "the client's certificates are too large or too costly, or too many large ones are under way"
+                            ))
                         return context.close(promise: nil)
                     }
-                    passedByteCount += count
-                    context.fireChannelRead(NIOAny(piece))
                 }
                 if bytes.readableBytes > 0 { context.fireChannelRead(NIOAny(bytes)) }
             }
             context.fireChannelReadComplete()
         }
 
-        /// How many more bytes the handshake may have; takes its second piece when the first is used.
-        private func room() -> Int {
-            if passedByteCount == Handshakes.pieceByteCount, !all.budget.isExhausted {
-                takenByteCount = Handshakes.pieceByteCount
-                all.budget.take(takenByteCount)
-            }
-            return Handshakes.pieceByteCount + takenByteCount - passedByteCount
+        /// Hands on as much as the handshake may have; false if that is nothing, or was too costly.
+        private func pass(_ bytes: inout ByteBuffer, _ context: ChannelHandlerContext) -> Bool {
+            let small = Handshakes.smallByteCount
+            if passedByteCount == small { takenByteCount = all.takeExtra(for: host, at: context.eventLoop.now) }
+            let count = min(small + takenByteCount - passedByteCount, bytes.readableBytes)
+            guard count > 0, let piece = bytes.readSlice(length: count) else { return false }
+            passedByteCount += count
+            let begun = Machine.threadMilliseconds
+            context.fireChannelRead(NIOAny(piece))
+            guard passedByteCount > small, Machine.threadMilliseconds - begun > 50 else { return true }
+            all.noteCostly(host, at: context.eventLoop.now)
+            return false
         }
     }
 

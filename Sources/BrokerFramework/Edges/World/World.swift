@@ -83,4 +83,11 @@ public enum Machine {
         guard cbroker_return_freed_memory(8 << 20) else { return }
         onEachThread { cbroker_return_freed_memory_of_thread() }
     }
+
+    /// For how long this thread has had a processor.
+    package static var threadMilliseconds: Int {
+        var time = timespec()
+        clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
+        return time.tv_sec * 1000 + time.tv_nsec / 1_000_000
+    }
 }
