@@ -1,6 +1,8 @@
 """Client quotas: how they are set and told, and that they hold those they are for and nobody else."""
 import os
+import re
 import statistics
+import subprocess
 import threading
 import time
 
@@ -306,3 +308,11 @@ def test_invented_client_ids_fill_no_memory(start_broker):
         before = broker.rss()
         ask(1000, 3000)
         assert broker.rss() - before < 16 * MIB, "of 86 MiB of names"
+
+
+def test_little_can_wait_in_the_socket_of_a_producer_however_fast_it_has_been(broker):
+    name, records = create_topic(broker), batch([Record(bytes(900_000))])
+    with broker.connect() as wire:
+        assert all(produce(wire, name, records).error == NONE for _ in range(20))
+        told = subprocess.check_output(["ss", "-tm", f"sport = :{broker.port} and dport = :{wire.socket.getsockname()[1]}"], text=True)
+        assert int(re.search(r",rb(\d+)", told)[1]) <= MIB // 2

@@ -9,10 +9,8 @@ extension NetworkConfig {
         let idle = config.long("connections.max.idle.ms")
         let inFlight = config.long("queued.max.request.bytes")
         let memory = min(Machine.memoryByteCount, Machine.memoryLimitByteCount ?? .max)
-        func size(_ key: String) -> Int? {
-            let value = config.int(key)
-            return config.values[key] == nil || value < 0 ? nil : value
-        }
+        let sending = config.values["socket.send.buffer.bytes"] == nil ? -1 : config.int("socket.send.buffer.bytes")
+        let receiving = config.int("socket.receive.buffer.bytes")
         self.init(
             limits: ConnectionLimits(
                 maximumFrameByteCount: config.int("socket.request.max.bytes"),
@@ -21,8 +19,8 @@ extension NetworkConfig {
             maximumConnections: ConnectionMaximum(config),
             maximumInFlightByteCount: inFlight <= 0 ? memory / 4 : Int(inFlight),
             backlog: config.int("socket.listen.backlog.size"),
-            sendBufferByteCount: size("socket.send.buffer.bytes"),
-            receiveBufferByteCount: size("socket.receive.buffer.bytes"))
+            sendBufferByteCount: sending < 0 ? nil : sending,
+            receiveBufferByteCount: receiving < 0 ? nil : receiving)
     }
 }
 
