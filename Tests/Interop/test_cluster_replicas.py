@@ -485,3 +485,13 @@ def test_a_producer_does_not_outrun_its_quota_while_followers_are_waited_for(clu
         cluster[2].process.send_signal(signal.SIGCONT)
         until(lambda: end(cluster, topic, {1, 2, 3}), what="the first record")
         assert sum(file.stat().st_size for file in cluster[1].data.glob(f"{topic}-0/*.log")) < 5000
+
+
+def test_a_second_plan_keeps_the_limit_on_the_first_and_the_same_plan_changes_its_rate(cluster, tmp_path):
+    commands, plan = CommandLine(cluster[1].executable, cluster[1]), tmp_path / "plan"
+    topic = create(cluster, [1], {"follower.replication.throttled.replicas": "7:3"})
+    plan.write_text(f'{{"version":1,"partitions":[{{"topic":"{topic}","partition":0,"replicas":[1,2]}}]}}')
+    for rate in (b"12345", b"67890"):
+        commands.ask("reassign", "apply", plan, "--throttle", f"{rate.decode()}B")
+        until(lambda: rate in commands.ask("configs", "describe", "--broker", 2), what="the rate")
+    assert b"7:3,0:2" in commands.ask("topics", "describe", topic)

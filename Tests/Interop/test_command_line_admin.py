@@ -222,3 +222,16 @@ def test_what_people_see_is_stable(cli, topic):
 def test_a_broker_of_another_name_is_completed_by_that(executable, tmp_path):
     (tmp_path / "shop").symlink_to(executable)
     assert CommandLine(tmp_path / "shop").run("completion", "bash").stdout.split()[-2:] == [b"_broker", b"shop"]
+
+
+def test_the_doctor_neither_minds_a_new_volume_nor_repeats_a_key_that_was_pasted_wrongly(executable, tmp_path):
+    (tmp_path / "data/lost+found").mkdir(parents=True)
+    (tmp_path / "file").write_text(f"log.dirs={tmp_path}/data\nMIGHAgEAMBMGByqGSM49AgEGCCqGSM49\n")
+    said = CommandLine(executable).run("doctor", tmp_path / "file").stdout.decode()
+    assert "Unknown config 'MI…'" in said and "is not empty" not in said
+
+
+def test_a_listener_does_not_go_without_the_tls_engine_that_it_names(executable):
+    done = CommandLine(executable).run("start", "--ephemeral", "--http", "off", "--port", 0,
+                                       "--override", "listener.name.plaintext.ssl.engine.factory.class=com.example.Revoking")
+    assert done.returncode != 0 and b"names a Java class" in done.stderr

@@ -145,7 +145,7 @@ def test_a_wrong_password_is_told_after_a_while_and_nobody_gets_in(secure, mecha
 
 def test_a_bug_report_has_no_secrets(secure):
     report = CommandLine(secure.executable, secure).ask("bundle", "--http", f"127.0.0.1:{secure.ready['http']['port']}").decode()
-    assert "== broker cluster describe" in report and "kafka_server_brokertopicmetrics" in report
+    assert "== broker cluster describe" in report and "\nkafka_server_brokertopicmetrics" in report
     assert "== broker configs describe --broker" in report and "log.dirs" in report
     for secret in ("alice's secret", "PRIVATE KEY", "password="):
         assert secret not in report

@@ -58,10 +58,11 @@ echo 'allow User:alice * *' >rules.txt
 "$broker" plugins check tiny-store
 
 say "What 'broker build' makes of the same packages"
-"$work/broker" build --with ../vip-by-region --with ../tiny-store --out "$work/built-broker" \
+"$work/broker" build --with ../vip-by-region --with ../tiny-store --with ../packed --out "$work/built-broker" \
     --configuration debug --scratch-path "$scratch" -- ${SWIFT_OPTIONS-} --only-use-versions-from-resolved-file
 "$work/built-broker" plugins check vip-by-region
 "$work/built-broker" plugins check tiny-store
+"$work/built-broker" plugins describe gzip | grep strategy
 "$work/built-broker" plugins describe tls >/dev/null
 
 say 'The written broker and its clients'

@@ -1,0 +1,21 @@
+import Testing
+
+@testable import BrokerRuntime
+
+struct AnswerPulseTests {
+    @Test(arguments: [(1000, 1000), (9000, 1500), (54_000, 9000)] as [(Int64, Int64)])
+    func `a silent node is missed after a sixth of its session, but not before 1500 ms unless that is over`(
+        session: Int64, missed: Int64
+    ) {
+        var pulse = AnswerPulse()
+        let alarms = stride(from: 0, to: Int64(60_000), by: 500).filter {
+            pulse.beat(at: $0, longestSilence: session) == .silent
+        }
+        #expect(alarms == [missed])
+    }
+
+    @Test func `the time in which the asking process stood still is not held against the other`() {
+        var pulse = AnswerPulse()
+        #expect([0, 20_000].map { pulse.beat(at: $0, longestSilence: 9000) } == [.ask, .wait])
+    }
+}
