@@ -348,7 +348,8 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     func runUnlessCrowded(_ work: @escaping @Sendable () -> Void) { turns.runUnlessCrowded(now: timers.now, work) }
 
-    func hold(until number: UInt64) { heldFor = number }
+    /// A fetch that is woken does not end the hold of a later request.
+    func hold(until number: UInt64) { heldFor = max(heldFor ?? 0, number) }
 
     func endHold(for number: UInt64) {
         guard heldFor == number else { return }

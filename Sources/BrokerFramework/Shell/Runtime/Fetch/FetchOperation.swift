@@ -25,6 +25,7 @@ final class FetchOperation: Sendable {
     private let maxBytes: Int
     private let deadline: Int64
     private let isHurried = Atomic(false)
+    private let holdsNext = Atomic(false)
     private let waiting = Mutex<Waiting?>(nil)
 
     /// What must be undone when the wait is over.
@@ -179,7 +180,12 @@ final class FetchOperation: Sendable {
             round.answers.fit(&read, at: index)
             round.ask(for: index) { () throws(PartitionError) in (read, try place(of: wanted.key)) }
         }
-        if round.isComplete, call.eventLoop.inEventLoop { return judge(round.answers) }
+        if call.eventLoop.inEventLoop {
+            if round.isComplete { return judge(round.answers) }
+            // Hundreds would be read on a storage's threads before the first answer shows that nobody takes them.
+            call.holdNext()
+            holdsNext.store(true, ordering: .relaxed)
+        }
         round.finish(handler.timers) { results in
             if self.call.eventLoop.inEventLoop { return self.judge(results) }
             if self.isHuge, results.mustAnswer, results.caughtUp.isEmpty { return self.respond(results) }
@@ -251,7 +257,11 @@ final class FetchOperation: Sendable {
             $0 = Waiting(waiter: waiter, partitions: partitions.map(\.partition), timer: timer)
         }
         // Each of them looks at all of its partitions when one gets a record.
-        if handler.parked.add(waiter, of: call.peer) > Self.maximumWaitingCount { call.holdNext() }
+        if handler.parked.add(waiter, of: call.peer) > Self.maximumWaitingCount {
+            call.holdNext()
+        } else if holdsNext.exchange(false, ordering: .relaxed) {
+            call.letNext()
+        }
         if call.byteCount > FetchHandler.quickByteCount { call.releaseFrame() }
         let isFollower = replica.id >= 0
         for (partition, end) in partitions { partition.add(waiter, thatSaw: end, isFollower: isFollower) }
