@@ -13,7 +13,8 @@ extension TestBroker {
     /// Appends records to the logs, without a client: each record's timestamp is the broker's time unless it has one,
     /// and a record without a partition goes where Kafka's clients would send it by its key, to partition 0 without.
     ///
-    /// Returns when they are there for consumers. Takes no part in faults and the log of requests.
+    /// Returns when the leader has them: with one node they are there for consumers.
+    /// Takes no part in faults and the log of requests.
     ///
     /// - Returns: the offsets, in the order of the records.
     @discardableResult

@@ -57,7 +57,7 @@ public final class RequestLog: Sendable {
     public func next(
         _ api: APIKey, where isWanted: @escaping @Sendable (LoggedRequest) -> Bool = { _ in true }
     ) async throws -> LoggedRequest {
-        try await wait(includingPast: false) { $0.api == api && isWanted($0) }
+        try await wait(includingPast: false) { $0.api == api && $0.outcome == nil && isWanted($0) }
     }
 
     /// Waits for a request that is in the log, now or later, and for which `isWanted`: that it is answered, for
