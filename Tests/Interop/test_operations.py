@@ -5,6 +5,7 @@ import http.server
 import json
 import os
 import queue
+import signal
 import socket
 import subprocess
 import threading
@@ -21,6 +22,9 @@ from prometheus_client.parser import text_string_to_metric_families as parse
 from broker import Broker, free_port, until
 from clients import LIBRARIES, Confluent, Message, named
 from conftest import create_topic
+from messages import FETCH
+from records import Record, batch
+from talk import fetch, place, produce
 
 TRAFFIC = "kafka_server_brokertopicmetrics_"
 
@@ -314,3 +318,16 @@ def test_an_opentelemetry_collector_is_told_the_metrics(start_broker):
     assert requests.count == sum(requests.bucket_counts) > 0 and len(requests.bucket_counts) == len(requests.explicit_bounds) + 1
     assert {family.name for family in parse(Door.of(broker).get("/metrics")[1])} == {
         name.removesuffix("_total") for name in metrics}
+
+
+def test_fetches_whose_answers_nobody_takes_are_not_all_read_from_a_topics_storage(own):
+    broker, door = own
+    name = create_topic(broker, storage="memory")
+    with broker.connect() as deaf, broker.connect() as other:
+        assert produce(other, name, batch([Record(bytes(900_000))])).error == 0
+        broker.process.send_signal(signal.SIGSTOP)  # so that they come together
+        for _ in range(200):
+            deaf.send(FETCH, 11, topics=[place(name)])
+        broker.process.send_signal(signal.SIGCONT)
+        assert all(fetch(other, name).error == 0 for _ in range(3))
+        assert door.value(TRAFFIC + "bytesout_total", topic=name) < 40 << 20
