@@ -109,6 +109,16 @@ extension DirectoryLogs {
             }
     }
 
+    /// Lets what a leader has count, whatever it lacks. The next start must not find the same gap: it would tell that as the log's end,
+    /// and a replica that lacks what is acknowledged from now on would be elected. May block.
+    func settleGap(of log: PartitionLog, isCopied: Bool) {
+        guard log.gap != nil else { return }
+        log.settleGap()
+        guard isCopied else { return }
+        // Where the disk takes nothing, what is there is served all the same.
+        _ = try? checkpoint(log, below: log.roll(now: world.wallTime()))
+    }
+
     /// A power cut can tear a segment and leave the next one empty. No reader and no follower gets to an end where no batch ends.
     private func cutEmptyEnd(of log: PartitionLog) {
         while case let end = log.logEndOffset, end == log.activeBaseOffset, end > log.logStartOffset,
