@@ -346,7 +346,7 @@ def test_a_producer_that_waits_for_followers_does_not_get_far_ahead_of_them(exec
             with pytest.raises(TimeoutError):
                 for _ in range(100):
                     wire.send(PRODUCE, 9, acks=-1, timeout=60_000, topics=topics)
-            assert sum(file.stat().st_size for file in nodes[1].data.glob("t-0/*.log")) < 3 << 20
+            assert sum(file.stat().st_size for file in nodes[1].data.glob("t-0/*.log")) < 1 << 20
     finally:
         for node in nodes.values():
             node.discard()

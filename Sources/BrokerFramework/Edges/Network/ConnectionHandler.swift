@@ -246,7 +246,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     ///
     /// A producer must not get far ahead of the followers that it waits for: they would fall out of sync, and it would send again.
     private var mayOverlap: Bool {
-        replies.openByteCount < 2 << 20 && !replies.budget.isExhausted
+        replies.openByteCount < 256 << 10 && !replies.budget.isExhausted
             && accumulator.nextKey.map(handler.waitsForEarlier) != true
     }
 

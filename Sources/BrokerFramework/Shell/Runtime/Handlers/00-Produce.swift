@@ -74,7 +74,7 @@ struct ProduceHandler: APIHandler {
             // What was given up on may never come to its partition, and the producer's next batch may wait there already.
             if answers.failure == .kafkaStorageError { call.peer.noteRefusals(of: request, in: answers.response) }
             finish(answers, request, call)
-            if answers.unverified.isEmpty, !answers.unacknowledged.isEmpty { call.letNext() }
+            if answers.unverified.isEmpty, !answers.unacknowledged.isEmpty, !call.hasProducerQuota { call.letNext() }
         }
     }
 
@@ -189,6 +189,7 @@ struct ProduceHandler: APIHandler {
         _ response: ProduceResponse, _ unacknowledged: [Answers.Appended], _ request: ProduceRequest,
         _ call: Call<ProduceRequest>
     ) {
+        if call.hasProducerQuota, call.eventLoop.inEventLoop { call.holdNext() }
         let gathering = Gathering(response, left: unacknowledged.count)
         let acks = Acks(rawValue: request.acks) ?? .all
         for (position, appended) in unacknowledged {

@@ -97,6 +97,11 @@ package final class ClientQuotas: Sendable {
             }, kind)
     }
 
+    /// Whether a client has such a quota.
+    func limits(_ kind: ClientQuotaKind, of context: RequestContext) -> Bool {
+        isActive(kind) && limit(kind, context) != nil
+    }
+
     /// For how many milliseconds a client must wait for what it used so far.
     package func debt(_ kind: ClientQuotaKind, of context: RequestContext) -> Int64 {
         guard isActive(kind), let limit = limit(kind, context) else { return 0 }

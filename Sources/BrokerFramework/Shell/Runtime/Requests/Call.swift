@@ -209,6 +209,9 @@ extension Call: Payer {
         quotas.mutationQuota(for: context, isStrict: version >= strictVersion)
     }
 
+    /// It is charged with the answer: all that was begun before would end in one pause that outlasts the client.
+    var hasProducerQuota: Bool { isCharged && quotas.limits(.producerByteRate, of: context) }
+
     /// How many bytes of records the client may get now; nil for any number.
     package var fetchByteCount: Int? { isCharged ? quotas.fetchByteCount(for: context) : nil }
 

@@ -93,8 +93,6 @@ package final class Dispatcher: FrameHandler {
             .consumerGroupDescribe, .listGroups, .describeTransactions, .listTransactions, .deleteRecords,
             .deleteGroups, .offsetDelete:
             true
-        // A quota is charged with the answer: all that was begun before would end in one pause that outlasts the client.
-        case .produce: quotas.isActive(.producerByteRate)
         default: false
         }
     }

@@ -24,9 +24,9 @@ extension BrokerKeys {
             "socket.send.buffer.bytes", .int, "102400", "SO_SNDBUF of the connections; -1 leaves it to the system.",
             .range(-1...Int64(Int32.max))),
         key(
-            "socket.receive.buffer.bytes", .int, "262144",
-            "SO_RCVBUF of the connections. -1 lets it grow, which is faster over long distances; but the requests of a producer "
-                + "that is held back may then lie there until it sends them again.",
+            "socket.receive.buffer.bytes", .int, "102400",
+            "SO_RCVBUF of the connections. -1 lets it grow, which is faster with large batches and over long distances; "
+                + "but the requests of a producer that is held back may then lie there until it sends them again.",
             .range(-1...Int64(Int32.max))),
         key("socket.listen.backlog.size", .int, "50", "How many connections may wait to be accepted.", .positive),
         inert(
