@@ -72,6 +72,13 @@ struct ReplicaPlacementTests {
         }
     }
 
+    @Test(arguments: [1, 4]) func `what a broker leads would go to all the others`(rackCount: Int) throws {
+        var cluster = try Cluster()
+        for broker in 1...4 { try cluster.add(NodeID(broker), rack: "r\(broker % rackCount)") }
+        _ = try cluster.create(.automatic("t", partitions: 12, factor: 2))
+        #expect(Set(try cluster.topic("t").partitions.map(\.replicas)).count == 12)
+    }
+
     @Test func `a broker that is leaving gets nothing`() throws {
         var cluster = try Cluster(brokers: 2)
         try cluster.add(3, leaving: true)
