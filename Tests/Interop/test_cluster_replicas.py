@@ -525,3 +525,28 @@ def test_a_leader_with_a_gap_keeps_what_it_has_acknowledged_alone_through_anothe
     finally:
         for node in nodes.values():
             node.discard()
+
+
+def test_the_throttle_of_a_follower_holds_for_all_its_partitions_together(executable):
+    first, second = under_one_controller(
+        executable, 2, more="follower.replication.throttled.rate=10000\nreplica.fetch.response.max.bytes=100000\n")
+    try:
+        start_together([first, second])
+        topics = [create({1: first}, [1], {"follower.replication.throttled.replicas": "*"}) for _ in range(20)]
+        for topic in topics:
+            put(first, topic, bytes(300_000))
+        with first.connect() as wire:
+            wire.call(ALTER_PARTITION_REASSIGNMENTS, 0, topics=[
+                {"name": topic, "partitions": [{"index": 0, "replicas": [1, 2]}]} for topic in topics])
+
+        def copied():
+            return sum(file.stat().st_size for topic in topics for file in second.data.glob(f"{topic}-0/*.log"))
+
+        until(copied, what="a first batch")
+        time.sleep(2)
+        assert copied() < 1_000_000
+        CommandLine(executable, first).ask("configs", "set", "--broker", 2, "follower.replication.throttled.rate=100000000")
+        until(lambda: copied() > 6_000_000, what="the rest")
+    finally:
+        for node in (second, first):
+            node.discard()

@@ -131,6 +131,7 @@ final class ReplicaFetcher: Sendable {
     }
 
     private func ask() {
+        throttle()
         let (connection, isNeeded) = state.withLock { state in
             state.partitions = state.partitions.filter { $0.value.followedEnd != nil }
             let now = surroundings.timers.now()
@@ -300,7 +301,7 @@ final class ReplicaFetcher: Sendable {
                     state.backoffs[key] = nil
                     if mustFlush { state.unflushed.insert(key) }
                 }
-                throttle(partition, key, answer.records?.buffer?.readableBytes ?? 0)
+                if isThrottled(partition) { _ = surroundings.throttle.note(answer.records?.buffer?.readableBytes ?? 0) }
             case .offsetOutOfRange where asked.log == .unknown: try partition.mendGap(askedAt: asked)
             case .offsetOutOfRange: findStart(of: partition, key, asked)
             default: backOff(key)
@@ -320,27 +321,27 @@ final class ReplicaFetcher: Sendable {
             state.backoffs[key] = milliseconds
             return milliseconds
         }
-        letRest(key, for: milliseconds)
+        letRest([key], for: milliseconds)
     }
 
-    private func letRest(_ key: Key, for milliseconds: Int64) {
-        state.withLock { $0.resting[key] = surroundings.timers.deadline(afterMilliseconds: milliseconds) }
+    private func letRest(_ keys: some Collection<Key>, for milliseconds: Int64) {
+        guard !keys.isEmpty else { return }
+        let end = surroundings.timers.deadline(afterMilliseconds: milliseconds)
+        state.withLock { for key in keys { $0.resting[key] = end } }
         later(milliseconds + 1) { $0.begin() }
     }
 
-    /// Leaves a partition alone while replicas like it have had their share.
-    private func throttle(_ partition: Partition, _ key: Key, _ byteCount: Int) {
-        let node = surroundings.nodeID
-        guard byteCount > 0, partition.settings.config.throttledOnFollower.names(key.partition, on: node),
-            !partition.isInSync
-        else { return }
-        throttle(key, for: min(surroundings.throttle.note(byteCount), 60_000))
+    private func isThrottled(_ partition: Partition) -> Bool {
+        partition.settings.config.throttledOnFollower.names(partition.topic.partition, on: surroundings.nodeID)
+            && !partition.isInSync
     }
 
-    /// A second at a time: the limit may be raised meanwhile.
-    private func throttle(_ key: Key, for wait: Int64) {
-        if wait > 0 { letRest(key, for: min(wait, 2000)) }
-        if wait > 2000 { later(1000) { $0.throttle(key, for: min(wait - 1000, $0.surroundings.throttle.note())) } }
+    /// Leaves throttled replicas alone while they have had their share. A second at a time: the limit may be raised meanwhile.
+    private func throttle() {
+        let wait = min(surroundings.throttle.note(), 1000)
+        guard wait > 0 else { return }
+        let awake = state.withLock { state in state.partitions.filter { state.resting[$0.key] == nil } }
+        letRest(awake.filter { isThrottled($0.value) }.keys, for: wait)
     }
 
     /// This log ends before the leader's begins: what is between was deleted.
