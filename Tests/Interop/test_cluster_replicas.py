@@ -11,9 +11,9 @@ import pytest
 
 from broker import free_port, until
 from command_line import CommandLine
-from groups import fresh
+from groups import commit, fresh
 from messages import (ALTER_CLIENT_QUOTAS, ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, DELETE_RECORDS, ELECT_LEADERS,
-                      DELETE_TOPICS, FETCH, LIST_PARTITION_REASSIGNMENTS, PRODUCE, WRITE_TXN_MARKERS)
+                      DELETE_TOPICS, FETCH, FIND_COORDINATOR, LIST_PARTITION_REASSIGNMENTS, PRODUCE, WRITE_TXN_MARKERS)
 from records import ZSTD, Record, batch
 from talk import OFFSET_OUT_OF_RANGE, epoch_end, fetch, list_offset, place, produce, values
 from test_cluster import PROPERTIES, Node, cluster, leader, nodes_of, start_together, until_known  # noqa: F401
@@ -549,4 +549,22 @@ def test_the_throttle_of_a_follower_holds_for_all_its_partitions_together(execut
         until(lambda: copied() > 6_000_000, what="the rest")
     finally:
         for node in (second, first):
+            node.discard()
+
+
+def test_a_commit_is_given_up_while_a_follower_stands_still(executable):
+    nodes = {node.node: node for node in under_one_controller(executable, 2, more=(
+        "broker.session.timeout.ms=300000\noffsets.topic.replication.factor=2\noffsets.commit.timeout.ms=500\n"))}
+    try:
+        start_together(nodes.values())
+        topic = create(nodes, [1], {})
+        with nodes[1].connect() as wire:
+            wire.call(FIND_COORDINATOR, 3, key="any")
+            group = until(lambda: next((group for group in "abcd" if commit(wire, group, topic, 1) == 0), None), what="a commit")
+            nodes[2].process.send_signal(signal.SIGSTOP)
+            assert commit(wire, group, topic, 2) == 15  # COORDINATOR_NOT_AVAILABLE
+            nodes[2].process.send_signal(signal.SIGCONT)
+            until(lambda: commit(wire, group, topic, 3) == 0, what="the next commit")
+    finally:
+        for node in nodes.values():
             node.discard()

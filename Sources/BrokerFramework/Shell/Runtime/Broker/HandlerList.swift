@@ -70,7 +70,10 @@ struct HandlerList {
     }
 
     private func addGroups(to table: inout HandlerTable) {
-        table.add(OffsetCommitHandler(groups: groups, metadata: metadata))
+        table.add(
+            OffsetCommitHandler(
+                groups: groups, metadata: metadata, timers: threads.timers,
+                timeoutMilliseconds: config.long("offsets.commit.timeout.ms")))
         table.add(OffsetFetchHandler(groups: groups, metadata: metadata))
         table.add(JoinGroupHandler(groups: groups, metadata: metadata, world: world))
         table.add(HeartbeatHandler(groups: groups))

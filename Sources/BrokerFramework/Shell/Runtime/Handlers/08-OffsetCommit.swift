@@ -3,11 +3,15 @@ import BrokerMetadata
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
+import BrokerWorld
 
 /// Stores how far a group has read.
 struct OffsetCommitHandler: APIHandler {
     let groups: GroupCoordinator
     let metadata: MetadataCache
+    let timers: Timers
+    /// How long a commit may wait for replicas, and with it the heartbeats behind it. It may still count afterwards.
+    let timeoutMilliseconds: Int64
 
     func actions(for request: OffsetCommitRequest) -> [AuthorizableAction] {
         [.group(.read, request.groupID)]
@@ -31,12 +35,22 @@ struct OffsetCommitHandler: APIHandler {
             return commit
         }
         groups.pace(call, at: request.groupID)
+        let once = Once()
+        let timeout = timers.schedule(afterMilliseconds: timeoutMilliseconds) {
+            groups.inTurn(of: request.groupID, for: call) {
+                if once.claim() { call.respond(.failure(.coordinatorNotAvailable, request)) }
+            }
+        }
+        @Sendable func answer(_ response: OffsetCommitResponse) {
+            timeout.cancel()
+            if once.claim() { call.respond(response) }
+        }
         groups.submit(request.groupID, for: call) { shard, token, now in
             shard.commit(request, version: call.version, topics: topics, token, at: now)
         } answer: { reply in
-            if case .offsetCommit(let response) = reply { call.respond(response) }
+            if case .offsetCommit(let response) = reply { answer(response) }
         } refusal: {
-            call.respond(.failure($0.code, request))
+            answer(.failure($0.code, request))
         }
     }
 }

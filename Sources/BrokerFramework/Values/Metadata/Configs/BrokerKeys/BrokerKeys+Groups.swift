@@ -53,7 +53,7 @@ extension BrokerKeys {
         key(
             "offsets.retention.check.interval.ms", .long, "600000", "How often offsets that are due are looked for.",
             .positive),
-        inert(
+        key(
             "offsets.commit.timeout.ms", .int, "5000", "How long a commit of offsets may wait for the replicas.",
             .positive),
     ]
