@@ -20,8 +20,8 @@ from hostile import Hostile
 from messages import (API_VERSIONS, CREATE_TOPICS, DELETE_TOPICS, DESCRIBE_CONFIGS, DESCRIBE_GROUPS, FETCH,
                       INCREMENTAL_ALTER_CONFIGS, JOIN_GROUP, LEAVE_GROUP, LIST_OFFSETS, METADATA, OFFSET_COMMIT,
                       OFFSET_FETCH, PRODUCE)
-from records import Record, batch, now
-from talk import fetch, produce, producer_id, values
+from records import Record, batch, compress, now, varint
+from talk import end_offset, fetch, produce, producer_id, values
 from test_hostile_load import unnoticed
 from wire import framed, request_bytes
 
@@ -274,6 +274,21 @@ def test_a_lookup_by_time_does_not_wait_for_one_in_bombs(start_broker):
             assert {row.error for row in other.call(LIST_OFFSETS, 7, topics=times(plain, 6)).topics[0].partitions} == {0}
         assert not select.select([wire.socket], [], [], 0)[0]
         assert {(row.error, row.offset) for row in wire.receive(LIST_OFFSETS, 7)[1].topics[0].partitions} == {(0, 0)}
+
+
+def test_a_router_does_not_wait_for_those_of_a_topic_with_costly_records(start_broker):
+    victim = start_broker()
+    mined, plain = (create_topic(victim, partitions=count, partitioner_mode="route") for count in (100, 1))
+    record = b"\0\0\0\2a\2v" + varint(500_000) + b"\0\1" * 500_000  # empty headers
+    costly = batch([Record()] * 2, codec=ZSTD,
+                   payload=compress(ZSTD, varint(len(record)) + record + Record(key=b"b").encode(1, 0, 0)))
+    with victim.connect(timeout=120) as wire:
+        wire.call(PRODUCE, 9, acks=1, topics=[{"name": mined, "partitions": [
+            {"index": index, "records": costly} for index in range(100)]}])
+        assert produce(wire, plain, batch()).error == 0
+        until(lambda: end_offset(wire, plain), 120, what="the record")
+        assert sum(end_offset(wire, mined, index) for index in range(100)) < 160
+    victim.kill()
 
 
 def test_a_time_in_a_batch_that_decompresses_to_a_hundred_megabytes(victim, request):
