@@ -1,6 +1,7 @@
 import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
+import BrokerWire
 import Testing
 
 private struct Lanes: Partitioner, Plugin {
@@ -91,6 +92,14 @@ private struct Renamed: Partitioner, Plugin {
                     + "topic.policies is ''. It has no effect."
             ])
         #expect(try BrokerConfig(layers: [set, ["topic.policies": "limits"]], plugins: plugins).warnings.isEmpty)
+    }
+
+    @Test(arguments: ["cleanup.policy", "interceptor", "partitioner", "partitioner.lanes.width"])
+    func `what all brokers are to use is not replaced by a default where one lacks it`(key: String) throws {
+        var (image, delta) = (MetadataImage(), MetadataDelta())
+        let name = key == "cleanup.policy" ? "log.cleanup.policy" : key
+        try image.apply(.config(.setting(name, to: "unheard-of", of: ConfigResource(.broker, ""))), to: &delta)
+        #expect(try BrokerConfig(layers: [], plugins: plugins).topicLookup("t", image: image)(key) == "unheard-of")
     }
 
     @Test func `an option has its default in the broker's configuration`() throws {

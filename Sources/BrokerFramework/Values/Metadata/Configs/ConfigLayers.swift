@@ -27,7 +27,7 @@ struct ConfigLayers {
         var levels: [ConfigValue.Level] = []
         for (values, source) in layers {
             for key in keys {
-                guard let text = values[key.name], isUsed(key.name, text, source),
+                guard let text = values[key.name], isUsed(key.name, text, source) || Self.isAboutPlugin(key.name),
                     let level = level(key, text, source)
                 else { continue }
                 levels.append(level)
@@ -55,6 +55,13 @@ struct ConfigLayers {
     private func isUsed(_ name: String, _ text: String, _ source: ConfigSource) -> Bool {
         source == .staticBroker
             || schema[name].map { !$0.isReadOnly && $0.problem(with: text) == nil } ?? false
+    }
+
+    /// Whether a key chooses or configures what decides over a topic's records. It counts though this broker lacks the plug-in or
+    /// refuses the option, as a topic's own does: a default in its place could delete what was to be kept.
+    private static func isAboutPlugin(_ name: String) -> Bool {
+        let kinds: [PluginKind] = [.cleanupPolicy, .recordInterceptor, .partitioner]
+        return name == "log.cleanup.policy" || kinds.contains { name.hasPrefix($0.prefix) }
     }
 
     /// What was changed while the broker ran and is fit for use.
