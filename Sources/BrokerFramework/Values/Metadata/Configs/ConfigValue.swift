@@ -97,7 +97,7 @@ extension BrokerConfig {
     private static func intakeLookup(_ owner: @escaping ConfigLookup) -> ConfigLookup {
         let largest = Int(owner("max.message.bytes") ?? "") ?? 0
         let own = [
-            "cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1", "interceptor": "",
+            "cleanup.policy": "", "interceptor": "",
             "partitioner.mode": PartitionerMode.clients.rawValue, "segment.bytes": "\(max(16 << 20, largest))",
             "preallocate": "false", "file.delete.delay.ms": "0", "message.timestamp.type": "CreateTime",
         ]
