@@ -53,7 +53,7 @@ public struct RecordInterceptorExam {
 
     private func judge(_ record: Record, by interceptor: any RecordInterceptor) -> Verdict {
         do throws(PluginError) { return .kept(try interceptor.intercept(record, in: Self.context)) } catch {
-            return error.remedy == .reject ? .refused : .unable(error.message)
+            return error.remedy == .fallBack ? .unable(error.message) : .refused
         }
     }
 
