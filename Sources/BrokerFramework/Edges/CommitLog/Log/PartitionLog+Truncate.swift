@@ -79,8 +79,9 @@ extension PartitionLog {
         let position = try locate(offset, in: file, from: hint, limit: limit, damage: kept.damage)?.position ?? limit
         // All that is read comes first: an error that passes must find nothing changed.
         var segment = try rebuildTail(of: kept, file: file, to: position)
+        segment.file = file
         let end = segment.nextOffset
-        let producers = try replay(upTo: end, segments: bases[..<index], tail: segment, file: file, now: now)
+        let producers = try replay(upTo: end, tail: segment, now: now)
         let stale = try storedSnapshots().filter { $0 > end }
 
         state.withLock { $0.isExchanging = true }
@@ -101,7 +102,6 @@ extension PartitionLog {
         state.withLock { state in
             state.generation += 1
             state.sealed.removeSubrange(index...)
-            segment.file = file
             state.active = segment
             state.recent = RecentBatches(offset: end, position: segment.size)
             state.producers = producers
@@ -182,16 +182,12 @@ extension PartitionLog {
     }
 
     /// The producers as of `end`: from the newest snapshot that is usable, and the batches after it.
-    private func replay(
-        upTo end: Offset, segments: ArraySlice<Offset>, tail: Segment, file: any StorageFile, now: Timestamp
-    ) throws(LogError) -> ProducerStateTable {
+    private func replay(upTo end: Offset, tail: Segment, now: Timestamp) throws(LogError) -> ProducerStateTable {
         let (snapshots, pending, configuration, known) = state.withLock { state in
             (state.snapshots, state.pendingSnapshots, state.configuration, state.sealed)
         }
-        var sources: [(Segment, any StorageFile)] = known.filter { segments.contains($0.baseOffset) }.map {
-            ($0, files.log(of: $0))
-        }
-        if tail.size > 0 { sources.append((tail, file)) }
+        var sources = known.filter { $0.baseOffset < tail.baseOffset }
+        if tail.size > 0 { sources.append(tail) }
         do {
             return try ProducerReplay(files: files, configuration: configuration, now: now).run(
                 fromSnapshotUpTo: end, snapshots: snapshots, pending: pending, segments: sources

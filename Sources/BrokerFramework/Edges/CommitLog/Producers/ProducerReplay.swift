@@ -24,12 +24,17 @@ struct ProducerReplay {
     ///   - segments: all that hold batches of interest, ascending.
     func run(
         fromSnapshotUpTo bound: Offset, snapshots: [Offset], pending: [LogState.PendingSnapshot],
-        segments: [(Segment, any StorageFile)]
+        segments: [Segment]
     ) throws(StorageError) -> Outcome {
         var outcome = try newestSnapshot(upTo: bound, snapshots: snapshots, pending: pending)
         let from = outcome.snapshot ?? 0
-        for (segment, file) in segments where segment.nextOffset > from {
-            let replayed = try replay(segment, file, from: from, into: outcome.producers)
+        for segment in segments where segment.nextOffset > from {
+            // Records may be much older than their producer's last sign of life: they count as appended now.
+            var replayed = SegmentScan(
+                configuration: configuration, verifiesChecksums: false,
+                segment: Segment(baseOffset: segment.baseOffset, created: now ?? 0), producers: outcome.producers,
+                producersFrom: from)
+            try replayed.runPastDamage(files.log(of: segment), of: segment)
             outcome.producers = replayed.producers
             if segment.baseOffset >= from { outcome.aborted[segment.baseOffset] = replayed.segment.aborted }
         }
@@ -60,17 +65,5 @@ struct ProducerReplay {
             outcome.snapshot = newestPending.offset
         }
         return outcome
-    }
-
-    private func replay(
-        _ segment: Segment, _ file: any StorageFile, from: Offset, into producers: ProducerStateTable
-    ) throws(StorageError) -> SegmentScan {
-        // Records may be much older than their producer's last sign of life: they count as appended now.
-        var scan = SegmentScan(
-            configuration: configuration, verifiesChecksums: false,
-            segment: Segment(baseOffset: segment.baseOffset, created: now ?? 0), producers: producers,
-            producersFrom: from)
-        try scan.runPastDamage(file, of: segment)
-        return scan
     }
 }

@@ -44,12 +44,9 @@ extension LogLoader {
 
     mutating func loadProducers() throws(StorageError) {
         let end = state.logEndOffset
-        var sources: [(Segment, any StorageFile)] = []
-        for segment in state.sealed + [state.active] where segment.size > 0 {
-            sources.append((segment, files.log(of: segment)))
-        }
+        var sources = (state.sealed + [state.active]).filter { $0.size > 0 }
         // Segments that were read again need their aborted transactions again too.
-        let firstRead = sources.first { $0.0.offsetIndex != nil && $0.0.aborted == nil }?.0.baseOffset
+        let firstRead = sources.first { $0.offsetIndex != nil && $0.aborted == nil }?.baseOffset
         if facts.wasClean && state.snapshots.isEmpty && !sources.isEmpty && firstRead == nil {
             report.rows.insert(.noSnapshot)
             sources = []

@@ -38,9 +38,8 @@ struct SegmentFiles: Sendable {
 
     /// The segment without what a failed write may have left behind its last batch (row Q of `LogRecoveryRow`).
     private func withoutRemains(_ segment: Segment) throws(StorageError) -> Segment {
-        let file = segment.file ?? storage.file(path(segment.baseOffset, .log))
         let from = segment.offsetIndex?.entries.last.map { Int($0.position) } ?? 0
-        var scanner = BatchScanner(file, from: from, limit: segment.size)
+        var scanner = BatchScanner(log(of: segment), from: from, limit: segment.size)
         var end = segment.baseOffset
         while end < segment.nextOffset {
             guard case .batch(let header, _) = try scanner.next() else { return segment }
@@ -78,13 +77,12 @@ struct SegmentFiles: Sendable {
         of segment: Segment, behind earlier: [Segment], configuration: LogConfiguration, snapshots: [Offset]
     ) throws(StorageError) -> Segment {
         let base = segment.baseOffset
-        let file = segment.file ?? storage.file(path(base, .log))
+        let file = log(of: segment)
         var producers = ProducerStateTable()
         // Without a snapshot this reads all earlier segments, and only markers need it.
         if try mayHaveMarkers(file, size: segment.size) {
             producers = try ProducerReplay(files: self, configuration: configuration, now: nil).run(
-                fromSnapshotUpTo: base, snapshots: snapshots, pending: [],
-                segments: earlier.map { ($0, $0.file ?? storage.file(path($0.baseOffset, .log))) }
+                fromSnapshotUpTo: base, snapshots: snapshots, pending: [], segments: earlier
             ).producers
         }
         var scan = SegmentScan(
