@@ -45,10 +45,7 @@ extension LogLoader {
     private mutating func complete(_ swaps: [Swap]) throws(StorageError) {
         for swap in swaps where swap.kind == .log {
             guard let size = entries.first(where: { $0.name == swap.name })?.size else { continue }
-            var scan = SegmentScan(
-                configuration: state.configuration, verifiesChecksums: false,
-                segment: Segment(baseOffset: swap.baseOffset, created: 0), producers: ProducerStateTable(),
-                producersFrom: .max)
+            var scan = makeScan(Segment(baseOffset: swap.baseOffset, created: 0), verifying: false)
             _ = try scan.run(files.storage.file(files.directory + "/" + swap.name), to: Int(size))
             let covered = swap.baseOffset..<max(scan.segment.nextOffset, swap.baseOffset + 1)
             for entry in entries {

@@ -284,9 +284,7 @@ struct LogLoader: ~Copyable {
 
     func makeScan(_ segment: Segment, verifying: Bool) -> SegmentScan {
         // Producers are restored afterwards, when it is known which snapshot to begin with.
-        SegmentScan(
-            configuration: state.configuration, verifiesChecksums: verifying, segment: segment,
-            producers: ProducerStateTable(), producersFrom: .max)
+        SegmentScan(configuration: state.configuration, verifiesChecksums: verifying, segment: segment)
     }
 
     /// Either the end of the log was lost, or the checkpoint speaks of another log, or the files are an older copy that

@@ -26,9 +26,9 @@ struct SegmentScan {
     var epochs = LeaderEpochs()
     /// From where on the epochs cannot be right, since one is below that before it. No checksum covers them.
     var firstWrongEpoch: Offset?
-    var producers: ProducerStateTable
+    var producers = ProducerStateTable()
     /// Batches that begin below are already part of `producers`.
-    var producersFrom: Offset
+    var producersFrom = Offset.max
     /// Where the next segment begins: what stands at or beyond it is not this one's, but left by a write that failed.
     var offsetLimit = Offset.max
 
@@ -84,9 +84,7 @@ struct SegmentScan {
         if let last = epochs.entries.last, header.partitionLeaderEpoch < last.epoch {
             firstWrongEpoch = firstWrongEpoch ?? last.startOffset
         }
-        if header.partitionLeaderEpoch >= 0 {
-            epochs.assign(header.partitionLeaderEpoch, startOffset: header.baseOffset)
-        }
+        epochs.assign(header.partitionLeaderEpoch, startOffset: header.baseOffset)
         guard header.hasProducerID, header.baseOffset >= producersFrom else { return }
         var append = ProducerAppend()
         // Unchecked, so neither throws.
