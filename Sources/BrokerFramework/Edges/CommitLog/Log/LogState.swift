@@ -6,8 +6,7 @@ internal import NIOCore
 /// Everything a log knows of itself. Guarded by the log's lock; its methods do no I/O but the append's own write, and
 /// what a write that failed has left to be cut.
 struct LogState: ~Copyable, Sendable {
-    let storage: any StorageBackend
-    let directory: String
+    let files: SegmentFiles
     var configuration: LogConfiguration
     var topicID: KafkaUUID?
     var logStartOffset: Offset
@@ -51,10 +50,6 @@ struct LogState: ~Copyable, Sendable {
 
     var logEndOffset: Offset { active.nextOffset }
 
-    func path(_ baseOffset: Offset, _ kind: LogFileName.Kind) -> String {
-        directory + "/" + LogFileName.segment(baseOffset, kind)
-    }
-
     func checkUsable() throws(LogError) {
         if let failure { throw failure }
     }
@@ -77,7 +72,7 @@ struct LogState: ~Copyable, Sendable {
     }
 
     /// The file that the active segment has, or will have once something is in it.
-    var activeFile: any StorageFile { active.file ?? storage.file(path(active.baseOffset, .log)) }
+    var activeFile: any StorageFile { active.file ?? files.storage.file(files.path(active.baseOffset, .log)) }
 
     /// The active segment's file is there.
     mutating func hasActiveFile(_ file: any StorageFile) {
@@ -141,7 +136,7 @@ struct LogState: ~Copyable, Sendable {
     private var jitter: Int64 {
         guard configuration.segmentJitterMilliseconds > 0 else { return 0 }
         var hash: UInt64 = 0xCBF2_9CE4_8422_2325
-        for byte in directory.utf8 { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01B3 }
+        for byte in files.directory.utf8 { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01B3 }
         hash = (hash ^ UInt64(bitPattern: active.baseOffset)) &* 0x9E37_79B9_7F4A_7C15
         return Int64(hash >> 33)
             % min(configuration.segmentJitterMilliseconds, max(1, configuration.segmentMilliseconds))

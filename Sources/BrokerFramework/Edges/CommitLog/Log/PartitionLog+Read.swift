@@ -100,7 +100,7 @@ extension PartitionLog {
                 return try state.active.plan(offset, bound, recent: state.recent, generation: state.generation)
             }
             if state.sealed[index].file == nil {
-                state.sealed[index].file = state.storage.file(state.path(state.sealed[index].baseOffset, .log))
+                state.sealed[index].file = storage.file(files.path(state.sealed[index].baseOffset, .log))
             }
             return try state.sealed[index].plan(offset, bound, recent: nil, generation: state.generation)
         }
@@ -183,7 +183,7 @@ extension PartitionLog {
             }
             guard error.code == .notFound else { return state.fail(error) }
             let current = state.segment(at: state.segmentIndex(for: offset))
-            let size = (try? storage.file(state.path(current.baseOffset, .log)).size()) ?? 0
+            let size = (try? storage.file(files.path(current.baseOffset, .log)).size()) ?? 0
             return state.isExchanging || size >= current.size ? .offline(error) : state.fail(error)
         }
     }

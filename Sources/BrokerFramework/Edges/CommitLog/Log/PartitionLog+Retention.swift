@@ -136,7 +136,6 @@ extension PartitionLog {
             flusher.withLock { _ in
                 state.withLock { state in
                     state.generation += 1
-                    state.failure = .closed
                     for segment in state.sealed + [state.active] { segment.file?.close() }
                 }
             }

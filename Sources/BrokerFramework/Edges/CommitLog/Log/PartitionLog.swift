@@ -32,7 +32,7 @@ package final class PartitionLog: Sendable {
 
     init(partition: TopicPartition, state: consuming LogState, recovery: LogRecoveryReport, hasDirectory: Bool) {
         self.partition = partition
-        files = SegmentFiles(storage: state.storage, directory: state.directory)
+        files = state.files
         self.recovery = recovery
         self.state = Mutex(state)
         self.hasDirectory = Atomic(hasDirectory)

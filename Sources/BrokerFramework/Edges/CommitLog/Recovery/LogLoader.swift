@@ -20,11 +20,12 @@ struct LogLoader: ~Copyable {
         directory: String, storage: any StorageBackend, configuration: LogConfiguration, facts: LogRecoveryFacts,
         now: Timestamp
     ) {
-        files = SegmentFiles(storage: storage, directory: directory)
+        let files = SegmentFiles(storage: storage, directory: directory)
+        self.files = files
         self.facts = facts
         state = LogState(
-            storage: storage, directory: directory, configuration: configuration,
-            logStartOffset: facts.logStartOffset, active: Segment(baseOffset: facts.logStartOffset, created: now),
+            files: files, configuration: configuration, logStartOffset: facts.logStartOffset,
+            active: Segment(baseOffset: facts.logStartOffset, created: now),
             recent: RecentBatches(offset: facts.logStartOffset, position: 0), recoveryPoint: facts.logStartOffset,
             lastFlush: now)
     }
