@@ -38,12 +38,7 @@ struct RecentBatches: Sendable {
     /// The place of the batch that holds `offset`, or of the next one; nil if it is not known here.
     func locate(_ offset: Offset) -> (position: Int, end: Int)? {
         guard offset >= firstOffset else { return nil }
-        var low = 0
-        var high = entries.count
-        while low < high {
-            let middle = (low + high) / 2
-            if self[middle].nextOffset > offset { high = middle } else { low = middle + 1 }
-        }
+        let low = entries.indices.partitioningIndex { self[$0].nextOffset > offset }
         guard low < entries.count else { return nil }
         return (self[low].position, low + 1 < entries.count ? self[low + 1].position : end)
     }

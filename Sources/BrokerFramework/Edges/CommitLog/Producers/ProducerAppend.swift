@@ -29,7 +29,7 @@ struct ProducerAppend {
     }
 
     /// What a producer is held to.
-    enum Strictness: Int, Comparable {
+    enum Strictness: Comparable {
         /// Nothing: replicas take what comes.
         case none
         /// Its epoch; coordinators number their batches themselves.
@@ -38,8 +38,6 @@ struct ProducerAppend {
         case sequence
         /// An epoch above its own, unless the same was done before.
         case nextEpoch
-
-        static func < (left: Strictness, right: Strictness) -> Bool { left.rawValue < right.rawValue }
     }
 
     /// Adds a batch of records whose header carries its final offsets.
