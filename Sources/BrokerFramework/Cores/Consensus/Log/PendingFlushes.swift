@@ -11,7 +11,7 @@ package struct FlushToken: Hashable, Sendable, Comparable {
 ///
 /// Flushes are named by token and not by offset: after a truncation an offset means other records, and a late word of
 /// the earlier flush must not make them durable.
-struct PendingFlushes: Hashable, Sendable {
+struct PendingFlushes: Sendable {
     private(set) var durableEndOffset: Int64
     private var pending: [(token: FlushToken, endOffset: Int64)] = []
     private var last: UInt64 = 0
@@ -43,15 +43,5 @@ struct PendingFlushes: Hashable, Sendable {
     mutating func reset(to offset: Int64) {
         pending = []
         durableEndOffset = offset
-    }
-
-    static func == (left: PendingFlushes, right: PendingFlushes) -> Bool {
-        left.durableEndOffset == right.durableEndOffset && left.last == right.last
-            && left.pending.elementsEqual(right.pending, by: ==)
-    }
-
-    func hash(into hasher: inout Hasher) {
-        hasher.combine(durableEndOffset)
-        hasher.combine(last)
     }
 }

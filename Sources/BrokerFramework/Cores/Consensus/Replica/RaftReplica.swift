@@ -124,7 +124,7 @@ package struct RaftReplica: Sendable {
 
     private mutating func failed(_ correlation: CorrelationID, isGone: Bool) {
         guard let node = outbound.end(correlation) else { return }
-        outbound.backOff(from: node, until: now + configuration.retryBackoffMilliseconds)
+        backOff(from: node)
         guard isGone else { return }
         switch role {
         case .resigned(var resigned):
