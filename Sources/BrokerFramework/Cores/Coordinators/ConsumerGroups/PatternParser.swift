@@ -50,7 +50,6 @@ struct PatternParser {
         depth += 1
         defer { depth -= 1 }
         guard depth <= 100 else { throw problem("groups are nested too deeply") }
-        let outerCase = ignoresCase
         var steps: [Step] = []
         var ends: [Int] = []
         var last = try sequence()
@@ -65,7 +64,6 @@ struct PatternParser {
         steps += Self.shifted(last, by: steps.count)
         try check(steps)
         for end in ends { steps[end] = .jump(steps.count) }
-        ignoresCase = outerCase
         return steps
     }
 
@@ -113,6 +111,7 @@ struct PatternParser {
     private func step(_ allowed: CharacterClass) -> Step { .character(ignoresCase ? allowed.ignoringCase : allowed) }
 
     private mutating func group() throws(Problem) -> [Step] {
+        let outer = ignoresCase
         if take("?") {
             if take("P") || next == "<" {
                 guard take("<") else { throw problem("this kind of group is not known") }
@@ -125,31 +124,22 @@ struct PatternParser {
                 guard take(">") else { throw problem("a group's name does not end") }
             } else {
                 var isOn = true
-                var setsCase: Bool?
                 while let character = next, character != ":", character != ")" {
                     position += 1
                     switch character {
                     case "-": isOn = false
-                    case "i": setsCase = isOn
+                    case "i": ignoresCase = isOn
                     // What these change has no effect on names.
                     case "m", "s", "U": break
                     default: throw problem("this kind of group is not known")
                     }
                 }
-                if take(")") {
-                    ignoresCase = setsCase ?? ignoresCase
-                    return []
-                }
-                let outer = ignoresCase
-                ignoresCase = setsCase ?? ignoresCase
+                if take(")") { return [] }
                 guard take(":") else { throw problem("a group does not end") }
-                let steps = try alternatives()
-                ignoresCase = outer
-                guard take(")") else { throw problem("a group does not end") }
-                return steps
             }
         }
         let steps = try alternatives()
+        ignoresCase = outer
         guard take(")") else { throw problem("a group does not end") }
         return steps
     }
