@@ -65,19 +65,14 @@ public struct ConfigSchemas: Sendable {
             definition.rule = .oneOf(words + customCodecs(plugins).map(\.name))
             return definition
         }
-        let assignors = plugins.all(.groupAssignor)
-        if definition.name == PluginKind.groupAssignor.prefix, !assignors.isEmpty {
-            var definition = definition
-            definition.rule = .listOf(assignors.map(\.name))
-            definition.examples = assignors.map(\.name)
-            return definition
-        }
-        let policies = plugins.all(.cleanupPolicy)
-        let isChoice = definition.name == "cleanup.policy" || definition.name == "log.cleanup.policy"
-        guard isChoice, !policies.isEmpty else { return definition }
+        let isAssignors = definition.name == PluginKind.groupAssignor.prefix
+        let isPolicies = definition.name == "cleanup.policy" || definition.name == "log.cleanup.policy"
+        guard isAssignors || isPolicies else { return definition }
+        let names = plugins.all(isAssignors ? .groupAssignor : .cleanupPolicy).map(\.name)
+        guard !names.isEmpty else { return definition }
         var definition = definition
-        definition.rule = .listOf(policies.map(\.name))
-        definition.examples = policies.map(\.name)
+        definition.rule = .listOf(names)
+        definition.examples = names
         return definition
     }
 
