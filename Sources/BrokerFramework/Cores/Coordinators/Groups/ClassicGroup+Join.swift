@@ -78,13 +78,9 @@ extension ClassicGroup {
     // MARK: New members
 
     private mutating func joinNewMember(_ join: GroupJoin, _ context: inout GroupContext) throws(KafkaError) {
-        if let instance = join.request.groupInstanceID {
-            guard let oldID = staticMembers[instance] else {
-                return add(join, id: join.newMemberID, &context)
-            }
-            return replace(oldID, by: join, &context)
-        }
-        guard join.mustKnowItsID else { return add(join, id: join.newMemberID, &context) }
+        let instance = join.request.groupInstanceID
+        if let instance, let oldID = staticMembers[instance] { return replace(oldID, by: join, &context) }
+        guard instance == nil, join.mustKnowItsID else { return add(join, id: join.newMemberID, &context) }
         guard pendingCount < GroupSettings.maximumPendingMembers else { throw KafkaError(.groupMaxSizeReached) }
         addPending(join.newMemberID)
         context.set(.member(join.newMemberID), of: id, in: Int64(join.request.sessionTimeoutMs))
@@ -119,20 +115,14 @@ extension ClassicGroup {
         guard let member = members[memberID] else { throw KafkaError(.unknownMemberId) }
         switch state {
         case .preparingRebalance: rejoin(join, &context)
-        case .completingRebalance:
+        case .completingRebalance, .stable:
+            // A leader that joins a stable group again wants to assign anew, whatever it says.
+            if state == .stable && leader == memberID || member.protocols != join.protocols {
+                return rejoin(join, &context)
+            }
             // It may not have got the answer it was given: it gets it again.
-            if member.protocols == join.protocols {
-                answer(join, memberID, isTold: leader == memberID, &context)
-            } else {
-                rejoin(join, &context)
-            }
-        case .stable:
-            // A leader that joins again wants to assign anew, whatever it says.
-            if leader == memberID || member.protocols != join.protocols {
-                rejoin(join, &context)
-            } else {
-                answer(join, memberID, isTold: false, &context)
-            }
+            keepAlive(member, &context)
+            context.reply(join.call, .join(generationReply(to: memberID, withMembers: leader == memberID)))
         case .empty: throw KafkaError(.unknownMemberId)
         }
     }
@@ -154,14 +144,6 @@ extension ClassicGroup {
             member.sessionTimeout = join.request.sessionTimeoutMs
             member.client = join.client
         }
-    }
-
-    /// Answers with the generation there is.
-    private mutating func answer(
-        _ join: GroupJoin, _ memberID: String, isTold: Bool, _ context: inout GroupContext
-    ) {
-        if let member = members[memberID] { keepAlive(member, &context) }
-        context.reply(join.call, .join(generationReply(to: memberID, withMembers: isTold)))
     }
 
     /// What a member is told of the generation.

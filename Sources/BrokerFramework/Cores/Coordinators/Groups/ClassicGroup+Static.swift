@@ -41,11 +41,8 @@ extension ClassicGroup {
 
     /// Gives `member` another id, and with it everything the old one had: its place, its assignment, the lead.
     private mutating func swap(_ member: ClassicMember, for memberID: String) {
-        var renamed = ClassicMember(
-            id: memberID, instanceID: member.instanceID, client: member.client,
-            rebalanceTimeout: member.rebalanceTimeout, sessionTimeout: member.sessionTimeout,
-            protocols: member.protocols)
-        renamed.assignment = member.assignment
+        var renamed = member
+        (renamed.id, renamed.isNew, renamed.join, renamed.sync) = (memberID, false, nil, nil)
         let wasLeader = leader == member.id
         let awaitsSync = pendingSyncs.contains(member.id)
         remove(member.id)

@@ -17,7 +17,7 @@ package struct ClassicMember: Sendable, Equatable {
         var byteCount: Int { name.utf8.count + metadata.readableBytes }
     }
 
-    let id: String
+    var id: String
     let instanceID: String?
     var client: GroupClient
     var rebalanceTimeout: Int32

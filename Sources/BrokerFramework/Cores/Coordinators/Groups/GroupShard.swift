@@ -42,8 +42,7 @@ package struct GroupShard: CoordinatorShard {
     package var rebalanceCount: Int { context.rebalanceCount }
 
     package mutating func takeEffects() -> [CoordinatorEffect<GroupShard>] {
-        defer { context.effects = [] }
-        return context.effects
+        exchange(&context.effects, with: [])
     }
 
     /// The versions that Kafka 4.3 writes. A time to expire at exists only in version 1.
