@@ -457,6 +457,19 @@ struct LogRecoveryTests {
         #expect(try again.append(batch(1, producer: 5, producerEpoch: 0, sequence: 0)).isDuplicate)
     }
 
+    @Test func `each segment keeps its snapshot, so that none before it has to be read`() throws {
+        let log = try open(storage)
+        for sequence in 0..<6 as Range<Int32> {
+            try log.append(batch(1, producer: 5, producerEpoch: 0, sequence: sequence))
+            try log.roll(now: 0)
+            try log.flush(now: 0)
+        }
+        _ = try log.deleteSegments(below: 2)
+        try log.removeOldSnapshots()
+        let names = try storage.list(log.partition.description).map(\.name).sorted()
+        #expect(names.filter { $0.hasSuffix(".snapshot") }.map { Int($0.prefix(20)) } == [2, 3, 4, 5, 6])
+    }
+
     @Test func `every row of the table has a letter of its own`() {
         #expect(Set(LogRecoveryRow.allCases.map(\.rawValue)) == Set("ABCDEFGHIJKLMNOPQRS"))
     }

@@ -106,7 +106,7 @@ struct LogState: ~Copyable, Sendable {
         sealed.append(active)
         active = Segment(baseOffset: base, created: now)
         recent = RecentBatches(offset: base, position: 0)
-        // No recovery would use older ones.
+        // Each is a copy in memory: where rolls outrun flushes, some segments go without.
         pendingSnapshots = pendingSnapshots.suffix(1) + [PendingSnapshot(offset: base, producers: producers)]
     }
 

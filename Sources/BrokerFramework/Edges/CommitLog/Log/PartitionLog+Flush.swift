@@ -186,17 +186,16 @@ extension PartitionLog {
         }
     }
 
-    /// Removes producer snapshots that no recovery would use: all but those at the bases of the two newest segments
-    /// and the newest of all. May block.
+    /// Removes producer snapshots but the newest, and those at the bases of segments: without its own, a segment that is recovered
+    /// or has lost its indexes needs the whole log read. May block.
     package func removeOldSnapshots() throws(LogError) {
-        let old: [Offset] = state.withLock { state in
-            var kept = Set(state.sealed.suffix(1).map(\.baseOffset) + [state.active.baseOffset])
-            if let newest = state.snapshots.last { kept.insert(newest) }
-            let old = state.snapshots.filter { !kept.contains($0) }
-            state.snapshots.removeAll { !kept.contains($0) }
+        let old: Set<Offset> = state.withLock { state in
+            let old = Set(
+                state.snapshots.dropLast().filter { $0 != state.active.baseOffset && state.sealedIndex(of: $0) == nil })
+            state.snapshots.removeAll(where: old.contains)
             return old
         }
-        for offset in old {
+        for offset in old.sorted() {
             do { try storage.remove(files.path(offset, .snapshot)) } catch { throw fail(error) }
         }
     }
