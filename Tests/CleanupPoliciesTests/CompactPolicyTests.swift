@@ -43,8 +43,8 @@ import Testing
 
     @Test func `a segment that nobody writes to is sealed when it has waited too long`() {
         let idle = log([(100, 100)], now: 1000)
-        #expect(policy(most: 500).plan(for: idle) == CleanupPlan(sealsActive: true))
-        #expect(policy(most: 900).plan(for: idle) == .nothing)
+        #expect(policy(most: 1798).plan(for: idle) == CleanupPlan(sealsActive: true), "it may span the other half")
+        #expect(policy(most: 1800).plan(for: idle) == .nothing)
         #expect(policy(most: 500).plan(for: log([(100, -1)], now: 1000)) == .nothing, "nobody knows how old it is")
     }
 

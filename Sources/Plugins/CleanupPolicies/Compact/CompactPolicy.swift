@@ -30,10 +30,13 @@ public struct CompactPolicy: RecordCleanupPolicy, Plugin {
 
     public var requiresKeys: Bool { true }
 
+    /// From a segment's newest record on. Its oldest may have come the other half of the lag earlier.
+    private var longestWait: Int64 { configuration.maximumLagMilliseconds / 2 }
+
     public func plan(for log: CleanupLog) -> CleanupPlan {
         // A segment that nobody writes to any more is never sealed by itself.
         let isOverdue = log.active.map {
-            $0.largestTimestamp >= 0 && log.now - $0.largestTimestamp > configuration.maximumLagMilliseconds
+            $0.largestTimestamp >= 0 && log.now - $0.largestTimestamp > longestWait
         }
         return CleanupPlan(rewrite: due(in: log), sealsActive: isOverdue ?? false)
     }
@@ -47,9 +50,7 @@ public struct CompactPolicy: RecordCleanupPolicy, Plugin {
         let unseenBytes = unseen.reduce(0) { $0 + $1.byteCount }
         let bytes = old.reduce(0) { $0 + $1.byteCount }
         let isDirty = Double(unseenBytes) > configuration.dirtyRatio * Double(bytes)
-        guard isDirty || log.now - first.largestTimestamp > configuration.maximumLagMilliseconds else {
-            return nil
-        }
+        guard isDirty || log.now - first.largestTimestamp > longestWait else { return nil }
         return start.baseOffset..<last.nextOffset
     }
 

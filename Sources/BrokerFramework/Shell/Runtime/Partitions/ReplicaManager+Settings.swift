@@ -170,9 +170,10 @@ extension ReplicaManager {
         var log = settings.config.logConfiguration(
             producerExpirationMilliseconds: config.current.long("producer.id.expiration.ms"))
         log.verifiesTransactions = true
-        // Only sealed segments are cleaned (KIP-354).
+        // Only sealed segments are cleaned (KIP-354), and a policy has the other half of the time.
         if settings.plugins.rewritesRecords {
-            log.segmentMilliseconds = min(log.segmentMilliseconds, settings.config.maxCompactionLagMilliseconds)
+            log.segmentMilliseconds = min(
+                log.segmentMilliseconds, max(1, settings.config.maxCompactionLagMilliseconds / 2))
         }
         for policy in settings.plugins.cleanupPolicies {
             guard let longest = policy.policy.longestSegment else { continue }
