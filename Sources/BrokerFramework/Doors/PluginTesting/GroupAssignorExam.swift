@@ -47,7 +47,7 @@ public struct GroupAssignorExam {
                 let members = (0..<memberCount).map { number in
                     GroupAssignmentMember(
                         id: "m\(number)", instanceID: number % 3 == 0 ? "i\(number)" : nil,
-                        topics: Set(counts.keys.filter { _ in chance.next() % 3 > 0 }))
+                        topics: Set(counts.keys.sorted().filter { _ in chance.next() % 3 > 0 }))
                 }
                 let wanted = Set(members.flatMap(\.topics))
                 let request = GroupAssignmentRequest(

@@ -26,7 +26,9 @@ extension LogLoader {
             }
         }
         if !decided.isEmpty { try complete(decided) }
-        let endings = ["." + LogFileName.Stage.deleted.rawValue, "." + LogFileName.Stage.cleaned.rawValue, ".tmp"]
+        let endings = [
+            "." + LogFileName.Stage.deleted.rawValue, "." + LogFileName.Stage.cleaned.rawValue, ".tmp", ".part",
+        ]
         let left = entries.filter { !$0.isDirectory && endings.contains(where: $0.name.hasSuffix) }
         try remove(left.map(\.name), row: .leftovers)
         try removeOrphanIndexes()

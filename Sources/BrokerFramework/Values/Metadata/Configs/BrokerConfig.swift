@@ -106,8 +106,7 @@ public struct BrokerConfig: Sendable {
 
     /// The directories of the logs, at least one; each spelled in one way.
     public var logDirectories: [String] {
-        let several = list("log.dirs")
-        return (several.isEmpty ? [text("log.dir") ?? "/tmp/kafka-logs"] : several).map(Self.tidy)
+        ([list("log.dirs"), list("log.dir")].first { !$0.isEmpty } ?? ["/tmp/kafka-logs"]).map(Self.tidy)
     }
 
     public var metadataDirectory: String { text("metadata.log.dir").map(Self.tidy) ?? logDirectories[0] }

@@ -69,7 +69,8 @@ extension ConfigSchema {
         _ name: String, _ standard: String, _ rule: ConfigRule, _ documentation: String
     ) -> ConfigDefinition {
         ConfigDefinition(
-            name, .int, standard, rule, synonyms: [ConfigSynonym("group.\(name)")], hasEffect: false,
+            name, .int, standard, rule, synonyms: [ConfigSynonym("group.\(name)")],
+            hasEffect: name.hasPrefix("consumer."),
             documentation: documentation)
     }
 }
