@@ -185,16 +185,19 @@ struct RoutingTests {
         let topic = try #require(broker.metadata.image.topics["t"])
         let intake = try broker.partitions.leading(TopicName.intake(of: topic.id), 0)
         #expect(intake.log.logStartOffset == 0)
+        #expect(intake.settings.plugins.cleanupPolicies.isEmpty, "and of nothing else")
         clock.attach { await broker.settle() }
         await clock.advance(by: .seconds(21))
         #expect(intake.log.logStartOffset == 3, "two records, and what was decided about them")
         await broker.stop()
     }
 
-    @Test func `a partitioner that fails is stood in for, and nobody notices`() async throws {
-        let broker = try await TestBroker(plugins: [Use(.partitioner("mad") { _ in 99 })]).start()
+    @Test(arguments: ["round-robin", "key-hash"])
+    func `a partitioner that fails is stood in for, whatever its name`(name: String) async throws {
+        let broker = try await TestBroker(plugins: [Remove(.partitioner, name), Use(.partitioner(name) { _ in 99 })])
+            .start()
         let client = try await TestClient(broker)
-        try await client.create("t", partitions: 4, configs: [("partitioner", "mad"), ("partitioner.mode", "route")])
+        try await client.create("t", partitions: 4, configs: [("partitioner", name), ("partitioner.mode", "route")])
         #expect(try await send(["a", "b", "c", "d", "e"], by: client).errorCode == .none)
         #expect(try await values(in: broker).flatMap(\.self).sorted() == ["0", "1", "2", "3", "4"])
         await broker.stop()

@@ -2,16 +2,12 @@ internal import BrokerMetadata
 internal import BrokerModel
 internal import BrokerPluginAPI
 internal import BrokerPrimitives
+internal import NIOCore
 
 /// A topic's partitioner for records of this process; while it fails, keys are hashed as stock clients do.
 struct ContainedPartitioner: Sendable {
-    /// The name of the partitioner that takes over.
-    static let fallbackName = "key-hash"
-
     let partitioner: any Partitioner
     let use: PluginUse
-    /// Nil if the broker was assembled without it.
-    let fallback: (any Partitioner)?
 
     /// The partition of a record.
     func partition(for record: PartitionerContext) throws(PartitionError) -> PartitionIndex {
@@ -24,13 +20,13 @@ struct ContainedPartitioner: Sendable {
             throw PartitionError(
                 .unknownServerError, "The topic's partitioner '\(use.monitor.name)' misbehaves: it \(flaw).")
         case .failure, .off:
-            guard let fallback else {
-                throw PartitionError(
-                    .unknownServerError,
-                    "The topic's partitioner has failed and is left alone for a while; name a partition.")
-            }
-            return fallback.partition(for: record)
+            return Self.hashed(record.key, among: record.partitionCount) ?? record.availablePartitions.first ?? 0
         }
+    }
+
+    /// Not by a plug-in: the one that has failed may stand under any name.
+    private static func hashed(_ key: ByteBuffer?, among count: PartitionIndex) -> PartitionIndex? {
+        key?.withUnsafeReadableBytes { (Murmur2.hash($0) & .max) % max(count, 1) }
     }
 
     private static func flaw(_ chosen: [PartitionIndex], of count: PartitionIndex) -> String? {
@@ -49,15 +45,14 @@ struct ContainedPartitioner: Sendable {
             + (isHere ? "" : " Whoever sent it chose another one, or the topic had other partitions or options then.")
     }
 
-    /// The partitions of records that were sent to one. Where neither the partitioner nor its fallback has an answer, they
-    /// stay there.
+    /// The partitions of records that were sent to one. While the partitioner fails, those without a key stay there.
     func partitions(
         for records: [Record], of topic: TopicImage, in image: MetadataImage, sentTo partition: PartitionIndex
     ) -> [PartitionIndex] {
         let (count, available) = (
             PartitionIndex(clamping: topic.partitions.count), image.availablePartitions(of: topic)
         )
-        func choose(for records: ArraySlice<Record>, _ partitioner: any Partitioner) -> [PartitionIndex] {
+        func choose(for records: ArraySlice<Record>) -> [PartitionIndex] {
             records.map { record in
                 partitioner.partition(
                     for: PartitionerContext(
@@ -68,10 +63,10 @@ struct ContainedPartitioner: Sendable {
         return stride(from: 0, to: records.count, by: 1000).flatMap { start in
             let records = records[start..<min(start + 1000, records.count)]
             let outcome = use.call(for: records.weight, flaw: { Self.flaw($0, of: count) }) { () throws(Never) in
-                choose(for: records, partitioner)
+                choose(for: records)
             }
             if case .answer(let partitions) = outcome { return partitions }
-            return fallback.map { choose(for: records, $0) } ?? Array(repeating: partition, count: records.count)
+            return records.map { Self.hashed($0.key, among: count) ?? partition }
         }
     }
 }

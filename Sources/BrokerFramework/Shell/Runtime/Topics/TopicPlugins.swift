@@ -79,9 +79,7 @@ package struct TopicPlugins: Sendable {
             let (partitioner, use, _) = maker.make(
                 (any Partitioner).self, .partitioner, name, lookup, without: unverified)
         else { return }
-        self.partitioner = ContainedPartitioner(
-            partitioner: partitioner, use: use,
-            fallback: try? maker.plugins[.partitioner, ContainedPartitioner.fallbackName]?.instance { _ in nil })
+        self.partitioner = ContainedPartitioner(partitioner: partitioner, use: use)
         guard mode == .count || mode == .reject else { return }
         if let partitioner = partitioner as? any ExplainablePartitioner {
             placement = PlacementVerifier(

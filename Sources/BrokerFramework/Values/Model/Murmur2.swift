@@ -1,5 +1,3 @@
-import NIOCore
-
 /// MurmurHash2, 32 bits, with the seed of Kafka's Java client.
 public enum Murmur2 {
     private static let seed: UInt32 = 0x9747_b28c
