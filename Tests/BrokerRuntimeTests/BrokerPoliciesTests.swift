@@ -8,6 +8,7 @@ import BrokerWire
 import DefaultPlugins
 import Logging
 import NIOCore
+import PrincipalBuilders
 import Synchronization
 import Testing
 
@@ -169,20 +170,14 @@ import Testing
         await broker.stop()
     }
 
-    private struct ByAddress: PrincipalBuilder, Plugin {
-        static let name = "by-address"
-        static let summary = "The address says who somebody is."
-        init(_ configuration: NoConfiguration) {}
-        func principal(for connection: AuthenticationContext) -> String { "Host:\(connection.host)" }
-    }
-
-    @Test(arguments: [("authenticated", 200), ("by-address", 401)])
-    func `with a builder of one's own, a login is not enough for the console`(builder: String, status: Int) async throws
-    {
-        let composition = try PluginSet(edits: DefaultPlugins().edits + Use(ByAddress.self).edits)
-        let broker = try await TestBroker(composition: composition).start([
+    @Test(arguments: [(false, 200), (true, 401)])
+    func `with a builder of one's own, a login is not enough for the console`(isOwn: Bool, status: Int) async throws {
+        let builder: any PrincipalBuilder = isOwn ? Builder { "Host:\($0.host)" } : try AuthenticatedPrincipals()
+        let broker = try await TestBroker(
+            composition: PluginSet { DefaultPlugins() }, policies: BrokerPolicies(principalBuilder: builder)
+        ).start([
             "listeners": "SASL_PLAINTEXT://127.0.0.1:0", "sasl.enabled.mechanisms": "PLAIN",
-            "sasl.mechanism.inter.broker.protocol": "PLAIN", "http.listener": "0.0.0.0:0", "principal.builder": builder,
+            "sasl.mechanism.inter.broker.protocol": "PLAIN", "http.listener": "0.0.0.0:0",
         ])
         #expect(try await get("/console/facts", of: broker).hasPrefix("HTTP/1.1 \(status)"))
         await broker.stop()

@@ -24,6 +24,8 @@ public struct AuthenticatedPrincipals: PrincipalBuilder, Plugin {
         rules = try SubjectRule.all(in: configuration.mappingRules)
     }
 
+    public var ignoresAddresses: Bool { true }
+
     public func principal(for connection: AuthenticationContext) throws(PluginError) -> String {
         if let login = connection.login { return "User:\(login.user)" }
         guard let subject = connection.certificate?.subject else { return PrincipalName.anonymous }

@@ -22,7 +22,6 @@ struct ConsoleDoor: Sendable {
     private let metadata: MetadataCache
     /// Whether the authorizer or the principal builder may go by clients' addresses in a way that the ACLs do not show.
     private let hasOwnRules: Bool
-    private static let builderByLogin = "authenticated"
 
     /// Nil where it is off, or where no listener is for clients that have no certificate.
     ///
@@ -51,9 +50,10 @@ struct ConsoleDoor: Sendable {
         let endpoint = kind(listener)?.usesTLS == true ? try plugins.tls?.client(settings) : nil
         encryption = endpoint.map(Encryption.init)
         self.metadata = metadata
+        let builder = plugins.policies.listenerPrincipalBuilders[listener.name] ?? plugins.policies.principalBuilder
         hasOwnRules =
             !(plugins.authorizer is any AclAuthorizer || plugins.authorizer.allowsEverything)
-            || config.text(PluginKind.principalBuilder.prefix) ?? Self.builderByLogin != Self.builderByLogin
+            || builder?.ignoresAddresses == false
             || config.int("max.connections.per.ip") == 0
     }
 

@@ -10,6 +10,14 @@ public protocol PrincipalBuilder: Sendable {
     ///
     /// - Throws: any error closes the connection.
     func principal(for connection: AuthenticationContext) throws(PluginError) -> String
+
+    /// Whether a client's address plays no part. Only then is a login enough for the console, whose users all come from the
+    /// broker's own address. False unless the builder says otherwise; read once, when the broker starts.
+    var ignoresAddresses: Bool { get }
+}
+
+extension PrincipalBuilder {
+    public var ignoresAddresses: Bool { false }
 }
 
 extension Plugin where Self: PrincipalBuilder {
