@@ -1,4 +1,5 @@
 import NIOCore
+import NIOEmbedded
 import NIOPosix
 import Synchronization
 import Testing
@@ -27,6 +28,18 @@ struct LoopTurnsTests {
         }.get()
         #expect(atOnce == 3)
         try await end.futureResult.get()
+    }
+
+    @Test func `however many look again, the loop has a pause between their rounds`() async throws {
+        let loop = NIOAsyncTestingEventLoop()
+        let (turns, done) = (LoopTurns(loop), Progress())
+        @Sendable func look() {
+            if done.count.wrappingAdd(1, ordering: .relaxed).newValue <= 30_000 { turns.poll(look) }
+        }
+        try await loop.executeInContext { for _ in 0..<10_000 { turns.poll(look) } }
+        await loop.advanceTime(by: .milliseconds(250))
+        #expect(done.count.load(ordering: .relaxed) == 20_000)
+        await loop.advanceTime(by: .seconds(1))
     }
 
     @Test func `nobody overtakes those who found the loop crowded`() async throws {

@@ -1,5 +1,6 @@
 """What replicas keep when cleaning, quotas and slow batches meet with changes of the leader."""
 import os
+import pathlib
 import random
 import shutil
 import signal
@@ -567,4 +568,30 @@ def test_a_commit_is_given_up_while_a_follower_stands_still(executable):
             until(lambda: commit(wire, group, topic, 3) == 0, what="the next commit")
     finally:
         for node in nodes.values():
+            node.discard()
+
+
+def test_a_deletion_that_waits_for_a_follower_costs_nothing_meanwhile(executable):
+    first, second = under_one_controller(executable, 2, more="broker.session.timeout.ms=300000\n")
+
+    def ticks_of_a_second():
+        def ticks():
+            return sum(map(int, pathlib.Path(f"/proc/{first.process.pid}/stat").read_text().split()[13:15]))
+
+        before = ticks()
+        time.sleep(1)
+        return ticks() - before
+
+    try:
+        start_together([first, second])
+        topic = create({1: first}, [1, 2], {})
+        put(first, topic, b"x")
+        second.process.send_signal(signal.SIGSTOP)
+        with first.connect(60) as wire:
+            wire.send(DELETE_RECORDS, 2, timeout=60_000, topics=[{"name": topic, "partitions": [{"index": 0, "offset": 1}] * 400_000}])
+            until(lambda: ticks_of_a_second() < 4, 20, what="calm")
+            second.process.send_signal(signal.SIGCONT)
+            assert {row.error for row in wire.receive(DELETE_RECORDS, 2)[1].topics[0].partitions} == {0}
+    finally:
+        for node in (second, first):
             node.discard()

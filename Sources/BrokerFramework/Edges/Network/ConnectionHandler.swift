@@ -375,7 +375,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     private func waitForBudget() {
         guard let bound, !isClosing, !isWaitingForBudget else { return }
         isWaitingForBudget = true
-        bound.eventLoop.scheduleTask(in: .milliseconds(5)) {
+        turns.poll {
             bound.value.isWaitingForBudget = false
             bound.value.resume()
         }

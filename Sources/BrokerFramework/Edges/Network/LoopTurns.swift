@@ -36,6 +36,8 @@ final class LoopTurns: Sendable {
     private let queue = Mutex<CircularBuffer<Turn>>([])
     /// Whether any stand in the queue, and it is not their turn.
     private let isQueueing = Atomic(false)
+    /// Those who want to look again.
+    private let polling = Mutex<[Turn]>([])
 
     init(_ eventLoop: any EventLoop) { self.eventLoop = eventLoop }
 
@@ -81,6 +83,21 @@ final class LoopTurns: Sendable {
             guard !queue.withLock({ $0.isEmpty }) else { return }
             isQueueing.store(true, ordering: .relaxed)
             eventLoop.execute { [self] in scheduleQueue() }
+        }
+    }
+
+    /// Calls `turn` after a few milliseconds, with all others that do so; the later the more they are. On the event loop.
+    func poll(_ turn: @escaping @Sendable () -> Void) {
+        let isFirst = polling.withLock { polling in
+            defer { polling.append(turn) }
+            return polling.isEmpty
+        }
+        guard isFirst else { return }
+        // The pause begins when the round is over.
+        eventLoop.execute { [self] in
+            eventLoop.scheduleTask(in: .microseconds(5000 + 10 * polling.withLock { Int64($0.count) })) { [self] in
+                for turn in polling.withLock({ exchange(&$0, with: []) }) { turn() }
+            }
         }
     }
 

@@ -32,27 +32,32 @@ struct DeleteRecordsHandler: APIHandler {
 
     /// What was told to be deleted must not be back with another leader.
     ///
-    /// - Parameter pause: in milliseconds, before it looks again.
+    /// - Parameters:
+    ///   - first: of the deletions, the one that is waited for. To look at all of them each time could keep an event loop for good.
+    ///   - pause: in milliseconds, before it looks again.
     private func awaitFollowers(
-        _ answers: Answers, until deadline: Int64, pause: Int64 = 1, _ call: Call<DeleteRecordsRequest>
+        _ answers: Answers, from first: Int = 0, until deadline: Int64, pause: Int64 = 1,
+        _ call: Call<DeleteRecordsRequest>
     ) {
-        var answers = answers
-        let isLate = partitions.timers.now() >= deadline
-        let deleted = exchange(&answers.deleted, with: [])
-        for (position, partition, logStart) in deleted where !partition.followersHaveDeleted(below: logStart) {
-            if isLate || partition.isGone {
-                answers.note(.failure(PartitionError(isLate ? .requestTimedOut : .notLeaderOrFollower)), at: position)
-            } else {
-                answers.deleted.append((position, partition, logStart))
+        let left = answers.deleted[first...].drop {
+            $0.partition.isGone || $0.partition.followersHaveDeleted(below: $0.logStart)
+        }
+        if !left.isEmpty, partitions.timers.now() < deadline {
+            _ = partitions.timers.schedule(afterMilliseconds: pause) {
+                awaitFollowers(answers, from: left.startIndex, until: deadline, pause: min(2 * pause, 200), call)
             }
+            return
         }
-        // The checkpoint waits for the disk.
-        if answers.deleted.isEmpty {
-            let checkpoint = Checkpoint(after: partitions.world.monotonicNanoseconds())
-            return partitions.workers.run { [answers] in secure(answers, by: checkpoint, call) }
-        }
-        _ = partitions.timers.schedule(afterMilliseconds: pause) { [answers] in
-            awaitFollowers(answers, until: deadline, pause: min(2 * pause, 200), call)
+        let checkpoint = Checkpoint(after: partitions.world.monotonicNanoseconds())
+        // It waits for the disk.
+        partitions.workers.run {
+            var answers = answers
+            for (position, partition, logStart) in answers.deleted
+            where !partition.followersHaveDeleted(below: logStart) {
+                answers.note(
+                    .failure(PartitionError(partition.isGone ? .notLeaderOrFollower : .requestTimedOut)), at: position)
+            }
+            secure(answers, by: checkpoint, call)
         }
     }
 
