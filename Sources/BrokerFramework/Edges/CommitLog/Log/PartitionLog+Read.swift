@@ -63,7 +63,9 @@ extension PartitionLog {
     ) throws(LogError) -> LogSlice {
         var wanted = offset
         while true {
-            guard let plan = try plan(wanted, upperBound: upperBound, isFirst: wanted == offset) else {
+            guard let plan = try plan(wanted, upperBound: upperBound, isFirst: wanted == offset),
+                maxBytes > 0 || minimumOneBatch
+            else {
                 return LogSlice(segmentBaseOffset: wanted, position: 0, byteCount: 0, file: nil)
             }
             if plan.needsIndexes {

@@ -95,7 +95,7 @@ struct BrokerAssembly {
         let clients = ClientNetwork(basis, listeners, data, quorum)
         shutdown.add { await clients.stop(data) }
         if isBroker {
-            data.partitions.handover.watch(data.partitions)
+            data.partitions.handover.watch(data.partitions, on: threads.network)
             shutdown.add {
                 await data.partitions.handover.run(data.partitions, on: threads.network, leave: life.leave)
             }

@@ -32,22 +32,28 @@ package final class Handover: Sendable {
         }
     }
 
-    /// Notices from now on when the process has stood still, until ``run(_:on:leave:)``.
-    func watch(_ partitions: ReplicaManager) {
-        let timers = partitions.timers
+    /// Notices from now on when the process has stood still, or one of its loops, until ``run(_:on:leave:)``.
+    func watch(_ partitions: ReplicaManager, on loops: any EventLoopGroup) {
+        let (timers, loops) = (partitions.timers, Array(loops.makeIterator()))
         let beat = timers.every(milliseconds: AnswerPulse.intervalMilliseconds) { [self, weak partitions] in
-            let hasSuccessors = partitions?.hasSuccessors == true
-            letGo { state in
-                guard state.beat != nil else { return nil }
-                guard hasSuccessors else { return .max }
-                let (now, due) = (timers.now(), holdsFrom.load(ordering: .relaxed))
-                if now >= due, state.doubtsUntil < due {
-                    state.doubtsUntil = timers.deadline(afterMilliseconds: Self.doubt)
-                }
-                return now < state.doubtsUntil ? nil : timers.deadline(afterMilliseconds: AnswerPulse.shortestSilence)
+            guard partitions?.hasSuccessors == true else { return letGo { $0.beat == nil ? nil : .max } }
+            let round = Gathering((), left: loops.count)
+            for loop in loops {
+                loop.execute { if round.settle({ _ in }) != nil { self.renew(timers) } }
             }
         }
         state.withLock { $0.beat = beat }
+    }
+
+    private func renew(_ timers: Timers) {
+        letGo { state in
+            guard state.beat != nil else { return nil }
+            let (now, due) = (timers.now(), holdsFrom.load(ordering: .relaxed))
+            if now >= due, state.doubtsUntil < due {
+                state.doubtsUntil = timers.deadline(afterMilliseconds: Self.doubt)
+            }
+            return now < state.doubtsUntil ? nil : timers.deadline(afterMilliseconds: AnswerPulse.shortestSilence)
+        }
     }
 
     /// - Parameter leave: tells the cluster that this broker goes; returns when others lead.

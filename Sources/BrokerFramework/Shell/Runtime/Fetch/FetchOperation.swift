@@ -60,6 +60,9 @@ final class FetchOperation: Sendable {
     /// So many are read at once. With more a fetch waits for its turn: hundreds may come together, or be woken by one record.
     static let cheapPartitionCount = 50
 
+    /// After so many nanoseconds an answer is full: each partition may cost its event loop a seek or several, and more to send it.
+    private static let longestRead: Int64 = 100_000_000
+
     /// So many fetches of a connection wait at a time, before its next request does.
     private static let maximumWaitingCount = 4
 
@@ -170,7 +173,13 @@ final class FetchOperation: Sendable {
         let follower = follower
         let nearest = nearest
         var round = PartitionRound(Results(answers: requests.map { Answer(key: $0.key) }, maxBytes: maxBytes))
+        var end = Int64.max
         for (index, wanted) in requests.enumerated() {
+            if index % 4 == 3, round.answers.byteCount > 0 {
+                let now = handler.timers.now()
+                end = min(end, now + Self.longestRead)
+                if now > end { round.answers.maxBytes = round.answers.byteCount }
+            }
             var read = FetchRead(
                 offset: wanted.fetchOffset, currentLeaderEpoch: wanted.currentLeaderEpoch,
                 lastFetchedEpoch: wanted.lastFetchedEpoch, maxBytes: max(0, Int(wanted.maxBytes)),
