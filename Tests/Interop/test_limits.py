@@ -27,12 +27,15 @@ def test_idle_connections_are_closed(start_broker):
         assert idle.closed_within(6)
 
 
-def test_other_nodes_hear_from_a_broker_while_many_connections_have_much_to_do(start_broker):
+@pytest.mark.parametrize("work", ["records", "versions"])
+def test_other_nodes_hear_from_a_broker_while_many_connections_have_much_to_do(start_broker, work):
     broker = start_broker({"num.network.threads": "1"})
     slow = batch([Record(b"", headers=[(b"", b"")] * 50_000)] * 19, codec=4)
     frame = framed(request_bytes(PRODUCE, 9, 1, {
         "topics": [{"name": create_topic(broker), "partitions": [{"index": 0, "records": slow}]}]}))
-    watch, *crowd = (broker.connect(60) for _ in range(41))
+    if work == "versions":
+        frame = framed(request_bytes(API_VERSIONS, 0, 1, {})) * 300
+    watch, *crowd = (broker.connect(60) for _ in range(41 if work == "records" else 801))
     for wire in watch, *crowd:
         wire.call(API_VERSIONS, 0)
     broker.process.send_signal(signal.SIGSTOP)

@@ -167,16 +167,16 @@ final class ConnectionHandler: ChannelInboundHandler {
         pause.cancel()
         replies.discardAnswers()
         if let peer { handler.disconnected(peer) }
-        handleRest()
+        handleRest(mustWait: turns.isCrowded && accumulator.heldByteCount > 0)
     }
 
     /// What the client had sent when it left is carried out all the same, if it has an effect that nobody waits for. No limit holds
     /// for connections that are gone, so they get little time and room.
-    private func handleRest() {
+    private func handleRest(mustWait: Bool = false) {
         let begun = timers.now()
         guard let restLoop, let peer, !isTurnedAway, !isLoginOver, begun < restEnd else { return endRest() }
         let bound = NIOLoopBound(self, eventLoop: restLoop)
-        while heldFor == nil, timers.now() - begun < Self.turn {
+        while heldFor == nil, !mustWait, timers.now() - begun < Self.turn {
             guard case .frame(let frame) = accumulator.next(), !belongsToLogin(frame) else { return endRest() }
             guard handler.hasEffect(frame) else { continue }
             handler.received(
@@ -328,9 +328,11 @@ final class ConnectionHandler: ChannelInboundHandler {
     }
 
     /// Other nodes ask for the versions to see whether this one still runs, and give it up when that takes seconds.
+    /// They ask once at a time.
     private var mustQueue: Bool {
         guard let key = accumulator.nextKey else { return false }
-        return key != ConnectionLogin.apiVersions || accumulator.nextByteCount > 1024
+        return key != ConnectionLogin.apiVersions
+            || accumulator.heldByteCount > min(1024, accumulator.nextByteCount) + 4
     }
 
     /// Takes no more frames; answers how to go on when the others of the event loop have had their turn.

@@ -51,7 +51,7 @@ package final class Handshakes: Sendable {
     private final class Gate: ChannelInboundHandler {
         typealias InboundIn = ByteBuffer
 
-        /// Whether the client has agreed; from then on nothing waits.
+        /// Whether the client has agreed; from then on it waits only where the loop is crowded.
         var isOver = false { didSet { all.budget.release(exchange(&takenByteCount, with: 0)) } }
         private let all: Handshakes
         private let turns: LoopTurns
@@ -67,15 +67,39 @@ package final class Handshakes: Sendable {
         deinit { all.budget.release(takenByteCount) }
 
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-            guard !isOver || !waiting.isEmpty else { return context.fireChannelRead(data) }
-            waiting.append(unwrapInboundIn(data))
+            let bytes = unwrapInboundIn(data)
+            if isOver, waiting.isEmpty {
+                // So little is what other nodes ask to see whether this one runs.
+                if bytes.readableBytes <= 1024 { return context.fireChannelRead(data) }
+                if !turns.isCrowded { return decrypt(bytes, context) }
+            }
+            // A listener that reads by itself would go on doing so.
+            guard waiting.count < 32 else { return context.close(promise: nil) }
+            waiting.append(bytes)
             guard waiting.count == 1 else { return }
             let bound = NIOLoopBound((gate: self, context: context), eventLoop: context.eventLoop)
-            turns.wait(of: host) { bound.value.gate.goOn(bound.value.context) }
+            let turn: @Sendable () -> Void = { bound.value.gate.goOn(bound.value.context) }
+            if isOver { turns.enqueue(turn) } else { turns.wait(of: host, turn) }
+        }
+
+        /// What holds no request, such as new keys again and again, takes its time, too.
+        private func decrypt(_ bytes: ByteBuffer, _ context: ChannelHandlerContext) {
+            let begun = context.eventLoop.now
+            context.fireChannelRead(NIOAny(bytes))
+            turns.note((context.eventLoop.now - begun).nanoseconds)
         }
 
         func channelReadComplete(context: ChannelHandlerContext) {
             if waiting.isEmpty { context.fireChannelReadComplete() }
+        }
+
+        /// A producer that wants no answers may leave at once.
+        func channelInactive(context: ChannelHandlerContext) {
+            if isOver, !waiting.isEmpty {
+                for bytes in exchange(&waiting, with: []) { decrypt(bytes, context) }
+                context.fireChannelReadComplete()
+            }
+            context.fireChannelInactive()
         }
 
         private func goOn(_ context: ChannelHandlerContext) {
@@ -90,7 +114,7 @@ package final class Handshakes: Sendable {
                         return context.close(promise: nil)
                     }
                 }
-                if bytes.readableBytes > 0 { context.fireChannelRead(NIOAny(bytes)) }
+                if bytes.readableBytes > 0 { decrypt(bytes, context) }
             }
             context.fireChannelReadComplete()
         }
