@@ -470,6 +470,22 @@ struct LogRecoveryTests {
         #expect(names.filter { $0.hasSuffix(".snapshot") }.map { Int($0.prefix(20)) } == [2, 3, 4, 5, 6])
     }
 
+    @Test func `no snapshot opens a transaction again whose marker was cleaned away`() throws {
+        let log = try open(storage)
+        let batches = [
+            batch(1, producer: 5, producerEpoch: 0, sequence: 0, attributes: .transactional), marker(5, commits: true),
+        ]
+        for batch in batches {
+            try log.append(batch, origin: .coordinator)
+            try log.roll(now: 0)
+        }
+        try log.append(batch(1))
+        try log.flush(now: 0)
+        for base: Offset in [0, 1] { _ = try log.rewriteSegments([base], now: 0) { _ in nil } }
+        try storage.remove(path(2, .snapshot))
+        #expect(try reopen(clean: false, recoveryPoint: 3).lastStableOffset(highWatermark: 3) == 3)
+    }
+
     @Test func `every row of the table has a letter of its own`() {
         #expect(Set(LogRecoveryRow.allCases.map(\.rawValue)) == Set("ABCDEFGHIJKLMNOPQRS"))
     }

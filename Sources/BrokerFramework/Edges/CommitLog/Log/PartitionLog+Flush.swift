@@ -188,10 +188,14 @@ extension PartitionLog {
 
     /// Removes producer snapshots but the newest, and those at the bases of segments: without its own, a segment that is recovered
     /// or has lost its indexes needs the whole log read. May block.
-    package func removeOldSnapshots() throws(LogError) {
+    ///
+    /// - Parameter rewritten: all below it go. They may tell of transactions whose markers are about to be removed.
+    package func removeOldSnapshots(below rewritten: Offset = 0) throws(LogError) {
         let old: Set<Offset> = state.withLock { state in
+            state.pendingSnapshots.removeAll { $0.offset < rewritten }
             let old = Set(
-                state.snapshots.dropLast().filter { $0 != state.active.baseOffset && state.sealedIndex(of: $0) == nil })
+                state.snapshots.dropLast().filter { $0 != state.active.baseOffset && state.sealedIndex(of: $0) == nil }
+                    + state.snapshots.filter { $0 < rewritten })
             state.snapshots.removeAll(where: old.contains)
             return old
         }

@@ -60,7 +60,10 @@ extension PartitionLog {
                 try? storage.remove(rewriting.path + ".cleaned")
                 return nothing
             }
-            do throws(LogError) { try holdPlace() } catch { throw drop(rewriting, .log(error)) }
+            do throws(LogError) {
+                try holdPlace()
+                try removeOldSnapshots(below: rewriting.segment.nextOffset)
+            } catch { throw drop(rewriting, .log(error)) }
             do throws(SegmentFailure) { try rewriting.decide() } catch { throw drop(rewriting, error) }
             let segment = rewriting.segment
             return try flusher.withLock { _ throws(LogError) in
