@@ -1,12 +1,13 @@
 package import BrokerCoordinators
 package import BrokerModel
+internal import DequeModule
 
 /// The writes of a shard that lie in its log and are not committed yet, in the order in which they lie there.
 ///
 /// They count in that order, too, in whichever order the news come: otherwise the shard would remember something else than
 /// whoever loads its log.
 package struct UncommittedWrites: Sendable {
-    private var writes: [(end: Offset, token: WriteToken)] = []
+    private var writes: Deque<(end: Offset, token: WriteToken)> = []
 
     package init() {}
 
@@ -17,8 +18,8 @@ package struct UncommittedWrites: Sendable {
 
     /// Whether everything below `end` is committed is known: answers the writes that are decided by that.
     package mutating func decided(below end: Offset) -> [WriteToken] {
-        let decided = writes.prefix { $0.end <= end }
+        let decided = writes.prefix { $0.end <= end }.map(\.token)
         writes.removeFirst(decided.count)
-        return decided.map(\.token)
+        return decided
     }
 }
