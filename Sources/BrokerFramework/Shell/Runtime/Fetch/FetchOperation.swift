@@ -69,11 +69,12 @@ final class FetchOperation: Sendable {
     /// Whether it stays on the thread that has decoded it, as far as it can: many that wait for another one would fill the memory.
     private var isHuge: Bool { requests.count > FetchSessions.maximumPartitionCount }
 
+    private var isOfFollower: Bool { replica.id >= 0 && call.rights.allows(.cluster(.clusterAction)) }
+
     /// On the event loop, but for many partitions.
     func attempt() {
         if isHuge, !call.eventLoop.inEventLoop { return read() }
         if requests.count > Self.quickPartitionCount {
-            let isOfFollower = replica.id >= 0 && call.rights.allows(.cluster(.clusterAction))
             return isOfFollower
                 ? handler.threads.runFirst { self.read() } : handler.threads.run(call.unlessAbandoned { self.read() })
         }
@@ -83,7 +84,9 @@ final class FetchOperation: Sendable {
 
     /// Does now what is cheap, and the rest when others have had their turn.
     private func inTurn(_ work: @escaping @Sendable () -> Void) {
-        if requests.count > Self.cheapPartitionCount { call.takeTurn(work) } else { work() }
+        guard requests.count > Self.cheapPartitionCount else { return work() }
+        // Producers wait for it.
+        if isOfFollower { call.runUnlessCrowded(work) } else { call.takeTurn(work) }
     }
 
     private func judge(_ results: Results) {
