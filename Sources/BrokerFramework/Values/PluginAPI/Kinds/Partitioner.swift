@@ -7,7 +7,7 @@ public import NIOCore
 /// from several at a time: one that remembers something guards it itself. It must not block.
 public protocol Partitioner: Sendable {
     /// A number from 0 up to, not including, the context's partition count. Any other makes the record fail in a producer;
-    /// where the broker routes, its key is hashed instead.
+    /// where the broker routes, the keys of its whole batch are hashed instead.
     func partition(for record: PartitionerContext) -> PartitionIndex
 }
 
