@@ -15,6 +15,21 @@ private final class Flag: Sendable {
 }
 
 struct ConcurrencyTests {
+    @Test func `a segment that is deleted while it is flushed leaves no indexes`() async throws {
+        let directory = TemporaryDirectory()
+        let storage = FileStorageBackend(root: directory.path, maximumOpenFiles: 10)
+        let log = try open(storage)
+        for _ in 0..<100 {
+            try log.append(batch())
+            let end = try log.roll(now: 0)
+            async let flushed = log.flush(now: 0)
+            await Task.yield()
+            try log.unlink(try log.deleteSegments(below: end))
+            _ = try await flushed
+        }
+        #expect(try storage.list(log.partition.description).count { $0.name.hasSuffix("index") } == 0)
+    }
+
     /// One thread appends, others read, flush and delete what is old. Readers must only ever see whole batches at
     /// the offsets they asked for.
     @Test(arguments: [true, false])

@@ -54,6 +54,7 @@ extension PartitionLog {
                     return Self.work(upTo: offset, durably: durably, in: &state)
                 }
                 guard var work = planned else { return recoveryPoint }
+                defer { removeIndexes(ofDeleted: work.sealedToIndex) }
                 do throws(StorageError) { try perform(&work) } catch {
                     if let failure = flushFailure(error, work) { throw failure }
                     continue
@@ -69,6 +70,14 @@ extension PartitionLog {
                 }
                 if let point { return point }
             }
+        }
+    }
+
+    /// A segment may be deleted just before its indexes are written. What cannot be removed goes with the next start.
+    private func removeIndexes(ofDeleted segments: [Segment]) {
+        for base in segments.map(\.baseOffset)
+        where state.withLock({ $0.failure == nil && base < $0.segment(at: 0).baseOffset }) {
+            try? files.removeIndexes(of: base)
         }
     }
 

@@ -115,6 +115,7 @@ package struct Cleaner: Sendable {
             "deleted old segments",
             metadata: ["partition": "\(partition.topic)", "below": "\(offset)", "bytes": "\(files.byteCount)"])
         partition.logs.unlinkLater(files, of: partition.log, config: partition.settings.config)
+        try partition.log.removeOldSnapshots()
     }
 
     /// A policy's pass over the segments of a range, which has seen them; nil if there is none.
