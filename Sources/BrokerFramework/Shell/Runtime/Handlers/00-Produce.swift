@@ -43,7 +43,9 @@ struct ProduceHandler: APIHandler {
     }
 
     func handle(_ request: ProduceRequest, _ call: Call<ProduceRequest>) {
-        if partitions.handover.holds(call.receivedAt, { call.eventLoop.execute { handle(request, call) } }) {
+        if partitions.handover.holds(
+            call.receivedAt, { call.eventLoop.execute { call.runUnlessCrowded { handle(request, call) } } })
+        {
             // Nothing overtakes it.
             if call.eventLoop.inEventLoop { call.holdNext() }
             return
