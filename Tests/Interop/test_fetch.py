@@ -177,3 +177,12 @@ def test_a_deleted_prefix_is_out_of_range(connection, topic):
     assert fetch(connection, name, 2).error == OFFSET_OUT_OF_RANGE
     assert fetch(connection, name, 3).log_start_offset == 3
     assert end_offset(connection, name) == 5
+
+
+def test_an_answer_is_sent_from_no_more_files_than_a_hard_disk_finds_in_a_moment(connection, topic, ours):
+    name = topic(partitions=100)
+    for index in range(100):
+        produce(connection, name, batch([Record(bytes(50_000))]), partition=index)
+    answer = connection.call(FETCH, 12, max_bytes=50 << 20, topics=[
+        {"name": name, "partitions": [{"index": index, "offset": 0} for index in range(100)]}])
+    assert 0 < sum(bool(row.records) for row in answer.topics[0].partitions) <= (64 if ours else 100)

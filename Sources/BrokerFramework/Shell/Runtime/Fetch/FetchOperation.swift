@@ -129,6 +129,8 @@ final class FetchOperation: Sendable {
         var byteCount = 0
         /// How much of the answer is in memory, where it stays until the client has taken it.
         var memoryByteCount = 0
+        /// How many ranges of files it has, each of which may take a seek when it is sent.
+        var regionCount = 0
         var firstWithRecords = Int.max
         /// Whether there is something that must not wait: an error, a diverging log, or the rest of an older segment.
         var mustAnswer = false
@@ -156,9 +158,13 @@ final class FetchOperation: Sendable {
                     if index == firstWithRecords { dropRecords() } else { fetched.records = .none }
                 }
                 byteCount += fetched.records.byteCount
-                if case .bytes = fetched.records { memoryByteCount += fetched.records.byteCount }
+                if case .bytes = fetched.records {
+                    memoryByteCount += fetched.records.byteCount
+                } else {
+                    regionCount += 1
+                }
                 memoryByteCount += 16 * (fetched.aborted?.count ?? 0)
-                if memoryByteCount > 4 << 20 { maxBytes = min(maxBytes, byteCount) }
+                if memoryByteCount > 4 << 20 || regionCount >= 64 { maxBytes = min(maxBytes, byteCount) }
                 if fetched.diverging != nil || fetched.preferredReplica != nil || fetched.hasMoreBehind {
                     mustAnswer = true
                 }
