@@ -2,6 +2,7 @@ import BrokerMetadata
 import BrokerModel
 import BrokerPrimitives
 import BrokerTestKit
+import BrokerTesting
 import BrokerWire
 import BrokerWorld
 import Dispatch
@@ -13,7 +14,7 @@ import Testing
 @testable import BrokerRuntime
 
 /// What a broker does when its network threads wait for a disk.
-@Suite(.timeLimit(.minutes(5))) struct SlowDiskTests {
+struct SlowDiskTests {
     @Test func `a fetch that takes long is answered with what it has`() async throws {
         let clock = TestWorld()
         let isSlow = Atomic(false)
@@ -39,24 +40,24 @@ import Testing
         await broker.stop()
     }
 
-    @Test func `no records are taken while any network thread stands still`() async throws {
-        let brokers = try await TestCluster().start()
-        let (partitions, handover) = (brokers[0].partitions, Handover())
-        let loops = MultiThreadedEventLoopGroup(numberOfThreads: 2)
-        func wait(untilItHolds holds: Bool, at time: () -> Int64) async {
-            while handover.holds(time(), {}) != holds, !Task.isCancelled {
-                await partitions.timers.pause(milliseconds: 50)
-            }
+    @Test func `the lead is in doubt while any loop stands still, and for a while after it`() async throws {
+        let (clock, standstill) = (VirtualClock(start: 0), Standstill())
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 2)
+        let loops = Array(group.makeIterator())
+        func doubts(after seconds: Int, running: [any EventLoop]) async -> Bool {
+            clock.attach { for loop in running { try? await loop.submit {}.get() } }
+            await clock.advance(by: .seconds(seconds))
+            return standstill.doubts(at: clock.timers.now())
         }
-        handover.watch(partitions, on: loops)
-        await wait(untilItHolds: true) { .max - 1 }
+        _ = standstill.watch(loops, clock.timers) { true }
+        #expect(await !doubts(after: 5, running: loops))
         let disk = DispatchSemaphore(value: 0)
-        Array(loops.makeIterator())[1].execute { disk.wait() }
-        await wait(untilItHolds: true, at: partitions.timers.now)
+        loops[1].execute { disk.wait() }
+        #expect(await !doubts(after: 1, running: [loops[0]]))
+        #expect(await doubts(after: 20, running: [loops[0]]))
         disk.signal()
-        await wait(untilItHolds: false, at: partitions.timers.now)
-        await handover.run(partitions, on: loops) {}
-        for broker in brokers { await broker.stop() }
-        try await loops.shutdownGracefully()
+        #expect(await doubts(after: 2, running: loops))
+        #expect(await !doubts(after: 2, running: loops))
+        try await group.shutdownGracefully()
     }
 }

@@ -26,9 +26,7 @@ extension Broker {
 
     /// Returns once everything that the broker has begun is done, but for what waits for time or for a client.
     package func settle() async {
-        let threads = parts.threads
-        var loops = Array(threads.network.makeIterator())
-        if threads.controller !== threads.network { loops.append(threads.controller.next()) }
+        let loops = parts.threads.loops
         while true {
             let begun = begunCount
             // Work goes from a loop to the controller's and back before it comes to rest, and to the workers between.

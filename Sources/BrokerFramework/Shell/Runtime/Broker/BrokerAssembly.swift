@@ -95,9 +95,13 @@ struct BrokerAssembly {
         let clients = ClientNetwork(basis, listeners, data, quorum)
         shutdown.add { await clients.stop(data) }
         if isBroker {
-            data.partitions.handover.watch(data.partitions, on: threads.network)
+            let watch = data.partitions.standstill.watch(threads.loops, threads.timers) {
+                [weak partitions = data.partitions] in
+                partitions?.hasSuccessors == true
+            }
             shutdown.add {
                 await data.partitions.handover.run(data.partitions, on: threads.network, leave: life.leave)
+                watch.cancel()
             }
         }
         let bound = try await clients.listen(listeners, protection)

@@ -62,6 +62,7 @@ package final class ReplicaManager: Sendable {
     let fetchers: ReplicaFetchers
     let channels: BrokerChannels
     let handover = Handover()
+    let standstill = Standstill()
     private let throttle: ReplicationThrottle
     /// For what waits for the disk.
     let workers: any WorkThreads

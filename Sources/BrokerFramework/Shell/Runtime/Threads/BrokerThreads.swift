@@ -65,6 +65,9 @@ struct BrokerThreads: Sendable {
         return outbound
     }
 
+    /// Those of the network, and the controller's.
+    var loops: [any EventLoop] { Array(network.makeIterator()) + (controller === network ? [] : [controller.next()]) }
+
     /// How it listens.
     func inbound(_ config: BrokerConfig) -> NetworkConfig {
         var inbound = NetworkConfig(config)
