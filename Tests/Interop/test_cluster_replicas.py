@@ -595,3 +595,21 @@ def test_a_deletion_that_waits_for_a_follower_costs_nothing_meanwhile(executable
     finally:
         for node in (second, first):
             node.discard()
+
+
+def test_a_leader_with_too_few_in_sync_goes_on_taking_acks_1_after_a_pause(executable):
+    nodes = {node.node: node for node in under_one_controller(executable, 2, 3, more="broker.session.timeout.ms=300000\n")}
+    try:
+        start_together(nodes.values())
+        topic = create(nodes, [2, 3], {"min.insync.replicas": 2})
+        nodes[3].stop()
+        end(nodes, topic, {2})
+        time.sleep(0.6)  # it knows of the other one
+        nodes[2].process.send_signal(signal.SIGSTOP)
+        time.sleep(2)
+        nodes[2].process.send_signal(signal.SIGCONT)
+        with nodes[2].connect() as wire:
+            assert produce(wire, topic, batch(), acks=1).error == 0
+    finally:
+        for node in nodes.values():
+            node.discard()

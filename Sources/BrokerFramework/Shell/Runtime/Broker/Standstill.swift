@@ -14,8 +14,11 @@ final class Standstill: Sendable {
     /// How long it takes to catch up with the metadata, in milliseconds.
     private static let catchingUp: Int64 = 3000
 
-    /// Whether a request that came at `time` may have come to a former leader.
-    func doubts(at time: Int64) -> Bool { time >= doubtsFrom.load(ordering: .relaxed) }
+    /// Whether others may lead by then.
+    func doubts(at time: @autoclosure () -> Int64) -> Bool {
+        let from = doubtsFrom.load(ordering: .relaxed)
+        return from < .max && time() >= from
+    }
 
     /// Watches until the timer is cancelled.
     ///

@@ -43,11 +43,6 @@ struct ProduceHandler: APIHandler {
     }
 
     func handle(_ request: ProduceRequest, _ call: Call<ProduceRequest>) {
-        if request.acks == Acks.leader.rawValue, partitions.standstill.doubts(at: call.receivedAt) {
-            var request = request
-            request.acks = Acks.all.rawValue
-            return handle(request, call)
-        }
         if partitions.handover.holds({ call.eventLoop.execute { handle(request, call) } }) {
             // Nothing overtakes it.
             if call.eventLoop.inEventLoop { call.holdNext() }

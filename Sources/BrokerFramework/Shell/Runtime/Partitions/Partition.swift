@@ -53,6 +53,7 @@ package final class Partition: Sendable {
     let lane: SideLane
     /// Of what followers that are not in sync may have.
     let throttle: ReplicationThrottle
+    private let standstill: Standstill
     let flusher: Flusher
     let world: World
     /// Held while another leader's records are written.
@@ -62,7 +63,8 @@ package final class Partition: Sendable {
 
     init(
         topic: TopicPartition, id: TopicID, log: PartitionLog, logs: DirectoryLogs, replica: PartitionReplica,
-        settings: TopicSettings, lane: SideLane, throttle: ReplicationThrottle, flusher: Flusher, world: World,
+        settings: TopicSettings, lane: SideLane, throttle: ReplicationThrottle, standstill: Standstill,
+        flusher: Flusher, world: World,
         makeRouter: @escaping @Sendable (Partition) throws(PartitionError) -> Router
     ) {
         self.topic = topic
@@ -75,6 +77,7 @@ package final class Partition: Sendable {
         self.world = world
         self.lane = lane
         self.throttle = throttle
+        self.standstill = standstill
         state = Mutex(State(replica: replica, settings: settings, isSettling: settings.placesNoMore))
         if settings.placesNoMore { lane.setWanted(true) }
     }
@@ -294,7 +297,12 @@ package final class Partition: Sendable {
         return AppendedBatch(
             partition: self, baseOffset: result.baseOffset, end: result.lastOffset + 1,
             logAppendTime: result.logAppendTime, logStartOffset: result.logStartOffset,
-            isAcknowledged: appended(result, byteCount: admitted.header.totalByteCount, acks: batch.acks))
+            isAcknowledged: appended(result, byteCount: admitted.header.totalByteCount, acks: needed(batch.acks)))
+    }
+
+    /// Who must have a batch that has been appended: it may be that very append which stood still.
+    fileprivate func needed(_ acks: Acks) -> Acks {
+        acks == .leader && standstill.doubts(at: world.monotonicNanoseconds()) && hasEnoughInSync ? .all : acks
     }
 
     private func tooFewInSync(_ settings: TopicSettings) -> PartitionError {
@@ -447,6 +455,7 @@ package struct AppendedBatch: Sendable {
     package func whenAcknowledged(
         by acks: Acks, within milliseconds: Int64, then: @escaping @Sendable (PartitionError?) -> Void
     ) {
+        let acks = partition.needed(acks)
         if baseOffset < 0, let router = partition.state.withLock({ $0.router }) {
             return router.whenAcknowledged(below: end, by: acks, within: milliseconds, then: then)
         }

@@ -249,7 +249,7 @@ package final class ReplicaManager: Sendable {
                 ?? SideLane(
                     containment.threads, isWanted: settings.plugins.seeRecords,
                     otherwise: settings.codecLanes[Int(key.partition) % settings.codecLanes.count]),
-            throttle: throttle, flusher: flusher, world: world
+            throttle: throttle, standstill: standstill, flusher: flusher, world: world
         ) { [weak self] partition throws(PartitionError) in
             guard let self else { throw PartitionError(.notLeaderOrFollower) }
             return try makeRouter(from: partition)
