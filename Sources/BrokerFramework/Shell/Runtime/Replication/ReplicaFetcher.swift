@@ -23,6 +23,8 @@ final class ReplicaFetcher: Sendable {
         var backoffs: [Key: Int64] = [:]
         /// Those that may have records which count only once they are on the disk.
         var unflushed: Set<Key> = []
+        /// Throttled ones that had all that was committed. They do not rest: their leader, and its producers, wait for them.
+        var caughtUp: Set<Key> = []
         var connection: OutboundConnection?
         /// Whether something is under way that begins the next request.
         var isBusy = false
@@ -79,6 +81,7 @@ final class ReplicaFetcher: Sendable {
     func remove(_ key: Key) -> Bool {
         state.withLock { state in
             state.partitions[key] = nil
+            state.caughtUp.remove(key)
             (state.resting[key], state.backoffs[key]) = (nil, nil)
             return !state.partitions.isEmpty
         }
@@ -301,7 +304,11 @@ final class ReplicaFetcher: Sendable {
                     state.backoffs[key] = nil
                     if mustFlush { state.unflushed.insert(key) }
                 }
-                if isThrottled(partition) { _ = surroundings.throttle.note(answer.records?.buffer?.readableBytes ?? 0) }
+                if isThrottled(partition) {
+                    _ = surroundings.throttle.note(answer.records?.buffer?.readableBytes ?? 0)
+                    let isBehind = partition.log.logEndOffset < answer.highWatermark
+                    state.withLock { _ = isBehind ? $0.caughtUp.remove(key) : $0.caughtUp.update(with: key) }
+                }
             case .offsetOutOfRange where asked.log == .unknown: try partition.mendGap(askedAt: asked)
             case .offsetOutOfRange: findStart(of: partition, key, asked)
             default: backOff(key)
@@ -340,7 +347,9 @@ final class ReplicaFetcher: Sendable {
     private func throttle() {
         let wait = min(surroundings.throttle.note(), 1000)
         guard wait > 0 else { return }
-        let awake = state.withLock { state in state.partitions.filter { state.resting[$0.key] == nil } }
+        let awake = state.withLock { state in
+            state.partitions.filter { state.resting[$0.key] == nil && !state.caughtUp.contains($0.key) }
+        }
         letRest(awake.filter { isThrottled($0.value) }.keys, for: wait)
     }
 
