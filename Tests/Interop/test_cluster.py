@@ -319,7 +319,7 @@ def test_followers_are_served_while_requests_that_wait_for_them_fill_the_budget(
 
 def test_a_node_whose_vote_cannot_be_taken_is_not_called_drained(cluster):
     for node in (2, 3):
-        assert "keeps its vote" in CommandLine(cluster[1].executable, cluster[1]).fails("cluster", "drain", node)
+        assert "controller.quorum.voters" in CommandLine(cluster[1].executable, cluster[1]).fails("cluster", "drain", node)
 
 
 def test_asking_for_a_new_topic_holds_up_no_connection_while_the_quorum_is_away(cluster):
