@@ -241,7 +241,7 @@ def test_answers_of_many_small_partitions_take_little_memory(start_broker, stora
         assert select.select([wire.socket], [], [], 60)[0]
     # Whole in memory they would not fit, and some of their readers would have been sent away.
     for wire in wires:
-        assert len(wire.frame()) > 5 * len(records)
+        assert len(wire.frame()) > (4 * MIB if storage == "memory" else MIB + 64 * 15_000)
         wire.close()
 
 
