@@ -1,5 +1,6 @@
 """Which addresses nodes tell, and what they make of those that are wrong or slow."""
 import base64
+import contextlib
 import re
 import select
 import shutil
@@ -17,6 +18,7 @@ from messages import CREATE_TOPICS, METADATA
 from talk import produce
 from test_cluster import PROPERTIES, Node, assert_needs_its_file, start_together, until_known
 from test_operations import Door
+from wire import Closed
 
 
 @pytest.fixture
@@ -101,22 +103,48 @@ def test_a_voter_is_not_believed_an_address_where_it_does_not_answer(node):
 
 
 class Distance(socketserver.BaseRequestHandler):
-    """Passes a connection on to the server's `target`, whose answers come 50 ms late."""
+    """Passes a connection on to the server's `target`, whose answers come its `delay` late."""
 
     def handle(self):
         with socket.create_connection(self.server.target) as far:
             while data := (source := select.select([self.request, far], [], [])[0][0]).recv(1 << 20):
-                time.sleep(0.05 if source is far else 0)
+                time.sleep(self.server.delay if source is far else 0)
                 (self.request if source is far else far).sendall(data)
+
+
+def far_away(node, delay):
+    way = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Distance)
+    way.target, way.delay, way.daemon_threads = ("127.0.0.1", node.port), delay, True
+    threading.Thread(target=way.serve_forever, daemon=True).start()
+    change(node, f":{node.port}\n", f":{way.server_address[1]}\n")
+    return way
+
+
+def test_a_leader_that_stops_waits_until_a_far_follower_has_what_it_acknowledged_alone(node):
+    controllers = {id: f"127.0.0.1:{free_port()}" for id in (1, 2, 3)}
+    nodes = [node(id, controllers) for id in controllers]
+    way = far_away(nodes[0], 0)
+    start_together(nodes)
+    with nodes[0].connect() as wire:
+        wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "assignments": [{"index": 0, "brokers": [1, 2]}]}])
+        until_known(nodes, "t")
+        assert produce(wire, "t", acks=-1).error == 0
+        way.delay = 0.4
+        last = [produce(wire, "t", acks=1).base_offset for _ in range(5)][-1]
+        nodes[0].process.terminate()
+        with contextlib.suppress(Closed):
+            while (row := produce(wire, "t", acks=1)).error == 0:
+                last = row.base_offset
+    nodes[0].process.wait(20)
+    with nodes[1].connect() as wire:
+        assert until(lambda: (row := produce(wire, "t", acks=1)).error == 0 and row).base_offset > last
+    way.shutdown()
 
 
 def test_a_far_follower_copies_while_topics_come_faster_than_its_answers(node):
     controllers = {id: f"127.0.0.1:{free_port()}" for id in (1, 2)}
     nodes = [node(id, controllers) for id in controllers]
-    way = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Distance)
-    way.target, way.daemon_threads = ("127.0.0.1", nodes[0].port), True
-    threading.Thread(target=way.serve_forever, daemon=True).start()
-    change(nodes[0], f":{nodes[0].port}\n", f":{way.server_address[1]}\n")
+    way = far_away(nodes[0], 0.05)
     start_together(nodes)
     with nodes[0].connect() as admin, nodes[0].connect(timeout=20) as writer:
         def create(name):

@@ -27,10 +27,15 @@ package final class Handover: Sendable {
         let timers = partitions.timers
         guard partitions.hasSuccessors else { return }
         held.withLock { _ in isHolding.store(true, ordering: .sequentiallyConsistent) }
+        // Where nodes are far apart, producers go on before it is over.
+        partitions.standstill.doubtForGood()
         let patience = timers.schedule(afterMilliseconds: Self.longestHold) { [self] in letGo() }
         // What was on its way into a log is in it, or in its lane, when each loop has come round.
         for loop in loops.makeIterator() { try? await loop.submit {}.get() }
-        await partitions.wait(while: \.awaitsFollowers, atMost: Self.longestHold / 2)
+        await partitions.wait(while: \.lane.isRunning, atMost: Self.longestHold / 2)
+        let ends = Dictionary(
+            partitions.all.map { ($0.topic, $0.state.withLock { $0.replica.logEnd }) }, uniquingKeysWith: min)
+        await partitions.wait(while: { $0.awaitsFollowers(below: ends[$0.topic] ?? 0) }, atMost: Self.longestCopying)
         await leave()
         // The cluster may know before this broker does.
         await partitions.wait(while: \.hasSuccessor, atMost: Self.longestHold / 2)
@@ -49,6 +54,8 @@ package final class Handover: Sendable {
 
     /// How long producers may be kept waiting, in milliseconds. It takes a few, if everybody is well.
     private static let longestHold: Int64 = 500
+    /// How long followers may take to get what was acknowledged without them, in milliseconds.
+    private static let longestCopying: Int64 = 3000
     /// So long clients at work have time to ask once more, in milliseconds. Of a connection that ends librdkafka does not
     /// learn who leads now; it looks for that half a second later.
     private static let farewell: Int64 = 100
@@ -65,9 +72,9 @@ extension ReplicaManager {
 }
 
 extension Partition {
-    /// Whether others that are in sync do not have all that this leader has taken.
-    fileprivate var awaitsFollowers: Bool {
-        lane.isRunning || state.withLock { $0.replica.role == .leader && $0.replica.highWatermark < $0.replica.logEnd }
+    /// Whether others that are in sync do not have all that this leader has taken before `end`.
+    fileprivate func awaitsFollowers(below end: Offset) -> Bool {
+        hasSuccessor && state.withLock { $0.replica.highWatermark < end }
     }
 
     /// Whether this broker leads it, and another could.

@@ -20,6 +20,14 @@ final class Standstill: Sendable {
         return from < .max && time() >= from
     }
 
+    /// From now on others may lead at any moment.
+    func doubtForGood() {
+        times.withLock { times in
+            times.caughtUp = .max
+            doubtsFrom.store(.min, ordering: .relaxed)
+        }
+    }
+
     /// Watches until the timer is cancelled.
     ///
     /// - Parameter matters: whether another broker could lead.
@@ -40,7 +48,9 @@ final class Standstill: Sendable {
     private func cameRound(_ timers: Timers, nextWithin milliseconds: Int64) {
         times.withLock { times in
             let now = timers.now()
-            if now >= times.due { times.caughtUp = timers.deadline(afterMilliseconds: Self.catchingUp) }
+            if now >= times.due {
+                times.caughtUp = max(times.caughtUp, timers.deadline(afterMilliseconds: Self.catchingUp))
+            }
             times.due = timers.deadline(afterMilliseconds: milliseconds)
             doubtsFrom.store(now < times.caughtUp ? .min : times.due, ordering: .relaxed)
         }
