@@ -498,22 +498,25 @@ def test_a_second_plan_keeps_the_limit_on_the_first_and_the_same_plan_changes_it
     assert b"7:3,0:2" in commands.ask("topics", "describe", topic)
 
 
-@pytest.mark.parametrize("count", [70, 110], ids=["in the last segment", "in a sealed one"])
-def test_a_leader_with_a_gap_keeps_what_it_has_acknowledged_alone_through_another_crash(executable, count):
+@pytest.mark.parametrize("replicas", [[2, 3], [2]], ids=["with a follower", "with one that comes later"])
+def test_a_leader_with_a_gap_keeps_what_it_has_acknowledged_alone_through_another_crash(executable, replicas):
     nodes = {node.node: node for node in under_one_controller(executable, 2, 3)}
     try:
         start_together(nodes.values())
-        topic = create(nodes, [2, 3], {"min.insync.replicas": 1, "segment.bytes": 1 << 20})
-        for _ in range(count):
+        topic = create(nodes, replicas, {"min.insync.replicas": 1, "segment.bytes": 1 << 20})
+        for _ in range(110):
             put(nodes[2], topic, b"x" * 10_000)
         for node in (2, 3):
             nodes[node].process.kill()
         for node in (2, 3):
             nodes[node].kill()
+        for node in replicas:
             with open(nodes[node].data / f"{topic}-0" / f"{0:020}.log", "r+b") as segment:
                 segment.seek(600 << 10)
                 segment.write(bytes(4096))
         start_together([nodes[2], nodes[3]])
+        if replicas == [2]:
+            lead(nodes, topic, [2, 3])
         before = end(nodes, topic, {2, 3})
         first = nodes[leader(nodes, topic)[0]]
         second = nodes[5 - first.node]

@@ -86,7 +86,7 @@ extension DirectoryLogs {
                 let wasFlushed = log.logEndOffset <= opened.recoveryPoints[name] ?? 0
                 if !opened.wasClean, partition.replicas.count > 1 || !wasFlushed { cutEmptyEnd(of: log) }
                 let ends = log.ends(upTo: min(log.recovery.firstGap ?? .max, log.logEndOffset))
-                if partition.replicas.count > 1 { cutDamagedEnd(of: log) } else { log.settleGap() }
+                if partition.replicas.count > 1 { cutDamagedEnd(of: log) }
                 let countedOn = partition.isr + partition.eligibleLeaderReplicas
                 let isDamaged = isShort(name, endingAt: ends[0].offset)
                 // Nobody kept tombstones and markers for a log from before a move away, or for a backup; and what a power cut has
@@ -111,10 +111,9 @@ extension DirectoryLogs {
 
     /// Lets what a leader has count, whatever it lacks. The next start must not find the same gap: it would tell that as the log's end,
     /// and a replica that lacks what is acknowledged from now on would be elected. May block.
-    func settleGap(of log: PartitionLog, isCopied: Bool) {
+    func settleGap(of log: PartitionLog) {
         guard log.gap != nil else { return }
         log.settleGap()
-        guard isCopied else { return }
         // Where the disk takes nothing, what is there is served all the same.
         _ = try? checkpoint(log, below: log.roll(now: world.wallTime()))
     }

@@ -206,7 +206,7 @@ package final class ReplicaManager: Sendable {
         // The news that this broker leads now may still be on their way.
         endFollowing(key)
         let made = try makePartition(key, topic, image)
-        made.logs.settleGap(of: made.log, isCopied: image.replicas.count > 1)
+        made.logs.settleGap(of: made.log)
         let partition = state.withLock { state in
             // Another thread may have been faster; the log manager has given both the same log.
             if let partition = state.partitions[key] { return partition }
