@@ -89,7 +89,7 @@ package struct OffsetIndex: Hashable, Sendable {
 extension RandomAccessCollection where Index == Int {
     /// The first index whose element belongs to the second half, of a collection sorted by that.
     @inline(__always)
-    func partitioningIndex(where belongsToSecond: (Element) -> Bool) -> Int {
+    package func partitioningIndex(where belongsToSecond: (Element) -> Bool) -> Int {
         var low = startIndex
         var high = endIndex
         while low < high {

@@ -13,7 +13,7 @@ package struct RewritePass {
     private let use: PluginUse?
     private let codecs: TopicCodecs
     private let level: (CompressionType) -> Int?
-    /// By producer.
+    /// By producer, in the order of the log.
     private let aborted: [ProducerID: [ClosedRange<Offset>]]
     /// The offset after the last record that all may read. Its batch stays, empty if need be: readers learn by it that there is no more.
     private let logEnd: Offset
@@ -57,7 +57,7 @@ package struct RewritePass {
         self.use = use
         self.codecs = codecs
         self.level = level
-        self.aborted = aborted.reduce(into: [:]) { ranges, transaction in
+        self.aborted = aborted.sorted { $0.lastOffset < $1.lastOffset }.reduce(into: [:]) { ranges, transaction in
             guard transaction.firstOffset <= transaction.lastOffset else { return }
             ranges[transaction.producerID, default: []].append(transaction.firstOffset...transaction.lastOffset)
         }
@@ -183,8 +183,9 @@ package struct RewritePass {
 
     /// Whether a batch belongs to an aborted transaction, so that all of its records go.
     func isAborted(_ header: RecordBatchHeader) -> Bool {
-        header.attributes.contains(.transactional)
-            && aborted[header.producerID]?.contains { $0.contains(header.baseOffset) } == true
+        guard header.attributes.contains(.transactional), let ranges = aborted[header.producerID] else { return false }
+        let next = ranges.partitioningIndex { $0.upperBound >= header.baseOffset }
+        return next < ranges.count && ranges[next].contains(header.baseOffset)
     }
 
     private func records(of batch: RecordBatch) -> RecordSequence? {
