@@ -63,7 +63,8 @@ struct MetadataHandler: APIHandler {
         let patience = controller.standing == .active ? 5000 : controller.leader < 0 ? 0 : Self.longestElection
         controller.submit(creation, for: ControllerRequestContext(call, quota), givingUpAfter: patience) { result in
             let decided = (try? result.get())?.topics ?? []
-            for topic in decided where topic.errorCode == .policyViolation {
+            for topic in decided
+            where [.policyViolation, .invalidReplicationFactor, .invalidConfig].contains(topic.errorCode) {
                 policyReview.refusedSilently(topic.name, topic.errorMessage ?? "")
             }
             let wait = max(quota?.throttleMilliseconds ?? 0, (try? result.get())?.toldMilliseconds ?? 0)
