@@ -49,6 +49,9 @@ struct LogState: ~Copyable, Sendable {
     }
 
     var logEndOffset: Offset { active.nextOffset }
+    var segments: [Segment] { sealed + [active] }
+    var firstBase: Offset { sealed.first?.baseOffset ?? active.baseOffset }
+    var hasFiles: Bool { active.file != nil || !sealed.isEmpty }
 
     func checkUsable() throws(LogError) {
         if let failure { throw failure }

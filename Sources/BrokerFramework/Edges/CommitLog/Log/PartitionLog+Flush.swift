@@ -76,14 +76,13 @@ extension PartitionLog {
     /// A segment may be deleted just before its indexes are written. What cannot be removed goes with the next start.
     private func removeIndexes(ofDeleted segments: [Segment]) {
         for base in segments.map(\.baseOffset)
-        where state.withLock({ $0.failure == nil && base < $0.segment(at: 0).baseOffset }) {
+        where state.withLock({ $0.failure == nil && base < $0.firstBase }) {
             try? files.removeIndexes(of: base)
         }
     }
 
     private static func work(upTo offset: Offset, durably: Bool, in state: inout LogState) -> FlushWork? {
-        let hasFiles = state.active.file != nil || !state.sealed.isEmpty
-        guard hasFiles else { return nil }
+        guard state.hasFiles else { return nil }
         let target = min(offset, state.logEndOffset)
         let includesActive = target > state.active.baseOffset && target > state.recoveryPoint
         let isUnindexed = state.sealed.filter { !$0.indexesAreWritten && $0.offsetIndex != nil }
@@ -221,17 +220,16 @@ extension PartitionLog {
             if case .closed = failure { return }
             let hasFiles = try state.withLock { state throws(LogError) -> Bool in
                 try state.checkUsable()
-                let hasFiles = state.active.file != nil || !state.sealed.isEmpty
                 let end = state.logEndOffset
                 let isKnown = state.snapshots.contains(end) || state.pendingSnapshots.contains { $0.offset == end }
                 // A log without snapshots that is in order has no producers.
                 let hasProducers =
                     !state.producers.producers.isEmpty || !state.snapshots.isEmpty || !state.pendingSnapshots.isEmpty
                 // A snapshot at the end may be out of date if producers expired; it is written again.
-                if hasFiles && hasProducers && (!isKnown || state.active.size > 0) {
+                if state.hasFiles && hasProducers && (!isKnown || state.active.size > 0) {
                     state.pendingSnapshots.append(LogState.PendingSnapshot(offset: end, producers: state.producers))
                 }
-                return hasFiles
+                return state.hasFiles
             }
             if hasFiles { try settleActive(now: now, durably: durably) }
             state.withLock { state in

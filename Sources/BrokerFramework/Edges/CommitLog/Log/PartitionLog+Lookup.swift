@@ -89,7 +89,7 @@ extension PartitionLog {
     func knownSegments() throws(LogError) -> [Segment] {
         try state.withLock { state throws(LogError) in
             try state.checkUsable()
-            return state.sealed + [state.active]
+            return state.segments
         }
     }
 

@@ -34,7 +34,7 @@ extension PartitionLog {
         }
         for base in bases { try loadIndexes(of: base) }
         return state.withLock { state in
-            (state.sealed + [state.active]).map { segment in
+            state.segments.map { segment in
                 SegmentDescription(
                     baseOffset: segment.baseOffset, nextOffset: segment.nextOffset, size: Int64(segment.size),
                     largestTimestamp: segment.largestTimestamp ?? -1, created: segment.created,
@@ -79,7 +79,7 @@ extension PartitionLog {
             state.withLock { state in
                 state.sealed.removeFirst(doomed.count)
                 state.generation += 1
-                let first = state.sealed.first?.baseOffset ?? state.active.baseOffset
+                let first = state.firstBase
                 state.moveStart(to: max(state.logStartOffset, first))
                 state.recoveryPoint = max(state.recoveryPoint, first)
                 let kept = state.logStartOffset
@@ -136,7 +136,7 @@ extension PartitionLog {
             flusher.withLock { _ in
                 state.withLock { state in
                     state.generation += 1
-                    for segment in state.sealed + [state.active] { segment.file?.close() }
+                    for segment in state.segments { segment.file?.close() }
                 }
             }
         }

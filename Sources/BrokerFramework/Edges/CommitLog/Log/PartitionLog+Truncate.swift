@@ -17,7 +17,7 @@ extension PartitionLog {
         try writer.withLock { _ throws(LogError) in
             let (end, first) = try state.withLock { state throws(LogError) in
                 try state.checkUsable()
-                return (state.logEndOffset, state.sealed.first?.baseOffset ?? state.active.baseOffset)
+                return (state.logEndOffset, state.firstBase)
             }
             if offset >= end { return end }
             if offset < first || offset < logStartOffset {
@@ -69,7 +69,7 @@ extension PartitionLog {
 
     private func cut(to offset: Offset, now: Timestamp) throws(LogError) -> Offset {
         let (index, bases) = state.withLock { state in
-            (state.segmentIndex(for: offset), state.sealed.map(\.baseOffset) + [state.active.baseOffset])
+            (state.segmentIndex(for: offset), state.segments.map(\.baseOffset))
         }
         guard index < bases.count, let kept = try loadedSegment(bases[index]) else { throw .closed }
         let file = files.log(of: kept)

@@ -33,7 +33,7 @@ extension LogLoader {
 
     private mutating func epochsOfAllBatches() throws(StorageError) -> [LeaderEpochs.Entry] {
         var all: [LeaderEpochs.Entry] = []
-        for segment in state.sealed + [state.active] where segment.size > 0 {
+        for segment in state.segments where segment.size > 0 {
             var scan = makeScan(Segment(baseOffset: segment.baseOffset, created: 0), verifying: false)
             let file = files.storage.file(files.path(segment.baseOffset, .log))
             try scan.runPastDamage(file, of: segment)
@@ -44,7 +44,7 @@ extension LogLoader {
 
     mutating func loadProducers() throws(StorageError) {
         let end = state.logEndOffset
-        var sources = (state.sealed + [state.active]).filter { $0.size > 0 }
+        var sources = state.segments.filter { $0.size > 0 }
         // Segments that were read again need their aborted transactions again too.
         let firstRead = sources.first { $0.offsetIndex != nil && $0.aborted == nil }?.baseOffset
         if facts.wasClean && state.snapshots.isEmpty && !sources.isEmpty && firstRead == nil {
@@ -52,7 +52,7 @@ extension LogLoader {
             sources = []
         }
         // Between an older snapshot and the log's start batches may be missing: rather none than an outdated sequence.
-        let continued = state.snapshots.filter { $0 >= firstBase }
+        let continued = state.snapshots.filter { $0 >= state.firstBase }
         let outcome = try ProducerReplay(files: files, configuration: state.configuration, now: state.lastFlush).run(
             fromSnapshotUpTo: min(end, firstRead ?? end), snapshots: continued, pending: [], segments: sources)
         state.producers = outcome.producers
@@ -75,7 +75,7 @@ extension LogLoader {
 
     /// Takes from a snapshot the producers whose batches were all deleted: reading the log does not find them.
     private mutating func recallDeleted(by snapshot: Offset) throws(StorageError) {
-        let deleted = 0..<firstBase
+        let deleted = 0..<state.firstBase
         guard !deleted.isEmpty, let bytes = try files.storage.readWhole(files.path(snapshot, .snapshot)),
             let known = ProducerSnapshot.decode(bytes)
         else { return }

@@ -53,18 +53,16 @@ struct LogLoader: ~Copyable {
             }
             try loadSegments(segments)
             if state.logEndOffset < facts.logStartOffset { try startEmpty() }
-            state.logStartOffset = max(facts.logStartOffset, firstBase)
+            state.logStartOffset = max(facts.logStartOffset, state.firstBase)
             // What was found unflushed is not flushed by having been read.
             state.recoveryPoint =
-                facts.wasClean ? state.logEndOffset : min(max(facts.recoveryPoint, firstBase), state.logEndOffset)
+                facts.wasClean ? state.logEndOffset : min(max(facts.recoveryPoint, state.firstBase), state.logEndOffset)
             try loadEpochs()
             try loadProducers()
         } catch let error as LogError { throw error } catch let error as StorageError {
             throw error.passes ? .noSpace(error) : .offline(error)
         } catch { throw .closed }
     }
-
-    var firstBase: Offset { state.sealed.first?.baseOffset ?? state.active.baseOffset }
 
     // MARK: Segments
 
@@ -87,7 +85,7 @@ struct LogLoader: ~Copyable {
         state.active = last
         if let damage = last.damage.last, damage.positions.upperBound == last.size { sealDamaged() }
         state.recent = RecentBatches(offset: state.active.nextOffset, position: state.active.size)
-        for segment in state.sealed + [state.active] { report.damage += segment.damage }
+        for segment in state.segments { report.damage += segment.damage }
         if let damage = report.damage.first { noteGap(at: damage.offsets.lowerBound) }
     }
 
@@ -292,7 +290,7 @@ struct LogLoader: ~Copyable {
     /// somebody has put back: what is there is set aside.
     private mutating func startEmpty() throws(StorageError) {
         report.rows.insert(.endsBelowStart)
-        for segment in (state.sealed + [state.active]).reversed() {
+        for segment in state.segments.reversed() {
             if segment.size > 0 {
                 let path = files.path(segment.baseOffset, .log)
                 try files.storage.rename(path, to: path + "." + LogFileName.Stage.stray.rawValue)
