@@ -137,7 +137,7 @@ extension PartitionLog {
         (work.sealedToIndex, work.snapshots) = (indexed, written)
         if let epochs = work.epochs {
             work.isComplete = try writeIfThereIsRoom(
-                CheckpointText.encode(epochs), to: directory + "/" + LogFileName.leaderEpochCheckpoint,
+                CheckpointText.encode(epochs), to: files.epochs,
                 durably: work.isDurable)
         }
         guard work.isDurable else { return }

@@ -212,7 +212,7 @@ extension PartitionLog {
             defer { state.withLock { $0.isExchanging = false } }
             do throws(StorageError) {
                 // After a crash the last of them would pass for the epoch that the empty log has come to.
-                try storage.remove(directory + "/" + LogFileName.leaderEpochCheckpoint)
+                try storage.remove(files.epochs)
                 for base in bases.dropFirst().reversed() { try files.removeAll(of: base) }
                 try files.removeIndexes(of: bases[0])
                 // By way of the oldest segment's name: a directory that is left without any would not open.
@@ -242,7 +242,7 @@ extension PartitionLog {
 
     private func writeEpochs(removing snapshots: [Offset]) throws(LogError) {
         let epochs = state.withLock { $0.epochs }
-        let path = directory + "/" + LogFileName.leaderEpochCheckpoint
+        let path = files.epochs
         do throws(StorageError) {
             for offset in snapshots { try storage.remove(files.path(offset, .snapshot)) }
             do throws(StorageError) {

@@ -5,7 +5,7 @@ internal import NIOCore
 /// Rows L to N: what follows from the batches, leader epochs and producers.
 extension LogLoader {
     mutating func loadEpochs() throws(StorageError) {
-        let bytes = try files.storage.readWhole(files.directory + "/" + LogFileName.leaderEpochCheckpoint)
+        let bytes = try files.storage.readWhole(files.epochs)
         if let stored = bytes.flatMap(CheckpointText.decodeEpochs) {
             state.epochs = stored
         } else if !state.sealed.isEmpty || state.active.size > 0 {

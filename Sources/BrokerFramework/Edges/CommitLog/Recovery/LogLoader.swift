@@ -93,7 +93,7 @@ struct LogLoader: ~Copyable {
 
     /// The last segment after a clean stop: what its indexes do not cover is walked to find the end.
     private mutating func openLast(_ segment: Segment) throws -> (Segment, rescued: Segment?) {
-        let file = files.storage.file(files.path(segment.baseOffset, .log))
+        let file = files.log(of: segment)
         guard segment.size > 0 else { return try recover(segment, next: nil) }
         guard let indexed = try files.readIndexes(of: segment) else {
             report.rows.insert(.wrongIndex)
@@ -133,7 +133,7 @@ struct LogLoader: ~Copyable {
     /// - Returns: also a segment made of sound batches behind a break that was never flushed, to be read next.
     private mutating func recover(_ segment: Segment, next: Offset?) throws -> (Segment, rescued: Segment?) {
         if !facts.wasClean { report.rows.insert(.uncleanSegment) }
-        let file = files.storage.file(files.path(segment.baseOffset, .log))
+        let file = files.log(of: segment)
         var scan = makeScan(Segment(baseOffset: segment.baseOffset, created: segment.created), verifying: true)
         scan.offsetLimit = next ?? .max
         scan.segment.file = file

@@ -7,6 +7,9 @@ struct SegmentFiles: Sendable {
     let storage: any StorageBackend
     let directory: String
 
+    /// The path of the leader epochs.
+    var epochs: String { directory + "/" + LogFileName.leaderEpochCheckpoint }
+
     func path(_ baseOffset: Offset, _ kind: LogFileName.Kind) -> String {
         directory + "/" + LogFileName.segment(baseOffset, kind)
     }
