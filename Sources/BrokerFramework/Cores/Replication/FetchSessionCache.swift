@@ -29,7 +29,6 @@ package struct FetchSessionCache<Session: Sendable>: Sendable {
 
     /// The session of that id; notes that it is in use.
     package mutating func use(_ id: Int32, now: Int64) -> Session? {
-        guard entries[id] != nil else { return nil }
         entries[id]?.lastUsed = now
         return entries[id]?.session
     }

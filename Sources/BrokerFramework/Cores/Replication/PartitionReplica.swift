@@ -110,9 +110,8 @@ package struct PartitionReplica: Sendable {
 
     /// The controller says who leads, and who is in sync. What is older than what is known is passed over.
     package mutating func assigned(_ partition: PartitionImage, at now: Int64) {
-        let isFirst = role == .offline
-        guard isFirst || partition.partitionEpoch >= self.partition.partitionEpoch else { return }
-        let isNewEpoch = isFirst || partition.leaderEpoch != self.partition.leaderEpoch
+        guard role == .offline || partition.partitionEpoch >= self.partition.partitionEpoch else { return }
+        let isNewEpoch = partition.leaderEpoch != self.partition.leaderEpoch
         if partition.partitionEpoch != self.partition.partitionEpoch { proposedISR = nil }
         self.partition = partition
         guard partition.leader != -1, partition.replicas.contains(id) else {

@@ -30,8 +30,7 @@ struct OutboundRequests: Hashable, Sendable {
         let index = slots.firstIndex {
             if case .waiting(correlation, _) = $0.state { true } else { false }
         }
-        guard let index else { return nil }
-        return slots.remove(at: index).node
+        return index.map { slots.remove(at: $0).node }
     }
 
     mutating func backOff(from node: Int32, until deadline: Int64) { set(node, .backingOff(until: deadline)) }

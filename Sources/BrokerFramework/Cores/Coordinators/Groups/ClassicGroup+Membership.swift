@@ -39,7 +39,7 @@ extension ClassicGroup {
         if generation >= 0 || !request.memberID.isEmpty || request.groupInstanceID != nil {
             try check(request.memberID, request.groupInstanceID)
             guard generation == self.generation else { throw KafkaError(.illegalGeneration) }
-        } else if state != .empty, !isTransactional {
+        } else if !isTransactional {
             // Only members commit while there are members.
             throw KafkaError(.unknownMemberId)
         }

@@ -98,7 +98,7 @@ package struct TransactionShard: CoordinatorShard {
         self.now = now
         memory.loaded()
         for (id, transaction) in transactions.sorted(by: { $0.key < $1.key }) {
-            if transaction.isDecided { perform(transaction.markers(for: id)) }
+            if transaction.isDecided { effects.append(.perform(transaction.markers(for: id))) }
             if transaction.state == .ongoing { setTimeout(of: id, transaction, notBefore: settings.grace) }
         }
         timers.set(.expiration, at: now.monotonic + settings.expirationInterval)
@@ -166,7 +166,7 @@ package struct TransactionShard: CoordinatorShard {
         store(next, as: id)
         if next.state == .ongoing { setTimeout(of: id, next) } else { timers.cancel(.timeout(id)) }
         guard next.isDecided else { return }
-        if next.partitions.isEmpty { complete(id, next) } else { perform(next.markers(for: id)) }
+        if next.partitions.isEmpty { complete(id, next) } else { effects.append(.perform(next.markers(for: id))) }
     }
 
     private mutating func setTimeout(of id: String, _ transaction: Transaction, notBefore soonest: Int64 = 0) {
@@ -202,7 +202,6 @@ package struct TransactionShard: CoordinatorShard {
     }
 
     mutating func reply(_ call: CallToken, _ reply: TransactionReply) { effects.append(.reply(call, reply)) }
-    private mutating func perform(_ markers: TransactionMarkers) { effects.append(.perform(markers)) }
 
     /// All partitions of a decided transaction have their markers.
     package mutating func delivered(_ markers: TransactionMarkers, at now: CoordinatorTime) {

@@ -134,7 +134,7 @@ extension LogState {
 
     private mutating func accept(_ header: RecordBatchHeader) {
         // Where compaction has left a hole, the epoch may have begun anywhere in it: another replica's records there may be false.
-        if header.partitionLeaderEpoch >= 0, epochs.latest ?? -1 != header.partitionLeaderEpoch,
+        if epochs.latest ?? -1 != header.partitionLeaderEpoch,
             epochs.assign(header.partitionLeaderEpoch, startOffset: logEndOffset)
         {
             epochsAreDirty = true
