@@ -1,10 +1,28 @@
-import BrokerCommitLog
 import BrokerModel
 import BrokerPluginAPI
 import BrokerTestKit
 import Testing
 
+@testable import BrokerCommitLog
+
 struct LazinessTests {
+    @Test(arguments: 0..<3) func `who asks for times keeps no indexes but those that it searches`(way: Int) throws {
+        let storage = CrashStorage()
+        var log = try open(storage)
+        for _ in 0..<5 {
+            try log.append(batch())
+            try log.roll(now: 0)
+        }
+        try log.close(now: 0)
+        log = try open(storage, facts: .init(wasClean: true))
+        switch way {
+        case 0: #expect(try log.segments().count { $0.largestTimestamp > 0 } == 5)
+        case 1: #expect(try log.offset(atOrAfter: .max) { _ in nil } == nil)
+        default: #expect(try log.offsetOfMaxTimestamp { _ in nil } != nil)
+        }
+        #expect(try log.knownSegments().dropLast().count { $0.offsetIndex != nil } <= 2)
+    }
+
     @Test func `a partition without records creates nothing`() throws {
         let storage = CrashStorage()
         let log = try open(storage, facts: .nothing)

@@ -55,10 +55,9 @@ extension PartitionLog {
         atOrAfter timestamp: Timestamp, decompressing: Decompression
     ) throws(LogError) -> TimestampedOffset? {
         let start = logStartOffset
-        for segment in try knownSegments()
-        where segment.largestTimestamp ?? .max >= timestamp && segment.nextOffset > start {
-            guard let segment = try loadedSegment(segment.baseOffset) else { continue }
-            guard segment.largestTimestamp ?? -1 >= timestamp else { continue }
+        for segment in try knownSegments() where segment.nextOffset > start {
+            guard try largestTimestamp(of: segment) >= timestamp, let segment = try loadedSegment(segment.baseOffset)
+            else { continue }
             let relative = Offset(segment.timeIndex?.relativeOffset(for: timestamp) ?? 0)
             let from = segment.offsetIndex?.position(for: max(relative, segment.relative(start))) ?? 0
             let found = try scan(segment, from: from) { batch in
@@ -72,12 +71,12 @@ extension PartitionLog {
 
     /// The record with the largest timestamp of all, the first if there are several; nil without records. May block.
     package func offsetOfMaxTimestamp(decompressing: Decompression) throws(LogError) -> TimestampedOffset? {
-        var best: Segment?
-        for segment in try knownSegments() where segment.largestTimestamp ?? .max > best?.largestTimestamp ?? -1 {
-            guard let segment = try loadedSegment(segment.baseOffset) else { continue }
-            if segment.largestTimestamp ?? -1 > best?.largestTimestamp ?? -1 { best = segment }
+        let latest = try segments().max { $0.largestTimestamp < $1.largestTimestamp }
+        guard let latest, latest.largestTimestamp > -1 else { return nil }
+        guard let best = try loadedSegment(latest.baseOffset) else {
+            return try offsetOfMaxTimestamp(decompressing: decompressing)
         }
-        guard let best, let largest = best.largestTimestamp else { return nil }
+        let largest = best.largestTimestamp
         let from = best.offsetIndex?.position(for: best.relative(best.offsetOfLargestTimestamp)) ?? 0
         return try scan(best, from: from) { batch in
             batch.header.maxTimestamp == largest
@@ -91,6 +90,18 @@ extension PartitionLog {
             try state.checkUsable()
             return state.segments
         }
+    }
+
+    /// −1 if no record has a timestamp, or the segment is gone. May block.
+    func largestTimestamp(of segment: Segment) throws(LogError) -> Timestamp {
+        if let known = segment.largestTimestamp { return known }
+        // A terabyte's indexes take gigabytes.
+        defer {
+            state.withLock { state in
+                if let index = state.sealedIndex(of: segment.baseOffset) { state.sealed[index].dropIndexes() }
+            }
+        }
+        return try loadedSegment(segment.baseOffset)?.largestTimestamp ?? -1
     }
 
     /// The segment with its indexes; nil if it is gone.

@@ -232,13 +232,15 @@ extension PartitionLog {
     /// Gives up the memory of sealed segments' indexes that are on disk; they are read again when needed.
     package func dropIndexes() {
         state.withLock { state in
-            for index in state.sealed.indices where state.sealed[index].indexesAreWritten {
-                // Without timestamps the file has no entry and is not trusted: a fetch would read all of the segment.
-                if let largest = state.sealed[index].largestTimestamp, largest <= 0 { continue }
-                state.sealed[index].offsetIndex = nil
-                state.sealed[index].timeIndex = nil
-                state.sealed[index].aborted = nil
-            }
+            for index in state.sealed.indices { state.sealed[index].dropIndexes() }
         }
+    }
+}
+
+extension Segment {
+    mutating func dropIndexes() {
+        // Without timestamps the file has no entry and is not trusted: a fetch would read all of the segment.
+        guard indexesAreWritten, largestTimestamp ?? .max > 0 else { return }
+        (offsetIndex, timeIndex, aborted) = (nil, nil, nil)
     }
 }

@@ -28,11 +28,7 @@ package struct DeletedFiles: Hashable, Sendable {
 extension PartitionLog {
     /// All segments, oldest first. May block where a largest timestamp is not in memory.
     package func segments() throws(LogError) -> [SegmentDescription] {
-        let bases = try state.withLock { state throws(LogError) in
-            try state.checkUsable()
-            return state.sealed.filter { $0.largestTimestamp == nil }.map(\.baseOffset)
-        }
-        for base in bases { try loadIndexes(of: base) }
+        for segment in try knownSegments() { _ = try largestTimestamp(of: segment) }
         return state.withLock { state in
             state.segments.map { segment in
                 SegmentDescription(
