@@ -23,11 +23,12 @@ struct CoordinatorDriverTests {
 
     private func load(
         _ broker: Broker, timers: Timers? = nil, memory: CoordinatorMemory? = nil,
+        workers: Workers = Workers(execute: { $0() }),
         perform: @escaping @Sendable (CoordinatorErrand<TransactionShard>) -> Void = { _ in }
     ) -> TransactionCoordinator {
         let coordinator = TransactionCoordinator(
             topic: "t", metadata: broker.metadata, nodeID: broker.nodeID, partitions: broker.partitions,
-            threads: Workers(execute: { $0() }), workers: Workers(execute: { $0() }), world: clock.world,
+            threads: Workers(execute: { $0() }), workers: workers, world: clock.world,
             timers: timers ?? clock.timers, logger: logger,
             perform: perform,
             makeShard: { TransactionShard(settings: .init(), memory: memory?.makeShare() ?? MemoryShare()) })
@@ -57,6 +58,16 @@ struct CoordinatorDriverTests {
     private struct Gone: Payer {
         let isAbandoned = true
         func pay(for work: () -> Void) { work() }
+    }
+
+    @Test func `loading takes none of the workers, which followers need`() async throws {
+        let broker = try await start()
+        for id in ["x", "y"] {
+            let coordinator = load(broker, workers: Workers(execute: { _ in }))
+            try begin(id, at: coordinator)
+            coordinator.stop()
+        }
+        await broker.stop()
     }
 
     @Test func `the step of a client that has left is not taken`() async throws {

@@ -12,8 +12,8 @@ internal import Synchronization
 /// Runs a coordinator: one shard for each partition of its topic that this broker leads.
 ///
 /// How long a shard's step takes is up to its clients. So steps take turns on a lane for each shard, on threads that do nothing else, and
-/// no network thread ever waits for one. Also a publisher: it follows who leads the topic's partitions. A partition's log is replayed on
-/// a worker before its shard answers anything.
+/// no network thread ever waits for one. Also a publisher: it follows who leads the topic's partitions. A partition's log is replayed
+/// there, too, before its shard answers anything.
 package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     typealias Slot = CoordinatorSlot<Shard>
     package typealias Answer = @Sendable (Shard.Reply) -> Void
@@ -341,11 +341,12 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         // A decision that this replica alone has must not be carried out elsewhere: the next leader may decide otherwise.
         let decided = Shard.Errand.self == Never.self ? 0 : end
         partition.whenAcknowledged(below: decided, by: .all, within: .max) { [self] error in
-            workers.run { [self] in error == nil ? replay(slot) : giveUp(slot) }
+            threads.runLong { [self] in error == nil ? replay(slot) : giveUp(slot) }
         }
     }
 
     private func replay(_ slot: Slot) {
+        guard slot.isLoading else { return }
         var shard = makeShard()
         let started = world.monotonicMilliseconds
         do {
