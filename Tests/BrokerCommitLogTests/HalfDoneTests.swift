@@ -6,10 +6,11 @@ import NIOCore
 import Synchronization
 import Testing
 
-/// Has a log's old segments deleted just when a flush finds no room for its epochs.
+/// Has a log's old segments deleted just when a flush finds no room for its epochs, or appends to one whenever a file is renamed.
 private final class MeddlingStorage: StorageBackend {
     let disk = CrashStorage()
     let victim = Mutex<PartitionLog?>(nil)
+    let growing = Mutex<PartitionLog?>(nil)
 
     func file(_ path: String) -> any StorageFile {
         if path.hasSuffix("checkpoint.tmp"), let log = victim.withLock({ $0 }) {
@@ -21,7 +22,10 @@ private final class MeddlingStorage: StorageBackend {
     }
 
     func list(_ directory: String) throws(StorageError) -> [StorageEntry] { try disk.list(directory) }
-    func rename(_ path: String, to newPath: String) throws(StorageError) { try disk.rename(path, to: newPath) }
+    func rename(_ path: String, to newPath: String) throws(StorageError) {
+        _ = try? growing.withLock { $0 }?.append(batch(), epoch: 1)
+        try disk.rename(path, to: newPath)
+    }
     func remove(_ path: String) throws(StorageError) { try disk.remove(path) }
     func synchronizeDirectory(_ directory: String) throws(StorageError) { try disk.synchronizeDirectory(directory) }
     func lock(_ path: String) throws(StorageError) -> any StorageLock { try disk.lock(path) }
@@ -48,6 +52,16 @@ struct HalfDoneTests {
     private func cut(_ log: PartitionLog, fully: Bool) throws {
         if fully { return try log.truncateFullyAndStart(at: 40, now: 0) }
         try log.truncate(to: 8, now: 0)
+    }
+
+    @Test func `appends do not wait while rewritten segments are exchanged`() throws {
+        let storage = MeddlingStorage()
+        let log = try written(storage)
+        storage.growing.withLock { $0 = log }
+        #expect(try !log.rewriteSegments([0, 6], now: 0) { $0.buffer }.isEmpty)
+        storage.growing.withLock { $0 = nil }
+        #expect(log.logEndOffset > 24)
+        #expect(try killed(log, on: storage.disk).everything().map(\.buffer) == log.everything().map(\.buffer))
     }
 
     @Test(arguments: [false, true])

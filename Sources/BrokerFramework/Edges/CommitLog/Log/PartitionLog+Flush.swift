@@ -232,10 +232,17 @@ extension PartitionLog {
                 return state.hasFiles
             }
             if hasFiles { try settleActive(now: now, durably: durably) }
+            closeFiles()
+        }
+    }
+
+    /// Waits for who flushes or exchanges segments now. The caller holds `writer`.
+    func closeFiles() {
+        flusher.withLock { _ in
             state.withLock { state in
                 state.failure = .closed
-                state.active.file?.close()
-                for segment in state.sealed { segment.file?.close() }
+                state.generation += 1
+                for segment in state.segments { segment.file?.close() }
             }
         }
     }

@@ -128,13 +128,6 @@ extension PartitionLog {
     package func abandon() {
         // A flush of thousands of segments sees it, and ends.
         state.withLock { $0.failure = .closed }
-        writer.withLock { _ in
-            flusher.withLock { _ in
-                state.withLock { state in
-                    state.generation += 1
-                    for segment in state.segments { segment.file?.close() }
-                }
-            }
-        }
+        writer.withLock { _ in closeFiles() }
     }
 }

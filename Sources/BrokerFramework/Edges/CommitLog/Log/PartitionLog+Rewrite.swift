@@ -13,7 +13,7 @@ final class SegmentLease: Sendable {
 
 extension PartitionLog {
     /// Replaces sealed segments that follow one another by one that holds what `keep` leaves of their batches; what
-    /// cleaning does. Appends and reads go on meanwhile. May block, for long.
+    /// cleaning does. Appends and reads go on meanwhile; `clean` keeps out who deletes. May block, for long.
     ///
     /// Nothing is replaced unless everything was read whole: damage is an error, never a reason to drop records.
     /// After a crash the log has the old segments or the new one.
@@ -44,7 +44,7 @@ extension PartitionLog {
                 return try keep(batch)
             }
         } catch {
-            return try writer.withLock { _ throws(LogError) -> DeletedFiles in
+            return try flusher.withLock { _ throws(LogError) -> DeletedFiles in
                 try checkUsable()
                 // A segment that was cut away meanwhile is no failure of the storage.
                 guard state.withLock({ $0.generation }) != generation else { throw drop(rewriting, error) }
@@ -52,7 +52,12 @@ extension PartitionLog {
                 return nothing
             }
         }
-        return try writer.withLock { _ throws(LogError) in
+        try writer.withLock { _ throws(LogError) in
+            try checkUsable()
+            do throws(LogError) { try holdPlace() } catch { throw drop(rewriting, .log(error)) }
+        }
+        // Not under the writer's lock: a network thread would wait for a flush under way, and for each fsync of the exchange.
+        return try flusher.withLock { _ throws(LogError) in
             // Whoever lets go of the log waits for the lock: its directory is still its own.
             try checkUsable()
             // After a crash a decision is carried out, whatever became of the old segments.
@@ -61,19 +66,15 @@ extension PartitionLog {
                 return nothing
             }
             do throws(LogError) {
-                try holdPlace()
                 try removeOldSnapshots(below: rewriting.segment.nextOffset)
             } catch { throw drop(rewriting, .log(error)) }
             do throws(SegmentFailure) { try rewriting.decide() } catch { throw drop(rewriting, error) }
-            let segment = rewriting.segment
-            return try flusher.withLock { _ throws(LogError) in
-                try install(segment, for: old)
-                return try exchange(segment, for: old)
-            }
+            try install(rewriting.segment, for: old)
+            return try exchange(rewriting.segment, for: old)
         }
     }
 
-    /// Under the writer's lock.
+    /// Under the writer's lock or the flusher's.
     private func drop(_ rewriting: SegmentRewriting, _ error: SegmentFailure) -> LogError {
         // Left behind the file would take up room, and at the next start speak against a later rewriting. But under the name of a
         // log that is closed another one may be.

@@ -17,9 +17,9 @@ package final class PartitionLog: Sendable {
     /// What opening the log found and did.
     package let recovery: LogRecoveryReport
 
-    /// Held by whoever changes the log, over I/O too.
+    /// Held by whoever appends, cuts or deletes, over I/O too.
     let writer = Mutex<Void>(())
-    /// Held by whoever makes it durable, over I/O too.
+    /// Held by whoever makes it durable, cuts it or exchanges segments, over I/O too. Taken after `writer`.
     let flusher = Mutex<Void>(())
     let state: Mutex<LogState>
     /// Held by whoever cleans the log, for as long as that takes.
