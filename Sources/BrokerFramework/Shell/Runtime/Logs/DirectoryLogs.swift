@@ -250,6 +250,8 @@ package final class DirectoryLogs: Sendable {
         state.withLock { state in
             state.entries[partition] = nil
             state.outdated.insert(partition)
+            // Or the next log of that name writes them, on a network thread.
+            state.needsCheckpoint = true
         }
     }
 
