@@ -27,7 +27,7 @@ enum Candidates {
         var connection = ConnectionOptions()
         connection.bootstrapServer = bootstrapServer(words)
         connection.commandConfig = words.firstIndex(of: "--command-config").flatMap { words.dropFirst($0 + 1).first }
-        connection.timeout = Double(limitMilliseconds) / 1000
+        connection.givenTimeout = Double(limitMilliseconds) / 1000
         guard let configuration = try? connection.configuration else { return [] }
         let (answers, answer) = AsyncStream<[String]>.makeStream()
         // Names may be looked up, and neither that nor a system call can be called off: whoever is late is not heard.

@@ -113,6 +113,8 @@ struct ProduceCommand: AsyncParsableCommand {
             configuration.isIdempotent = configuration.acknowledgements == .all
             configuration.compressionLevel = compressionLevel
             configuration.batchByteCount = 1 << 17
+            // What waits here counts against its time, and a file is read faster than any network takes it.
+            configuration.bufferByteCount = 8 << 20
             // How large a record may be is for the topic to say; this bounds what one line makes of memory.
             configuration.maximumRecordByteCount = Self.maximumLineByteCount + (1 << 20)
             configuration.deliveryTimeoutMilliseconds = cluster.configuration.operationTimeoutMilliseconds

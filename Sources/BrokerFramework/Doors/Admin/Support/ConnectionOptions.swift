@@ -19,8 +19,12 @@ struct ConnectionOptions: ParsableArguments {
             valueName: "client.properties"), completion: .file(extensions: ["properties"]))
     var commandConfig: String?
 
-    @Option(help: ArgumentHelp("How long to go on trying.", valueName: "seconds"))
-    var timeout: Double = 30
+    @Option(
+        name: .customLong("timeout"),
+        help: ArgumentHelp(
+            "How long to go on trying. (default: 30; 120 for what runs for long, as produce and consume do)",
+            valueName: "seconds"))
+    var givenTimeout: Double?
 
     @Flag(help: "Wait for a broker that is not there yet, as long as --timeout says.")
     var wait = false
@@ -29,6 +33,11 @@ struct ConnectionOptions: ParsableArguments {
         guard timeout > 0, timeout < 1e9 else { throw ValidationError("--timeout must be more than 0 seconds.") }
         do { _ = try BrokerAddress.list(servers) } catch { throw ValidationError("\(error)") }
     }
+
+    var timeout: Double { givenTimeout ?? 30 }
+
+    /// What goes on for long must outlast a request to a machine that has vanished.
+    var streamTimeoutMilliseconds: Int64 { Int64((givenTimeout ?? 120) * 1000) }
 
     /// The option, else the environment, else this machine.
     var servers: String {
@@ -81,6 +90,7 @@ struct ConnectionOptions: ParsableArguments {
         do {
             var configuration = try configuration
             configuration.allowsAutoTopicCreation = mayCreate
+            if isStream { configuration.operationTimeoutMilliseconds = streamTimeoutMilliseconds }
             let cluster = Cluster(configuration)
             do {
                 try await Progress.during(
