@@ -52,7 +52,8 @@ package final class Flusher: Sendable {
         if isMore { threads(of: partition).run { [self] in run(partition, key) } }
     }
 
-    private func secure(_ partition: Partition, upTo end: Offset) {
+    /// The same here and now. May block.
+    func secure(_ partition: Partition, upTo end: Offset) {
         let begun = world.monotonicNanoseconds()
         // Less than was asked for, if the log was cut meanwhile.
         let durable = try? partition.log.flush(upTo: end, now: world.wallTime())
