@@ -73,8 +73,16 @@ public final class RulesFileAuthorizer: Authorizer, Plugin {
     public func authorize(
         _ operation: AclOperation, onSome resource: ResourceType, for context: RequestContext
     ) throws(PluginError) -> AuthorizationResult {
-        let examples = try currentRules().get().map { AuthorizableAction(operation, on: resource, named: $0.example) }
-        return try authorize(examples, for: context).contains(.allowed) ? .allowed : .denied
+        // Only the client's own rules: to hold each against each would look like an authorizer that hangs.
+        let own = try currentRules().get().filter {
+            $0.matches(AuthorizableAction(operation, on: resource, named: $0.example), context)
+        }
+        let denying = own.filter { !$0.allows }
+        let isAllowed = own.contains { rule in
+            let action = AuthorizableAction(operation, on: resource, named: rule.example)
+            return rule.allows && !denying.contains { $0.matches(action, context) }
+        }
+        return isAllowed ? .allowed : .denied
     }
 
     private func currentRules() -> Result<[Rule], PluginError> {

@@ -75,6 +75,17 @@ private final class Fixture: Sendable {
         #expect(answers == [isAllowed ? .allowed : .denied])
     }
 
+    @Test(arguments: [("User:7", true), ("User:8", false), ("User:9", true), ("User:nobody", false)])
+    func `among many rules it finds who may write to some topic`(user: String, isAllowed: Bool) throws {
+        let rules =
+            (0..<3000).map { "allow User:\($0) write topic:t\($0)-*" } + [
+                "deny User:8 * topic:t*", "deny User:9 * topic:t9-x",
+            ]
+        let context = RequestContext(principal: user, host: "10.0.0.7", listener: "PLAINTEXT", clientID: nil)
+        let authorizer = try Fixture(rules.joined(separator: "\n")).authorizer()
+        #expect(try authorizer.authorize(.write, onSome: .topic, for: context) == (isAllowed ? .allowed : .denied))
+    }
+
     @Test func `a prefix ends in the middle of what Swift calls a letter`() throws {
         let authorizer = try Fixture("allow User:* * group:*\ndeny User:* * group:admin*").authorizer()
         #expect(allows(authorizer, .read, group: "readers"))

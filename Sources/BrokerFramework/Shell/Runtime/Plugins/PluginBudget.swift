@@ -35,8 +35,8 @@ package struct PluginBudget: Hashable, Sendable {
             Self(100, 1_000, "batches for the topic are refused, and their senders told to try again")
         case .cleanupPolicy: Self(1_000, 10_000, "everything is kept")
         case .codec: Self(1_000, 5_000, "batches stay as they were received, and those only it can read are refused")
-        case .authorizer: Self(20, 1_000, "everything is denied")
-        // Its time depends on a name that the client brings, and would be held against everybody.
+        // Their time depends on the names that a client brings, and would be held against everybody.
+        case .authorizer: Self(500, 1_000, "everything is denied")
         case .principalBuilder: Self(500, 1_000, "new connections are closed")
         case .topicPolicy: Self(5_000, 10_000, "changes of topics that it would judge are refused")
         case .replicaPlacer: Self(100, 1_000, "new replicas are striped over the racks")
