@@ -33,6 +33,8 @@ public final class ClusterAcls: AclAuthorizer, Plugin {
         }
     }
 
+    public var ignoresAddresses: Bool { true }
+
     private final class Snapshot: Sendable {
         let index: AclIndex
         init(_ index: AclIndex) { self.index = index }

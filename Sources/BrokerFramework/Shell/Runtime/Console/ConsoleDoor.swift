@@ -52,7 +52,8 @@ struct ConsoleDoor: Sendable {
         self.metadata = metadata
         let builder = plugins.policies.listenerPrincipalBuilders[listener.name] ?? plugins.policies.principalBuilder
         hasOwnRules =
-            !(plugins.authorizer is any AclAuthorizer || plugins.authorizer.allowsEverything)
+            !((plugins.authorizer as? any AclAuthorizer)?.ignoresAddresses == true
+            || plugins.authorizer.allowsEverything)
             || builder?.ignoresAddresses == false
             || config.int("max.connections.per.ip") == 0
     }

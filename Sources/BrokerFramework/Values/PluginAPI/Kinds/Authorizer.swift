@@ -35,12 +35,22 @@ extension Authorizer {
 }
 
 /// An authorizer that goes by the cluster's ACLs, which clients create, describe and delete. With any other there are none.
+///
+/// It must answer from memory: it is asked action by action, and whatever it did before.
 public protocol AclAuthorizer: Authorizer {
     /// Takes up a committed change of the ACLs. Called with all there are, also if there are none, when the node has caught up with the
     /// cluster, and then change by change, one at a time, while other threads go on asking. Each ACL is added once before it is removed.
     ///
     /// The controllers' listener is served before the first call: until then deny all but the nodes themselves.
     func aclsChanged(adding added: [AccessControlEntry], removing removed: [AccessControlEntry])
+
+    /// Whether a client's address plays no part, but for the hosts in ACLs. Only then is a login enough for the console, whose users
+    /// all come from the broker's own address. False unless the authorizer says otherwise; read once, when the broker starts.
+    var ignoresAddresses: Bool { get }
+}
+
+extension AclAuthorizer {
+    public var ignoresAddresses: Bool { false }
 }
 
 /// Who asks.
