@@ -8,15 +8,15 @@ public final class BlockList: RecordInterceptor, ContextualPlugin, BackgroundPlu
     public static let summary = "Refuses records of customers who are blocked."
 
     public struct Configuration: PluginConfiguration {
-        public var file = "/etc/shop/blocked"
         public var interval = Duration.seconds(30)
         public init() {}
         public static let schema = PluginSchema<Configuration> {
-            ConfigKey("file", \.file, "The file with a customer's key in each line.")
-            ConfigKey("interval", \.interval, "How often it is read anew.", in: .seconds(1) ... .seconds(86_400))
+            ConfigKey("interval", \.interval, "How often the list is read.", in: .seconds(1) ... .seconds(86_400))
         }
     }
 
+    /// A customer's key in each line. No option: whoever may create a topic could have any file read.
+    private static let file = "/etc/shop/blocked"
     private let configuration: Configuration
     private let logger: Logger
     private let refused: Counter
@@ -32,8 +32,8 @@ public final class BlockList: RecordInterceptor, ContextualPlugin, BackgroundPlu
     public func run() async {
         while !Task.isCancelled {
             do {
-                let text = try String(contentsOfFile: configuration.file, encoding: .utf8)
-                blocked.withLock { $0 = Set(text.split(separator: "\n").map { ByteBuffer(substring: $0) }) }
+                let text = try String(contentsOfFile: Self.file, encoding: .utf8)
+                blocked.withLock { $0 = Set(text.split(whereSeparator: \.isNewline).map { ByteBuffer(substring: $0) }) }
             } catch { logger.warning("the block list cannot be read", metadata: ["error": "\(error)"]) }
             try? await Task.sleep(for: configuration.interval)
         }
