@@ -26,7 +26,8 @@ struct PluginContextTests {
         private let hasRefused = Atomic(false)
 
         init(_ configuration: NoConfiguration, in context: PluginContext) {
-            refused = Counter(label: "refused", dimensions: [("reason", "list")], factory: context.metrics)
+            refused = Counter(
+                label: "refused", dimensions: [("topic", "t"), ("reason", "list")], factory: context.metrics)
             for size in [5, 3] { Gauge(label: "size", factory: context.metrics).record(size) }
         }
 

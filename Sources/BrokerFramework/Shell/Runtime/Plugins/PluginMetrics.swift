@@ -65,7 +65,8 @@ private struct PluginMetricsFactory: MetricsFactory {
     private func series(_ label: String, _ suffix: String, _ kind: Metric.Kind, _ own: [(String, String)])
         -> PluginSeries
     {
-        let all = dimensions + own
+        // A label that stands twice would spoil the whole page.
+        let all = (dimensions + own).once { Self.name($0.0) }
         let metric = Metric(
             "plugin_\(Self.name(label))\(suffix)", kind, labels: all.map { Self.name($0.0) }, "Told by a plug-in.")
         return metrics.series(of: .init(metric: metric, values: all.map(\.1)))
