@@ -35,6 +35,17 @@ import Testing
         return builder
     }
 
+    @Test func `a batch that its client has filled to the limit may still grow`() async throws {
+        let broker = try await TestBroker(plugins: [Use(Self.stamp)]).start()
+        let client = try await TestClient(broker)
+        let full = values(["a", "b"]).build()
+        try await client.create(
+            "t", configs: [("interceptor", "stamp"), ("max.message.bytes", "\(full.readableBytes)")])
+        #expect(try await produce(client, full).errorCode == .none)
+        #expect(try await produce(client, values(["a", "bb"]).build()).errorCode == .messageTooLarge)
+        await broker.stop()
+    }
+
     @Test(arguments: [CompressionType.none, .gzip, .snappy, .lz4, .zstd])
     func `records are changed on their way, whatever their batch is compressed with`(
         compression: CompressionType

@@ -76,7 +76,8 @@ package struct BatchAdmission: Sendable {
         let admitted = try admitted(
             batch, payload: payload, compression: compression, target: target, summary: summary, config: config)
         // Interceptors and another codec may have added to it; Kafka looks again, too.
-        try checkSize(admitted.header, config)
+        try checkSize(
+            admitted.header, config, limit: intercept == nil ? config.maxMessageBytes : config.maxInterceptedBytes)
         return admitted
     }
 
@@ -110,7 +111,7 @@ package struct BatchAdmission: Sendable {
         _ batch: RecordBatch, version: Int16, isTransactional: Bool, config: TopicConfig
     ) throws(PartitionError) {
         let header = batch.header
-        try checkSize(header, config)
+        try checkSize(header, config, limit: config.maxMessageBytes)
         guard header.baseOffset == 0 else {
             throw PartitionError(.invalidRecord, "the batch's base offset is \(header.baseOffset), not 0")
         }
@@ -153,8 +154,8 @@ package struct BatchAdmission: Sendable {
         )
     }
 
-    private func checkSize(_ header: RecordBatchHeader, _ config: TopicConfig) throws(PartitionError) {
-        guard header.totalByteCount <= config.maxMessageBytes else {
+    private func checkSize(_ header: RecordBatchHeader, _ config: TopicConfig, limit: Int) throws(PartitionError) {
+        guard header.totalByteCount <= limit else {
             throw PartitionError(
                 .messageTooLarge,
                 "the batch has \(header.totalByteCount) bytes; max.message.bytes is \(config.maxMessageBytes)")
