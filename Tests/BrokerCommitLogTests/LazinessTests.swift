@@ -6,6 +6,16 @@ import Testing
 @testable import BrokerCommitLog
 
 struct LazinessTests {
+    @Test func `a lookup by time does not pass over a batch that it cannot read`() throws {
+        let log = try open(CrashStorage())
+        try log.append(batch(2, timestamp: 1000))
+        let plain = try RecordBatch(batch(3, timestamp: 2000))
+        var header = plain.header
+        header.attributes = header.attributes.with(compression: .gzip)
+        try log.append(RecordBatchBuilder.assemble(header: header, payload: plain.payload))
+        #expect(try log.offset(atOrAfter: 2001) { _ in nil }?.offset == 2)
+    }
+
     @Test(arguments: 0..<3) func `who asks for times keeps no indexes but those that it searches`(way: Int) throws {
         let storage = CrashStorage()
         var log = try open(storage)

@@ -11,7 +11,7 @@ import Testing
 @Suite struct RecordInterceptorTests {
     /// Stamps a header and marks the value.
     private static let stamp = PluginRegistration.recordInterceptor("stamp") { record, context throws(PluginError) in
-        var record = record
+        var record = Record(key: record.key, value: record.value, headers: record.headers)
         record.headers.append(.init(key: "by", value: ByteBuffer(string: context.client.principal)))
         record.value = record.value.map { ByteBuffer(string: String(buffer: $0) + "+") }
         return record

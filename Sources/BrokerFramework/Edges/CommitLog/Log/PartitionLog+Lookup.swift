@@ -138,13 +138,13 @@ extension PartitionLog {
     ) -> TimestampedOffset? {
         let header = batch.header
         let isPlain = header.attributes.compression == .none
-        if header.attributes.contains(.logAppendTime) {
-            // All its records have the batch's time.
+        guard !header.attributes.contains(.logAppendTime), let payload = isPlain ? batch.payload : decompressing(batch)
+        else {
+            // All its records have the batch's time, or nobody can tell: who goes on from here, or deletes up to here, misses none.
             return TimestampedOffset(
                 offset: max(header.baseOffset, start), timestamp: header.maxTimestamp,
                 leaderEpoch: header.partitionLeaderEpoch)
         }
-        guard let payload = isPlain ? batch.payload : decompressing(batch) else { return nil }
         var records = batch.records(from: payload)
         records.readsHeaders = false
         while let record = try? records.next() {

@@ -62,6 +62,7 @@ package struct InterceptorChain: Sendable {
                     if let replacement = try interceptor.intercept(record, in: context) {
                         kept = replacement
                         kept.offset = record.offset
+                        if kept.timestamp == -1 { kept.timestamp = record.timestamp }
                         judgement.isChanged = true
                     }
                 } catch {
