@@ -255,7 +255,7 @@ let testTargets: [Target] = [
         "BrokerAdmin",
         [
             "BrokerPrimitives", "BrokerModel", "BrokerMetadata", "BrokerClient", "BrokerTestKit", "BrokerPluginAPI",
-            "BrokerPluginTesting", "DefaultPlugins", nioCore, argumentParser,
+            "BrokerPluginTesting", "DefaultPlugins", "SASLPlain", nioCore, argumentParser,
         ]),
     tests("BrokerTesting", ["BrokerClient", "BrokerModel", "BrokerWire", "BrokerPrimitives", nioCore]),
     tests("FileStorage", ["BrokerPluginAPI", "BrokerPluginTesting", nioCore]),

@@ -38,7 +38,8 @@ struct PluginExamination {
 
     private var mechanismViolations: [Violation] {
         get async {
-            await SASLMechanismExam { [registration] in try registration.instance { _ in nil } }.violations
+            let made = Result<any SASLMechanism, any Error> { try registration.instance(lookup) }
+            return await SASLMechanismExam { try made.get() }.violations
         }
     }
 

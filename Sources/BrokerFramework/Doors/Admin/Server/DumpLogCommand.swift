@@ -44,10 +44,9 @@ struct DumpLogCommand: AsyncParsableCommand {
     }
 
     private func inspect(_ path: String, _ lines: inout Output) throws -> Int {
-        let plugins = try BrokerPlugins(BrokerConfig(layers: [], plugins: AdminPlugins.current))
-        let codecs = TopicCodecs(CodecRegistry(plugins.codecs))
+        let codecs = TopicCodecs(CodecRegistry(AdminPlugins.codecs))
         do {
-            let (storage, name) = try Self.place(of: path, plugins)
+            let (storage, name) = try Self.place(of: path)
             var inspector = LogInspector(storage)
             inspector.showsRecords = records
             inspector.decompress = { BatchAdmission(codecs: codecs).decompressed($0) }
@@ -62,20 +61,22 @@ struct DumpLogCommand: AsyncParsableCommand {
 
     /// The storage that a file is in, and its path there. What topics have in a storage of their own is below
     /// `storage/<name>` of the log directory.
-    private static func place(
-        of path: String, _ plugins: BrokerPlugins
-    ) throws(StorageError) -> (any StorageBackend, path: String) {
+    private static func place(of path: String) throws(StorageError) -> (any StorageBackend, path: String) {
+        let storages = StorageProviders(AdminPlugins.current)
         let parts = path.split(separator: "/", omittingEmptySubsequences: false)
         for index in parts.indices.dropLast(2) where parts[index] == "storage" {
             let name = String(parts[index + 1])
             guard AdminPlugins.current[.storage, name] != nil else { continue }
             return (
-                try plugins.topicStorages.open(name, at: parts[...(index + 1)].joined(separator: "/")),
+                try storages.open(name, at: parts[...(index + 1)].joined(separator: "/")),
                 parts[(index + 2)...].joined(separator: "/")
             )
         }
         let directory = parts.count == 1 ? "." : parts.dropLast().joined(separator: "/")
-        return (try plugins.storage(directory.isEmpty ? "/" : directory), String(parts.last ?? ""))
+        return (
+            try storages.open(storages.names.first ?? "file", at: directory.isEmpty ? "/" : directory),
+            String(parts.last ?? "")
+        )
     }
 
     private static func isMetadata(_ path: String) -> Bool {

@@ -26,9 +26,13 @@ public enum AdminPlugins {
     /// What encrypts connections; nil if nothing can.
     static var tls: (any TLSProvider)? { try? current.all(.tlsProvider).first?.instance { _ in nil } }
 
-    /// The ways to log in.
+    /// The ways to log in. One that takes a built-in's place may need options that only the broker has; its clients are the same.
     static var mechanisms: [any SASLMechanism & Plugin] {
-        current.all(.saslMechanism).compactMap { try? $0.instance { _ in nil } }
+        current.all(.saslMechanism).compactMap { registration in
+            let own: (any SASLMechanism & Plugin)? = try? registration.instance { _ in nil }
+            if let own, type(of: own).name == registration.name { return own }
+            return (try? builtIn[.saslMechanism, registration.name]?.instance { _ in nil }) ?? own
+        }
     }
 
     /// The name of the partitioner that is used where none is chosen.

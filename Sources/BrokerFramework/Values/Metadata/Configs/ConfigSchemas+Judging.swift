@@ -100,7 +100,7 @@ extension ConfigSchemas {
     /// What to tell who sets an option of a plug-in of the whole broker that this broker does not use.
     func warning(unused name: String, _ lookup: ConfigLookup) -> String? {
         let owner = plugins.registrations.first { registration in
-            !registration.kind.isPerTopic && registration.kind != .storage
+            !registration.kind.isPerTopic && ![.storage, .saslMechanism, .tlsProvider].contains(registration.kind)
                 && registration.definitions.contains { $0.name == name }
         }
         guard let owner else { return nil }
