@@ -22,6 +22,13 @@ import Testing
         return try BrokerPlugins(BrokerConfig(layers: [settings], plugins: plugins)).policies
     }
 
+    @Test func `without a principal builder no listener takes logins`() async throws {
+        let settings = ["listeners": "SASL_PLAINTEXT://127.0.0.1:0", "sasl.enabled.mechanisms": "PLAIN"]
+        let broker = TestBroker(composition: try PluginSet { DefaultPlugins() }, policies: BrokerPolicies())
+        let error = await #expect(throws: BrokerStartError.self) { try await broker.start(settings) }
+        #expect(error.map { "\($0)" }?.contains("AuthenticatedPrincipals") == true)
+    }
+
     @Test func `without a choice it is Kafka's way, by the built-in plug-ins`() throws {
         let policies = try policies([:])
         #expect(policies.topicPolicies.isEmpty)

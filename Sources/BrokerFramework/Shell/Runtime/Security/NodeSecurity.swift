@@ -36,6 +36,13 @@ struct NodeSecurity: Sendable {
                         try Self.provider(plugins, listener).server(config.tlsSettings(of: listener)))
                 }
                 if kind.usesSASL { _ = try Self.mechanisms(for: listener, config, plugins) }
+                let asksCertificate =
+                    kind.usesTLS && config.text("ssl.client.auth", listener: listener) ?? "none" != "none"
+                if kind.usesSASL || asksCertificate, plugins.policies.principalBuilder == nil {
+                    throw .reject(
+                        "All clients of \(listener) would be User:ANONYMOUS: add Use(AuthenticatedPrincipals.self) to this broker's plug-ins."
+                    )
+                }
             }
             self.servers = servers
             var clients: [Encryption] = []
