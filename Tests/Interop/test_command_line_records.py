@@ -241,6 +241,20 @@ def test_partitions_that_are_added_are_read(executable, broker, topic):
             reader.kill()
 
 
+def test_a_slow_reader_in_a_group_commits_as_it_goes_and_ends_soon(cli, topic, group):
+    name, lines = topic(), b"".join(b"%0199d\n" % number for number in range(4000))
+    cli.ask("produce", name, input=lines)
+    with subprocess.Popen([cli.executable, "consume", name, "-g", group, "-b", cli.broker.address], stdout=subprocess.PIPE) as reader:
+        taken = []
+        for line in reader.stdout:
+            taken.append(line)
+            time.sleep(0.003)
+            if len(taken) == 800:
+                reader.terminate()
+    assert len(taken) < 3000
+    assert b"".join(taken) + cli.ask("consume", name, "-g", group, "--exit") == lines
+
+
 def test_a_reader_in_a_group_leaves_when_nobody_takes_more(cli, topic, group):
     name = topic()
     cli.ask("produce", name, input=b"".join(b"%d\n" % number for number in range(100_000)))

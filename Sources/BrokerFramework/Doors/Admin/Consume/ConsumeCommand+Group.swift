@@ -106,20 +106,26 @@ private final class GroupReader: Sendable {
             }
             let records = try await consumer.poll(timeoutMilliseconds: Interruption.lookMilliseconds)
             var offsets: [TopicPartition: CommittedOffset] = [:]
-            let wanted = records.prefix(limit - written)
-            for record in wanted {
+            var count = 0
+            let end = ContinuousClock.now + .seconds(1)
+            for record in records.prefix(limit - written) {
                 writer.write(record)
                 offsets[record.topicPartition] = CommittedOffset(record.offset + 1)
+                count += 1
+                guard count.isMultiple(of: 32) else { continue }
+                // Behind a slow reader the group would give this member up before it commits, again and again.
+                writer.flush()
+                if ContinuousClock.now > end { break }
             }
-            written += wanted.count
+            written += count
             writer.flush()
             // What nobody took is for the next member.
             guard writer.isRead else { return try writer.check() }
             progress.report("\(written) records read")
+            await giveBack(records.dropFirst(count))
             if !offsets.isEmpty { try await commit(offsets) }
             if isAssigned.load(ordering: .acquiring) {
                 joining.isOver = true
-                await giveBack(records.dropFirst(wanted.count))
                 try await commitPositions()
             } else {
                 joining.check()
