@@ -13,7 +13,7 @@ public struct KeepRecords: CleanupPolicy, Plugin {
         public init() {}
 
         public static let schema = PluginSchema<Configuration> {
-            ConfigKey("count", \.count, "How many records each partition keeps at least.", in: 1...Int64.max)
+            ConfigKey("count", \.count, "How many offsets each partition keeps at least.", in: 1...Int64.max)
         }
     }
 

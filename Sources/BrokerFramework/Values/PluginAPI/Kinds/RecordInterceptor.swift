@@ -12,7 +12,7 @@ public import BrokerModel
 public protocol RecordInterceptor: Sendable {
     /// What is to be appended in place of `record`; nil for the record as it is.
     ///
-    /// The offset of the answer is ignored, and so is its timestamp where the topic's timestamps are the broker's.
+    /// The offset of the answer is ignored, and so is its timestamp if that is −1 or the topic's timestamps are the broker's.
     ///
     /// - Throws: `.reject` refuses the record, and with it its batch: the client is told which records were refused and
     ///   why (KIP-467). `.retry` refuses the batch in a way that makes clients try again. `.fallBack`, and whatever else
