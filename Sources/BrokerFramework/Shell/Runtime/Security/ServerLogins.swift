@@ -117,14 +117,15 @@ struct ServerLogins: LoginHandler {
             } token: { id in
                 self.token(id)
             }
-            let outcome = use.call { () throws(PluginError) in try mechanism.server(for: context) }
+            let outcome = use.call(fault: \.fault) { () throws(PluginError) in try mechanism.server(for: context) }
+            if case .failure(let error) = outcome { throw error }
             guard case .answer(let server) = outcome else {
-                return refuse("\(request.mechanism) cannot be begun: it fails, or failed before", connection)
+                return refuse("\(request.mechanism) cannot be begun: it failed before", connection)
             }
             progress.exchange = .init(
                 mechanism: request.mechanism, server: server, isBare: header.requestApiVersion == 0,
                 deadline: world.monotonicMilliseconds + 60_000)
-        } catch { return refuse("\(request.mechanism) is not configured well: \(error.message)", connection) }
+        } catch { return refuse("\(request.mechanism) cannot be begun: \(error.message)", connection) }
         return Self.frame(response, header).map { .answer($0) } ?? .refusal(nil)
     }
 

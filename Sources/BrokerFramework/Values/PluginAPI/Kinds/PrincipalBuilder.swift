@@ -30,7 +30,8 @@ public struct AuthenticationContext: Hashable, Sendable {
     public var listener: String
     /// The client's address, without the port.
     public var host: String
-    /// The address and port by which the client reached the broker; the name in place of the address where TLS has told it.
+    /// The address and port by which the client reached the broker; the name in place of the address where TLS has told it,
+    /// which is the client's word and not to be trusted.
     public var localHost: String
     public var localPort: Int
     /// How the listener protects its connections.
