@@ -277,7 +277,7 @@ final class ReplicaFetcher: Sendable {
             }
             next()
         }
-        if isInMainStorage, response.isQuickToCopy { work() } else { surroundings.workers.run(work) }
+        if isInMainStorage, response.isQuickToCopy { work() } else { surroundings.threads.run(work) }
     }
 
     private func take(
@@ -369,7 +369,7 @@ final class ReplicaFetcher: Sendable {
         connection.submit(request, version: version) { [self] result in
             let start = (try? result.get())?.topics.first?.partitions.first
             guard let start, start.errorCode == .none else { return }
-            surroundings.workers.run { try? partition.restart(at: start.offset, askedAt: asked) }
+            surroundings.threads.run { try? partition.restart(at: start.offset, askedAt: asked) }
         }
     }
 }

@@ -28,7 +28,7 @@ package final class ReplicaFetchers: Sendable {
         let limits: Limits
         let backoffMilliseconds: Int64
         let configuration: OutboundConfiguration
-        let workers: any WorkThreads
+        let threads: any WorkThreads
         let flusher: Flusher
         let throttle: ReplicationThrottle
         let timers: Timers
@@ -72,7 +72,7 @@ package final class ReplicaFetchers: Sendable {
                 maxPartitionBytes: Int32(clamping: config.int("replica.fetch.max.bytes"))),
             backoffMilliseconds: config.long("replica.fetch.backoff.ms"),
             configuration: outbound,
-            workers: threads.workers, flusher: flusher,
+            threads: threads.copying, flusher: flusher,
             throttle: ReplicationThrottle("follower.replication.throttled.rate", live, world: world),
             timers: threads.timers,
             logger: logger)

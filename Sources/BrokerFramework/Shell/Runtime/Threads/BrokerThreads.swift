@@ -20,6 +20,8 @@ struct BrokerThreads: Sendable {
     let transactions: any WorkThreads
     /// For requests that wait for one shard after the other.
     let inquiries: any WorkThreads
+    /// For leaders' answers that take long to copy. Producers wait for them, and must not wait for thousands of flushes.
+    let copying: any WorkThreads
 
     /// Whether the event loops go on without this broker.
     let areShared: Bool
@@ -41,12 +43,13 @@ struct BrokerThreads: Sendable {
         groups = hooks.eventLoop == nil ? SideThreads() : workers
         transactions = hooks.eventLoop == nil ? SideThreads() : workers
         inquiries = hooks.eventLoop == nil ? SideThreads() : workers
+        copying = hooks.eventLoop == nil ? SideThreads() : workers
         areShared = hooks.eventLoop != nil
         opened = hooks.opened
     }
 
     /// Those that serve requests beside the event loops.
-    var forRequests: [any WorkThreads] { [side, inquiries, transactions, groups] }
+    var forRequests: [any WorkThreads] { [side, inquiries, transactions, groups, copying] }
 
     /// How this broker speaks to other nodes, on its own threads.
     ///
@@ -94,7 +97,7 @@ struct BrokerThreads: Sendable {
         await workers.stop()
         guard !areShared else { return }
         // A step that is under way answers by an event loop.
-        for threads in [transactions, groups] { await threads.idle() }
+        for threads in [transactions, groups, copying] { await threads.idle() }
         end.come()
         try? await controller.shutdownGracefully()
         try? await network.shutdownGracefully()
