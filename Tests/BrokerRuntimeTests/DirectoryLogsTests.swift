@@ -72,6 +72,22 @@ struct DirectoryLogsTests {
         var isComplete: Bool { missed.withLock { $0 } == 0 && arrived.withLock { $0 } >= size }
     }
 
+    @Test func `a log that has moved away waits for no disk, and is gone with the checkpoints that it asks for`() throws
+    {
+        let disk = CrashStorage()
+        let logs = try open(disk, Self.topic)
+        var batch = producerBatch(2).build()
+        _ = try log(logs, 0).append(&batch, leaderEpoch: 0, origin: .client, now: 0)
+        try logs.checkpoint()
+        let before = disk.callCount
+        logs.delete([Self.topic], only: [0])
+        #expect(disk.callCount == before + 1)
+        try logs.checkpointIfNeeded()
+        for seed in 0..<20 as Range<UInt64> {
+            #expect(try !disk.crash(seed: seed).list("").contains { $0.name == "t-0" })
+        }
+    }
+
     @Test func `what the metadata quorum has not committed is not missed by the next start`() throws {
         let logs = try open()
         let metadata = try log(logs, 0)

@@ -198,7 +198,8 @@ package final class DirectoryLogs: Sendable {
                 }
             }
         }
-        guard hadLogs else { return }
+        // Moves end topic by topic, by the hundred: the next checkpoints will do, as for a broker that was away meanwhile.
+        guard hadLogs, partitions == nil else { return }
         do { try directory.storage.synchronizeDirectory("") } catch {
             logger.error("a deletion may not be durable", metadata: ["error": "\(error)"])
         }
