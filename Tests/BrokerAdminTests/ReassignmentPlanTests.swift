@@ -22,6 +22,12 @@ struct ReassignmentPlanTests {
         return after
     }
 
+    @Test func `brokers of one rack are evened out though another has an idler one`() throws {
+        let now: [[NodeID]] = (0..<12).map { [1 + $0 % 4, $0 < 8 ? 5 : 6] }
+        let after = try plan(now, racks: ["a", "a", "a", "a", "b", "b"])
+        #expect(after.joined().count { $0 == 5 } == 6)
+    }
+
     @Test func `fewer replicas stay in different racks`() throws {
         #expect(try plan([[1, 2, 3]], racks: ["a", "a", "b"], factor: 2) == [[1, 3]])
     }

@@ -94,7 +94,7 @@ struct ReassignmentPlan {
         for index in replicas.indices.reversed() {
             let (busy, others) = (replicas[index], replicas.filter { $0 != replicas[index] })
             let rackCount = { [racks] (replicas: [NodeID]) in Set(replicas.compactMap { racks[$0] }).count }
-            guard let idle = best(beside: replicas) else { continue }
+            guard let idle = best(beside: others) else { continue }
             let gained = rackCount(others + [idle]) - rackCount(replicas)
             guard gained > 0 || gained == 0 && load[busy, default: 0] - load[idle, default: 0] > weight else {
                 continue
