@@ -16,11 +16,9 @@ extension ConsumeCommand {
             // What was written is committed, not what was fetched.
             membership.autoCommitIntervalMilliseconds = nil
             if !assignor.isEmpty { membership.assignors = assignor.map(\.value) }
-            var configuration = ConsumerConfiguration()
+            var configuration = consumerConfiguration
             configuration.group = membership
-            configuration.isolation = isolation
             configuration.offsetReset = from == [.start(.end)] ? .latest : .earliest
-            configuration.maximumPollRecordCount = 4_096
             let consumer = Consumer(
                 cluster: cluster, configuration: configuration, codecs: AdminPlugins.codecs)
             let reader = GroupReader(

@@ -157,6 +157,15 @@ struct ConsumeCommand: AsyncParsableCommand {
         text.split(separator: "%", omittingEmptySubsequences: false).joined(separator: "%%")
     }
 
+    var consumerConfiguration: ConsumerConfiguration {
+        var configuration = ConsumerConfiguration()
+        configuration.isolation = isolation
+        configuration.maximumPollRecordCount = 4_096
+        // An answer must come within a request's time, also over a slow line.
+        configuration.maximumFetchByteCount = 4 << 20
+        return configuration
+    }
+
     func run() async throws {
         let format = try recordFormat()
         if let group { return try await run(in: group, format) }
@@ -167,11 +176,9 @@ struct ConsumeCommand: AsyncParsableCommand {
             let bounds = PartitionBounds(
                 partitions: partitions, isolation: isolation, admin: AdminClient(cluster: cluster))
             let (starts, ends) = try await bounds.find(start: start, endsAtEnd: exit)
-            var configuration = ConsumerConfiguration()
-            configuration.isolation = isolation
+            var configuration = consumerConfiguration
             // An offset that is named is meant; any other place may be gone by the time it is read.
             configuration.offsetReset = if case .offset = start { .none } else { .earliest }
-            configuration.maximumPollRecordCount = 4_096
             let consumer = Consumer(
                 cluster: cluster, configuration: configuration, codecs: AdminPlugins.codecs)
             await consumer.assign(partitions)
