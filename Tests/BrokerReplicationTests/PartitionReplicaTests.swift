@@ -4,11 +4,13 @@ import BrokerModel
 import Testing
 
 @Suite struct PartitionReplicaTests {
-    private func replica(_ brokers: [NodeID], leader: NodeID = 1, minInSyncReplicas: Int = 1) -> PartitionReplica {
+    private func replica(_ brokers: [NodeID], leader: NodeID = 1, minInSyncReplicas: Int = 1, maximumLag: Int64 = 100)
+        -> PartitionReplica
+    {
         let partition = PartitionImage(replicas: brokers, leader: leader, directories: [])
         var replica = PartitionReplica(
             id: 1, partition: partition, logEnd: 0, highWatermark: 0, minInSyncReplicas: minInSyncReplicas,
-            maximumLag: 100)
+            maximumLag: maximumLag)
         replica.assigned(partition, at: 0)
         return replica
     }
@@ -116,7 +118,7 @@ import Testing
     }
 
     @Test func `a follower that is nearly in sync holds up records only while it gets on`() {
-        var replica = replica([1, 2])
+        var replica = replica([1, 2], maximumLag: 30_000)
         var partition = replica.partition
         (partition.isr, partition.partitionEpoch) = ([1], 1)
         replica.assigned(partition, at: 0)
@@ -124,8 +126,11 @@ import Testing
         _ = replica.fetched(by: 2, from: 0, at: 1)
         replica.appended(to: 20)
         #expect(replica.highWatermark == 10)
+        // An answer had no room for it.
+        _ = replica.fetched(by: 2, from: 0, at: 200)
+        #expect(replica.highWatermark == 10)
         // Its disk is full.
-        #expect(replica.fetched(by: 2, from: 0, at: 2) == nil)
+        #expect(replica.fetched(by: 2, from: 0, at: 2001) == nil)
         #expect(replica.highWatermark == 20)
     }
 

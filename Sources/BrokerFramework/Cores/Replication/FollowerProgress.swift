@@ -9,6 +9,7 @@ struct FollowerProgress: Sendable {
     var start: Offset = 0
     /// When it last had all that there was.
     private var caughtUpAt: Int64
+    private var gotOnAt = Int64.min / 2
     private var lastFetch: (at: Int64, logEnd: Offset)?
     /// Whether it has everything but the newest records and may soon be in sync: records then wait for it, too. Otherwise it
     /// would never catch up with a leader that goes on alone.
@@ -29,8 +30,10 @@ struct FollowerProgress: Sendable {
             // With records coming all the time it is always a little behind, but has what there was when it last asked.
             caughtUpAt = max(caughtUpAt, lastFetch.at)
         }
-        // One that asks for the same again may be unable to take it, and would hold up all for as long as it may lag.
-        let getsOn = offset > end || offset >= logEnd
+        // One that asks for the same again was passed over by a full answer. If it does so for seconds it may be unable to take
+        // it, and would hold up all for as long as it may lag.
+        if offset > end || offset >= logEnd { gotOnAt = now }
+        let getsOn = now - gotOnAt < 2000
         end = offset
         lastFetch = (now, logEnd)
         isNear = getsOn && isEligible && isThere && isCaughtUp(with: logEnd, at: now, maximumLag: maximumLag)

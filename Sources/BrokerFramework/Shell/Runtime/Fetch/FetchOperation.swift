@@ -160,7 +160,7 @@ final class FetchOperation: Sendable {
                 byteCount += fetched.records.byteCount
                 if case .bytes = fetched.records {
                     memoryByteCount += fetched.records.byteCount
-                } else {
+                } else if !fetched.isRecent {
                     regionCount += 1
                 }
                 memoryByteCount += 16 * (fetched.aborted?.count ?? 0)

@@ -80,6 +80,8 @@ package struct FetchedPartition: Sendable {
     var preferredReplica: NodeID?
     /// Whether more can be read in a later segment: to wait adds nothing to these records.
     var hasMoreBehind = false
+    /// Whether they are for a follower in sync, and so were just written: no disk is waited for.
+    var isRecent = false
     /// Only for `readCommitted`.
     var aborted: [AbortedTransaction]?
     /// What the reader saw of what it waits for: the log's end for a follower, the high watermark for a consumer.

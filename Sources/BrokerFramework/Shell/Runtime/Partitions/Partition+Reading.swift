@@ -57,6 +57,7 @@ extension Partition {
         if let follower = wanted.follower {
             fetched.proposal = try note(follower, at: wanted.offset)
             fetched.highWatermark = self.highWatermark
+            fetched.isRecent = state.withLock { $0.replica.partition.isr.contains(follower.id) }
             isThrottled = mayThrottle(follower.id)
             if isThrottled, throttle.note() > 0 { return fetched }
         }
