@@ -1,3 +1,4 @@
+import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel
 import BrokerPrimitives
@@ -15,6 +16,26 @@ import Testing
 
 /// What a broker does when its network threads wait for a disk.
 struct SlowDiskTests {
+    @Test(.timeLimit(.minutes(2))) func `flushes that nobody waits for leave workers to those that somebody does`()
+        async throws
+    {
+        let storage = HeldStorage()
+        let broker = try await TestBroker(storage: storage).start(["background.threads": "6"])
+        let client = try await TestClient(broker)
+        try await client.create("many", partitions: 20)
+        try await client.create("safe", configs: [("flush.messages", "1")])
+        storage.hold("many-")
+        for number in 0..<20 as Range<PartitionIndex> {
+            _ = try await broker.produce(to: "many", partition: number, key: "k", value: "v")
+            try broker.partitions.leading("many", number).log.roll(now: 0)
+        }
+        while storage.heldCount < 4 { await Task.yield() }
+        _ = try await broker.produce(to: "safe", partition: 0, key: "k", value: "v")
+        #expect(storage.heldCount == 4)
+        storage.release()
+        await broker.stop()
+    }
+
     @Test func `a fetch that takes long is answered with what it has`() async throws {
         let clock = TestWorld()
         let isSlow = Atomic(false)

@@ -136,21 +136,14 @@ final class PeriodicTasks: Sendable {
 
     private func flushWhatIsDue(in logs: DirectoryLogs) {
         let now = world.wallTime()
-        var sealed = [[Partition]](repeating: [], count: 4)
         for partition in partitions.all where partition.logs === logs {
-            if partition.unflushedEnd != nil || partition.log.isFlushDue(now: now) {
-                flusher.flush(partition, upTo: partition.log.logEndOffset)
+            if let end = partition.unflushedEnd {
+                flusher.flush(partition, upTo: end)
+            } else if partition.log.isFlushDue(now: now) {
+                flusher.flushAside(partition, upTo: partition.log.logEndOffset)
             } else if partition.log.hasUnflushedSegments {
-                sealed[partition.topic.hashValue & 3].append(partition)
-            }
-        }
-        // A sealed segment is flushed soon, so that a crash does not make it be read again. Nobody waits for that, and thousands may
-        // roll together: they leave most threads to others.
-        for (number, some) in sealed.enumerated() where !some.isEmpty {
-            begin("flush of sealed segments \(number)", in: logs) { tasks in
-                for partition in some where !tasks.isStopped.load(ordering: .relaxed) {
-                    tasks.flusher.secure(partition, upTo: partition.log.activeBaseOffset)
-                }
+                // So that a crash does not make them be read again.
+                flusher.flushAside(partition, upTo: partition.log.activeBaseOffset)
             }
         }
     }

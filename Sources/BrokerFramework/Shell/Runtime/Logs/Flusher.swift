@@ -9,6 +9,9 @@ package final class Flusher: Sendable {
     private let workers: Workers
     /// By partition: how far its next flush must go, 0 for no other, and since when one is under way, in milliseconds.
     private let pending = Mutex<[ObjectIdentifier: (end: Offset, since: Int64)]>([:])
+    /// For flushes that nobody waits for, and the partitions that stand in them.
+    private let lanes: [SideLane]
+    private let inLanes = Mutex<Set<ObjectIdentifier>>([])
 
     private let world: World
     /// How long flushes took.
@@ -17,6 +20,7 @@ package final class Flusher: Sendable {
     package init(workers: Workers, world: World) {
         self.workers = workers
         self.world = world
+        lanes = (0..<4).map { _ in SideLane(workers) }
     }
 
     /// Brings everything below `end` to the disk soon.
@@ -29,6 +33,17 @@ package final class Flusher: Sendable {
         }
         guard begins else { return }
         threads(of: partition).run { [self] in run(partition, key) }
+    }
+
+    /// The same where nobody waits, and the caller asks again: thousands may be due together, and leave most workers to others.
+    func flushAside(_ partition: Partition, upTo end: Offset) {
+        guard partition.logs.threads == nil else { return flush(partition, upTo: end) }
+        let key = ObjectIdentifier(partition)
+        guard inLanes.withLock({ $0.insert(key).inserted }) else { return }
+        lanes.min { $0.load < $1.load }?.inTurn { [self] in
+            secure(partition, upTo: end)
+            _ = inLanes.withLock { $0.remove(key) }
+        }
     }
 
     /// Where a partition's disk is waited for.
@@ -52,8 +67,7 @@ package final class Flusher: Sendable {
         if isMore { threads(of: partition).run { [self] in run(partition, key) } }
     }
 
-    /// The same here and now. May block.
-    func secure(_ partition: Partition, upTo end: Offset) {
+    private func secure(_ partition: Partition, upTo end: Offset) {
         let begun = world.monotonicNanoseconds()
         // Less than was asked for, if the log was cut meanwhile.
         let durable = try? partition.log.flush(upTo: end, now: world.wallTime())
@@ -61,4 +75,8 @@ package final class Flusher: Sendable {
         partition.flushed(to: min(end, durable ?? end), succeeded: durable != nil)
         if durable != nil { try? partition.log.removeOldSnapshots() }
     }
+}
+
+extension SideLane {
+    fileprivate var load: Int { waitingCount + (isRunning ? 1 : 0) }
 }

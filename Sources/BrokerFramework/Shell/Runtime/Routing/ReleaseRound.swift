@@ -35,7 +35,7 @@ struct ReleaseRound {
         if let known = verdicts[ObjectIdentifier(ends)] { return known.areFlushed }
         // Who leads it now has everything, too.
         let left = ends.all.filter { !$0.partition.isGone && $0.partition.log.recoveryPoint < $0.end }
-        for (partition, end) in left { flusher.flush(partition, upTo: end) }
+        for (partition, end) in left { flusher.flushAside(partition, upTo: end) }
         verdicts[ObjectIdentifier(ends)] = (ends, left.isEmpty)
         return left.isEmpty
     }

@@ -476,7 +476,7 @@ final class Router: Sendable {
             _ = try? intake.log.advanceLogStart(to: release.position)
             // Only sealed segments can go.
             _ = try? intake.log.roll(now: world.wallTime())
-            round.flusher.flush(intake, upTo: intake.log.activeBaseOffset)
+            round.flusher.flushAside(intake, upTo: intake.log.activeBaseOffset)
         }
         var next: Release?
         if let position, position > intake.log.logStartOffset {
