@@ -26,7 +26,7 @@ public enum AdminPlugins {
     /// What encrypts connections; nil if nothing can.
     static var tls: (any TLSProvider)? { try? current.all(.tlsProvider).first?.instance { _ in nil } }
 
-    /// The ways to log in. One that takes a built-in's place may need options that only the broker has; its clients are the same.
+    /// The ways to log in. One that takes the place of PLAIN may need options that only the broker has; its clients are the same.
     static var mechanisms: [any SASLMechanism & Plugin] {
         current.all(.saslMechanism).compactMap { registration in
             let own: (any SASLMechanism & Plugin)? = try? registration.instance { _ in nil }

@@ -134,7 +134,11 @@ package final class DirectoryLogs: Sendable {
     private func begin(_ partition: TopicPartition, _ topicID: TopicID) throws(LogError) -> Entry {
         do throws(StorageError) {
             try clear(partition)
-            if state.withLock({ $0.outdated.contains(partition) }) { try checkpoint() }
+            func isOutdated() -> Bool { state.withLock { $0.outdated.contains(partition) } }
+            if isOutdated() {
+                // Those that are being written may do.
+                try checkpointing.withLock { _ throws(StorageError) in if isOutdated() { try writeCheckpoints() } }
+            }
         } catch { throw .noSpace(error) }
         return Entry(topicID: topicID)
     }
