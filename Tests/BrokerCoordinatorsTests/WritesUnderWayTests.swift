@@ -3,6 +3,7 @@ import BrokerPrimitives
 import BrokerTestKit
 import BrokerWire
 import NIOCore
+import BrokerPluginAPI
 import Testing
 
 /// What happens between a decision and the disk's answer, where the topic waits for its disk.
@@ -19,6 +20,29 @@ struct WritesUnderWayTests {
         let other = try bench.reloaded()
         #expect(other.offsets == bench.shard.offsets)
         #expect(isSame(other.list(states: []), bench.shard.list(states: [])))
+    }
+
+    @Test func `members that come together take few commits, and hear nothing before those`() throws {
+        let (bench, topics) = (GroupBench(), BenchTopics(["t": 300]))
+        var consumers = (0..<150).map { BenchConsumer(id: "\($0)") }
+        bench.holdsWrites = true
+        var commitCount = 0
+        for _ in 0..<5 {
+            for index in consumers.indices { bench.heartbeat(&consumers[index], topics) }
+            while !bench.held.isEmpty {
+                bench.decide(nil)
+                commitCount += 1
+                for index in consumers.indices { bench.hear(&consumers[index]) }
+                #expect(
+                    consumers.allSatisfy { $0.epoch == bench.shard.consumerGroups["g"]?.members[$0.id]?.epoch ?? 0 })
+            }
+            bench.advance(1_000)
+        }
+        #expect(commitCount < 30)
+        #expect(consumers.allSatisfy { $0.owned.count == 2 })
+        #expect(Set(consumers.flatMap(\.owned)) == topics.partitions)
+        try bench.crash()
+        #expect(bench.shard.consumerGroups["g"]?.state == .stable)
     }
 
     @Test("Whoever joins while the group is being deleted is in a group")

@@ -25,7 +25,8 @@ extension GroupShard {
             context.set(.consumer(response.memberID), of: id, in: heartbeat.sessionTimeout)
             let records = turnedBack(group, by: decision.records)
             guard !records.isEmpty else { return context.reply(join.call, .join(response)) }
-            context.change(id, by: records, for: heartbeat, .join(response), join.call)
+            context.change(
+                id, by: [.init(records: records, heartbeat: heartbeat, answer: (.join(response), join.call))])
         } catch {
             context.reply(join.call, .join(.failure(error.code, memberID: join.request.memberID, version: version)))
         }

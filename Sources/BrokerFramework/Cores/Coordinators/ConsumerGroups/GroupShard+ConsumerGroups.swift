@@ -4,7 +4,8 @@ internal import BrokerPluginAPI
 package import BrokerPrimitives
 package import BrokerWire
 
-/// Groups of the newer protocol. What changes one is written down before it counts; other heartbeats of the group wait for that.
+/// Groups of the newer protocol. What changes one is written down before it counts; other heartbeats of the group wait for that,
+/// and are then written together.
 extension GroupShard {
     /// The patterns of a group whose topics are still to be found.
     package func outdatedPatterns(
@@ -23,16 +24,51 @@ extension GroupShard {
     /// Answers later, with `.heartbeat`.
     package mutating func heartbeat(_ heartbeat: ConsumerHeartbeat, _ call: CallToken, at now: CoordinatorTime) {
         context.now = now
-        let id = heartbeat.request.groupID
+        var draft = Draft()
+        decide(heartbeat, call, &draft)
+        write(&draft)
+    }
+
+    /// Heartbeats that are decided one after the other and written together: else a group would take one member for each commit.
+    private struct Draft {
+        var changes: [GroupContext.Change] = []
+        /// As it is before the last of them.
+        var group: ConsumerGroup?
+        /// Roughly, of their records. Sharing out counts, too: other groups wait meanwhile.
+        var byteCount = 0
+        /// Well within a batch, which is written whole or not at all.
+        static let maximumByteCount = 256 << 10
+
+        /// As it will be after all of them; nil without any.
+        mutating func outcome(at now: Int64) -> ConsumerGroup? {
+            for record in changes.last?.records ?? [] {
+                group?.apply(record)
+                if case .consumerGroupTargetAssignmentMetadata = record { group?.sharedAt = now }
+            }
+            return group
+        }
+    }
+
+    private mutating func write(_ draft: inout Draft) {
+        guard let id = draft.group?.id else { return }
+        context.change(id, by: exchange(&draft, with: Draft()).changes)
+    }
+
+    private mutating func decide(_ heartbeat: ConsumerHeartbeat, _ call: CallToken, _ draft: inout Draft) {
+        let (id, now) = (heartbeat.request.groupID, context.now)
         if consumerGroups[id]?.members[heartbeat.memberID] != nil {
             // Also while it waits: it is there.
             context.set(.consumer(heartbeat.memberID), of: id, in: heartbeat.sessionTimeout)
         }
+        let nameByteCount = heartbeat.request.subscribedTopicNames?.reduce(0) { $0 + $1.utf8.count + 50 } ?? 0
+        if draft.byteCount + nameByteCount > Draft.maximumByteCount { write(&draft) }
         guard !context.isChanging(id) else { return context.wait(for: id, .heartbeat(heartbeat, call)) }
+        var group = draft.outcome(at: now.monotonic) ?? consumerGroups[id] ?? ConsumerGroup(id: id)
+        var change = GroupContext.Change(heartbeat: heartbeat)
+        var isConverted = false
         do throws(KafkaError) {
             let isLeaving = heartbeat.request.memberEpoch < 0
             let conversion = try makeRoom(for: id, joins: heartbeat.request.memberEpoch == 0, heartbeat.topics)
-            var group = consumerGroups[id] ?? ConsumerGroup(id: id)
             for record in conversion { group.apply(record) }
             group.take(heartbeat.matchers)
             let decision =
@@ -42,14 +78,22 @@ extension GroupShard {
                     heartbeat, assignors: assignors, maximumSize: context.settings.maximumConsumerGroupSize,
                     pause: group.pause(of: heartbeat.assignmentInterval, at: now.monotonic))
             try reserve(decision.byteCount, for: id)
-            let records = conversion + turnedBack(group, by: decision.records)
+            change.records = conversion + turnedBack(group, by: decision.records)
+            change.answer = (.heartbeat(decision.response), call)
+            isConverted = consumerGroups[id] == nil || change.records.count > decision.records.count
             if !isLeaving {
                 consumerGroups[id]?.take(heartbeat.matchers)
                 consumerGroups[id]?.checkedVersion = heartbeat.topics.version
+                group.checkedVersion = heartbeat.topics.version
             }
-            guard !records.isEmpty else { return context.reply(call, .heartbeat(decision.response)) }
-            context.change(id, by: records, for: heartbeat, .heartbeat(decision.response), call)
-        } catch { context.reply(call, .heartbeat(.failure(error))) }
+            if draft.group != nil || !change.records.isEmpty { draft.group = group }
+        } catch { change.answer = (.heartbeat(.failure(error)), call) }
+        // An answer that goes by a draft waits for it, too.
+        guard draft.group != nil else { return context.answer([change], nil) }
+        draft.changes.append(change)
+        draft.byteCount += nameByteCount + 1_000 * change.records.count
+        for case .consumerGroupTargetAssignmentMetadata in change.records { draft.byteCount += 2 * group.heldCount }
+        if isConverted { write(&draft) }
     }
 
     /// Throws unless the group is one of the newer protocol, or may become one; answers the records by which it does.
@@ -140,7 +184,7 @@ extension GroupShard {
     /// Takes out, in one change, those who are missed.
     mutating func dismiss(_ members: [String], of id: String) {
         guard let group = consumerGroups[id], !context.isChanging(id) else { return }
-        context.change(id, by: turnedBack(group, by: group.removal(of: members)), for: nil, nil, nil)
+        context.change(id, by: [.init(records: turnedBack(group, by: group.removal(of: members)))])
     }
 
     private static let shortWait: Int64 = 100
@@ -148,13 +192,19 @@ extension GroupShard {
     /// The change is over, whether it counts or not: whoever has waited is served.
     mutating func goOn(with id: String) {
         measure(id)
+        var draft = Draft()
         for waiting in context.endChange(of: id) {
             switch waiting {
-            case .heartbeat(let heartbeat, let call): self.heartbeat(heartbeat, call, at: context.now)
-            case .join(let join): self.join(join, at: context.now)
-            case .leave(let member, let call): remove([member], from: id, call, at: context.now)
+            case .heartbeat(let heartbeat, let call): decide(heartbeat, call, &draft)
+            case .join(let join):
+                write(&draft)
+                self.join(join, at: context.now)
+            case .leave(let member, let call):
+                write(&draft)
+                remove([member], from: id, call, at: context.now)
             }
         }
+        write(&draft)
     }
 
     /// Takes members out of a group of either protocol; answers later, with `.left`.
@@ -189,7 +239,7 @@ extension GroupShard {
         }
         guard !gone.isEmpty else { return context.reply(call, .left(answers)) }
         let records = turnedBack(group, by: group.removal(of: gone.sorted()))
-        context.change(id, by: records, for: nil, .left(answers), call)
+        context.change(id, by: [.init(records: records, answer: (.left(answers), call))])
     }
 
     // MARK: Offsets

@@ -29,7 +29,7 @@ struct GroupContext: Sendable {
         /// Offsets of a group. They count once they are written down: then the records are replayed.
         case commit(group: String, [GroupCoordinatorRecord], GroupReply, CallToken)
         /// A group of the newer protocol changes. It does so once that is written down: then the records are replayed.
-        case change(group: String, [GroupCoordinatorRecord], for: ConsumerHeartbeat?, GroupReply?, CallToken?)
+        case change(group: String, [Change])
         /// Offsets in a transaction. They count once that is committed.
         case transactionalCommit(ProducerID, [GroupCoordinatorRecord], GroupReply, CallToken)
         /// The end of a transaction.
@@ -42,6 +42,14 @@ struct GroupContext: Sendable {
         case replacement(group: String, memberID: String, previous: ClassicMember, call: CallToken, version: Int16)
         /// A group without members. In memory it is so already, unless a deletion came before it in the log.
         case empty(group: String, GroupCoordinatorRecord)
+    }
+
+    /// What one request, or time, does to a group of the newer protocol.
+    struct Change: Sendable {
+        var records: [GroupCoordinatorRecord] = []
+        /// What has brought it about, unless members are taken out.
+        var heartbeat: ConsumerHeartbeat?
+        var answer: (reply: GroupReply, call: CallToken)?
     }
 
     /// Something that waits until a group of the newer protocol can change again.
@@ -80,12 +88,13 @@ struct GroupContext: Sendable {
         effects.append(.end(end, begin(.end(end.producerID, commits: end.commits, call))))
     }
 
-    mutating func change(
-        _ group: String, by records: [GroupCoordinatorRecord], for heartbeat: ConsumerHeartbeat?, _ reply: GroupReply?,
-        _ call: CallToken?
-    ) {
+    mutating func change(_ group: String, by changes: [Change]) {
         changing[group] = []
-        write(records, for: .change(group: group, records, for: heartbeat, reply, call))
+        write(changes.flatMap(\.records), for: .change(group: group, changes))
+    }
+
+    mutating func answer(_ changes: [Change], _ failure: ErrorCode?) {
+        for (answer, call) in changes.compactMap(\.answer) { reply(call, failure.map(answer.failed) ?? answer) }
     }
 
     func isChanging(_ group: String) -> Bool { changing[group] != nil }

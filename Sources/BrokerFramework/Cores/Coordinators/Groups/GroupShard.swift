@@ -228,13 +228,15 @@ package struct GroupShard: CoordinatorShard {
         case .commit(_, let records, let reply, let call):
             if failure == nil { for record in records { replay(record) } }
             context.reply(call, failure.map { reply.failed($0) } ?? reply)
-        case .change(let group, let records, let heartbeat, let reply, let call):
+        case .change(let group, let changes):
             if failure == nil {
-                changed(group, by: records, for: heartbeat)
+                for change in changes where !change.records.isEmpty {
+                    changed(group, by: change.records, for: change.heartbeat)
+                }
             } else {
                 consumerGroups[group]?.checkedVersion = -1
             }
-            if let reply, let call { context.reply(call, failure.map { reply.failed($0) } ?? reply) }
+            context.answer(changes, failure)
             goOn(with: group)
         case .transactionalCommit(let producer, let records, let reply, let call):
             if failure == nil { for record in records { replay(record, ofTransactionBy: producer) } }
@@ -264,10 +266,11 @@ package struct GroupShard: CoordinatorShard {
         for write in context.abandonWrites() {
             switch write {
             case .commit(_, _, let reply, let call), .transactionalCommit(_, _, let reply, let call),
-                .removal(_, let reply?, let call?), .change(_, _, _, let reply?, let call?):
+                .removal(_, let reply?, let call?):
                 context.reply(call, reply.failed(code))
             case .end(_, _, let call): context.reply(call, .ended(code))
-            case .removal, .change, .assignment, .replacement, .empty: break
+            case .change(_, let changes): context.answer(changes, code)
+            case .removal, .assignment, .replacement, .empty: break
             }
         }
     }
