@@ -35,12 +35,17 @@ import Testing
         return builder
     }
 
-    @Test func `a batch that its client has filled to the limit may still grow`() async throws {
+    @Test(arguments: ["clients", "route"]) func `a batch that its client has filled to the limit may still grow`(
+        mode: String
+    ) async throws {
         let broker = try await TestBroker(plugins: [Use(Self.stamp)]).start()
         let client = try await TestClient(broker)
         let full = values(["a", "b"]).build()
         try await client.create(
-            "t", configs: [("interceptor", "stamp"), ("max.message.bytes", "\(full.readableBytes)")])
+            "t",
+            configs: [
+                ("interceptor", "stamp"), ("partitioner.mode", mode), ("max.message.bytes", "\(full.readableBytes)"),
+            ])
         #expect(try await produce(client, full).errorCode == .none)
         #expect(try await produce(client, values(["a", "bb"]).build()).errorCode == .messageTooLarge)
         await broker.stop()

@@ -23,9 +23,9 @@ package enum AppendOrigin: Hashable, Sendable {
 
     var limitsSize: Bool {
         switch self {
-        case .client, .coordinator, .transaction: true
-        // A transaction whose marker is refused never ends.
-        case .marker, .router, .raftLeader, .replica: false
+        case .coordinator, .transaction: true
+        // A client's batch was judged before interceptors added to it. A transaction whose marker is refused never ends.
+        case .client, .marker, .router, .raftLeader, .replica: false
         }
     }
 

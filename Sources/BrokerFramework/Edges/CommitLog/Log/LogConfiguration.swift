@@ -14,7 +14,7 @@ package struct LogConfiguration: Hashable, Sendable {
     package var indexIntervalBytes = 4096
     /// `segment.index.bytes`: a segment rolls when one of its indexes has reached this size.
     package var segmentIndexBytes = 10 << 20
-    /// `max.message.bytes`: the largest batch a client may append.
+    /// `max.message.bytes`: the largest batch a coordinator may append.
     package var maxMessageBytes = 1_048_588
     /// `flush.messages`: flushing is due after so many records.
     package var flushMessages = Int64.max

@@ -170,7 +170,6 @@ extension ReplicaManager {
         var log = settings.config.logConfiguration(
             producerExpirationMilliseconds: config.current.long("producer.id.expiration.ms"))
         log.verifiesTransactions = true
-        if settings.plugins.interceptors != nil { log.maxMessageBytes = settings.config.maxInterceptedBytes }
         // Only sealed segments are cleaned (KIP-354), and a policy has the other half of the time.
         if settings.plugins.rewritesRecords {
             log.segmentMilliseconds = min(

@@ -95,7 +95,8 @@ extension BrokerConfig {
 
     /// What is sent to a topic is kept as safely as the topic, until the broker lets it go.
     private static func intakeLookup(_ owner: @escaping ConfigLookup) -> ConfigLookup {
-        let largest = Int(owner("max.message.bytes") ?? "") ?? 0
+        // Interceptors may have added to it.
+        let largest = Int32(clamping: (Int(owner("max.message.bytes") ?? "") ?? 0) + (8 << 20))
         let own = [
             "cleanup.policy": "", "interceptor": "",
             "partitioner.mode": PartitionerMode.clients.rawValue, "segment.bytes": "\(max(16 << 20, largest))",
