@@ -131,6 +131,7 @@ import Testing
         #expect(replica.highWatermark == 10)
         // Its disk is full.
         #expect(replica.fetched(by: 2, from: 0, at: 2001) == nil)
+        #expect(replica.isCaughtUp(2, at: 2001) && !replica.isCaughtUp(2, at: 31_000))
         #expect(replica.highWatermark == 20)
     }
 

@@ -164,6 +164,11 @@ package struct PartitionReplica: Sendable {
         return propose(partition.isr + [follower])
     }
 
+    /// Whether all that a follower lacks was appended within the time that it may lag.
+    package func isCaughtUp(_ follower: NodeID, at now: Int64) -> Bool {
+        followers.contains { $0.id == follower && $0.isCaughtUp(with: logEnd, at: now, maximumLag: maximumLag) }
+    }
+
     /// Whether no follower that is in sync, or about to be, could bring back what is below `offset` by taking over (KIP-107).
     package func followersHaveDeleted(below offset: Offset) -> Bool {
         followers.allSatisfy { $0.start >= offset || !$0.isNear && !partition.isr.contains($0.id) }

@@ -80,7 +80,7 @@ package struct FetchedPartition: Sendable {
     var preferredReplica: NodeID?
     /// Whether more can be read in a later segment: to wait adds nothing to these records.
     var hasMoreBehind = false
-    /// Whether they are for a follower in sync, and so were just written: no disk is waited for.
+    /// Whether they are for a follower that keeps up, and so were just written: no disk is waited for.
     var isRecent = false
     /// Only for `readCommitted`.
     var aborted: [AbortedTransaction]?

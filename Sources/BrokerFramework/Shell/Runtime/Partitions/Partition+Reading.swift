@@ -57,7 +57,6 @@ extension Partition {
         if let follower = wanted.follower {
             fetched.proposal = try note(follower, at: wanted.offset)
             fetched.highWatermark = self.highWatermark
-            fetched.isRecent = state.withLock { $0.replica.partition.isr.contains(follower.id) }
             isThrottled = mayThrottle(follower.id)
             if isThrottled, throttle.note() > 0 { return fetched }
         }
@@ -78,6 +77,11 @@ extension Partition {
             }
             // Last, since it fails if the cleaner has come between, which forgets the transactions whose records it removes.
             fetched.records = try records(in: slice, for: wanted)
+            if let follower = wanted.follower, case .region = fetched.records {
+                fetched.isRecent = state.withLock {
+                    $0.replica.isCaughtUp(follower.id, at: world.monotonicMilliseconds)
+                }
+            }
         } catch {
             // Nobody had what a leader has lost, and followers need what comes after it.
             if wanted.follower != nil, case .corrupt = error, let records = records(behindDamage: wanted, below: limit)
