@@ -22,6 +22,22 @@ struct WritesUnderWayTests {
         #expect(isSame(other.list(states: []), bench.shard.list(states: [])))
     }
 
+    @Test func `a dead member is put out of a group that keeps changing`() {
+        let (bench, topics) = (GroupBench(), BenchTopics(["t": 6]))
+        var consumers = (0..<12).map { BenchConsumer(id: "\($0)") }
+        bench.heartbeat(&consumers[0], topics)
+        bench.advance(40_000)
+        bench.holdsWrites = true
+        bench.heartbeat(&consumers[1], topics)
+        for index in 2..<12 {
+            bench.heartbeat(&consumers[index], topics)
+            bench.advance(1_000)
+            bench.decide(nil)
+        }
+        let members = bench.shard.consumerGroups["g"]?.members
+        #expect(members?["0"] == nil && members?["1"] != nil)
+    }
+
     @Test func `members that come together take few commits, and hear nothing before those`() throws {
         let (bench, topics) = (GroupBench(), BenchTopics(["t": 300]))
         var consumers = (0..<150).map { BenchConsumer(id: "\($0)") }

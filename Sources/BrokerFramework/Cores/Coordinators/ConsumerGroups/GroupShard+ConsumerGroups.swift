@@ -183,7 +183,8 @@ extension GroupShard {
 
     /// Takes out, in one change, those who are missed.
     mutating func dismiss(_ members: [String], of id: String) {
-        guard let group = consumerGroups[id], !context.isChanging(id) else { return }
+        guard let group = consumerGroups[id], members.contains(where: { group.members[$0] != nil }) else { return }
+        guard !context.isChanging(id) else { return context.dismissNext(members, of: id) }
         context.change(id, by: [.init(records: turnedBack(group, by: group.removal(of: members)))])
     }
 
@@ -195,6 +196,7 @@ extension GroupShard {
         var draft = Draft()
         for waiting in context.endChange(of: id) {
             switch waiting {
+            case .dismissal(let members): dismiss(members.sorted(), of: id)
             case .heartbeat(let heartbeat, let call): decide(heartbeat, call, &draft)
             case .join(let join):
                 write(&draft)

@@ -57,6 +57,8 @@ struct GroupContext: Sendable {
         case heartbeat(ConsumerHeartbeat, CallToken)
         case join(GroupJoin)
         case leave(LeaveGroupRequest.MemberIdentity, CallToken)
+        /// Of members that are missed.
+        case dismissal(Set<String>)
     }
 
     let settings: GroupSettings
@@ -105,6 +107,15 @@ struct GroupContext: Sendable {
         changing[group]?.append(waiting)
     }
 
+    /// It goes before all who wait, or a group that keeps changing would never come to it.
+    mutating func dismissNext(_ members: [String], of group: String) {
+        if case .dismissal(let known)? = changing[group]?.first {
+            changing[group]?[0] = .dismissal(known.union(members))
+        } else {
+            changing[group]?.insert(.dismissal(Set(members)), at: 0)
+        }
+    }
+
     mutating func endChange(of group: String) -> [Waiting] { changing.removeValue(forKey: group) ?? [] }
 
     private mutating func begin(_ write: Write) -> WriteToken {
@@ -125,6 +136,7 @@ struct GroupContext: Sendable {
 
     private mutating func refuse(_ waiting: Waiting, _ code: ErrorCode) {
         switch waiting {
+        case .dismissal: break
         case .leave(let member, let call):
             reply(
                 call,
