@@ -86,7 +86,7 @@ extension DirectoryLogs {
                 let wasFlushed = log.logEndOffset <= opened.recoveryPoints[name] ?? 0
                 if !opened.wasClean, partition.replicas.count > 1 || !wasFlushed { cutEmptyEnd(of: log) }
                 let ends = log.ends(upTo: min(log.recovery.firstGap ?? .max, log.logEndOffset))
-                if partition.replicas.count > 1 { cutDamagedEnd(of: log) }
+                if partition.replicas.count > 1 { cutDamagedEnd(of: log) } else { sealGap(of: log) }
                 let countedOn = partition.isr + partition.eligibleLeaderReplicas
                 let isDamaged = isShort(name, endingAt: ends[0].offset)
                 // Nobody kept tombstones and markers for a log from before a move away, or for a backup; and what a power cut has
@@ -113,9 +113,17 @@ extension DirectoryLogs {
     /// and a replica that lacks what is acknowledged from now on would be elected. May block.
     func settleGap(of log: PartitionLog) {
         guard log.gap != nil else { return }
+        sealGap(of: log)
+        try? checkpointIfNeeded()
+    }
+
+    /// The same but for the checkpoints, which a start writes once for all logs.
+    private func sealGap(of log: PartitionLog) {
+        guard log.gap != nil else { return }
         log.settleGap()
         // Where the disk takes nothing, what is there is served all the same.
-        _ = try? checkpoint(log, below: log.roll(now: world.wallTime()))
+        _ = try? log.flush(upTo: log.roll(now: world.wallTime()), now: world.wallTime())
+        needCheckpoint()
     }
 
     /// A power cut can tear a segment and leave the next one empty. No reader and no follower gets to an end where no batch ends.
