@@ -76,7 +76,9 @@ export function accessPage(cluster) {
           name: user.value, mechanism, iterations: ITERATIONS, salt: random, saltedPassword: await salt(password.value, hash, random, ITERATIONS),
         }] })).results);
       }
-      return results;
+      // A broker may have been assembled with only one of them (UNSUPPORTED_SASL_MECHANISM).
+      const served = results.filter(({ errorCode }) => errorCode !== 33);
+      return served.length > 0 ? served : results;
     };
     return h("form.bar", { onsubmit: (event) => { event.preventDefault(); run(set); } }, user, password, h("button.main", {}, "Set password"));
   }
