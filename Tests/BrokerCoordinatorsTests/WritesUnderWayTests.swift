@@ -1,9 +1,9 @@
 import BrokerCoordinators
+import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerTestKit
 import BrokerWire
 import NIOCore
-import BrokerPluginAPI
 import Testing
 
 /// What happens between a decision and the disk's answer, where the topic waits for its disk.

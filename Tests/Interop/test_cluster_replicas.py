@@ -498,13 +498,14 @@ def test_a_second_plan_keeps_the_limit_on_the_first_and_the_same_plan_changes_it
     assert b"7:3,0:2" in commands.ask("topics", "describe", topic)
 
 
+@pytest.mark.parametrize("count", [70, 110], ids=["in the last segment", "in a sealed one"])
 @pytest.mark.parametrize("replicas", [[2, 3], [2]], ids=["with a follower", "with one that comes later"])
-def test_a_leader_with_a_gap_keeps_what_it_has_acknowledged_alone_through_another_crash(executable, replicas):
+def test_a_leader_with_a_gap_keeps_what_it_has_acknowledged_alone_through_another_crash(executable, replicas, count):
     nodes = {node.node: node for node in under_one_controller(executable, 2, 3)}
     try:
         start_together(nodes.values())
         topic = create(nodes, replicas, {"min.insync.replicas": 1, "segment.bytes": 1 << 20})
-        for _ in range(110):
+        for _ in range(count):
             put(nodes[2], topic, b"x" * 10_000)
         for node in (2, 3):
             nodes[node].process.kill()

@@ -32,10 +32,13 @@ package final class Handover: Sendable {
         let patience = timers.schedule(afterMilliseconds: Self.longestHold) { [self] in letGo() }
         // What was on its way into a log is in it, or in its lane, when each loop has come round.
         for loop in loops.makeIterator() { try? await loop.submit {}.get() }
-        await partitions.wait(while: \.lane.isRunning, atMost: Self.longestHold / 2)
+        // Briefly for all: the controller may take a follower for in sync before this broker does.
+        await partitions.wait(
+            while: { $0.lane.isRunning || $0.awaitsFollowers(below: .max) }, atMost: Self.longestHold / 2)
         let ends = Dictionary(
             partitions.all.map { ($0.topic, $0.state.withLock { $0.replica.logEnd }) }, uniquingKeysWith: min)
-        await partitions.wait(while: { $0.awaitsFollowers(below: ends[$0.topic] ?? 0) }, atMost: Self.longestCopying)
+        await partitions.wait(
+            while: { $0.hasSuccessor && $0.awaitsFollowers(below: ends[$0.topic] ?? 0) }, atMost: Self.longestCopying)
         await leave()
         // The cluster may know before this broker does.
         await partitions.wait(while: \.hasSuccessor, atMost: Self.longestHold / 2)
@@ -74,7 +77,7 @@ extension ReplicaManager {
 extension Partition {
     /// Whether others that are in sync do not have all that this leader has taken before `end`.
     fileprivate func awaitsFollowers(below end: Offset) -> Bool {
-        hasSuccessor && state.withLock { $0.replica.highWatermark < end }
+        state.withLock { $0.replica.role == .leader && $0.replica.highWatermark < min(end, $0.replica.logEnd) }
     }
 
     /// Whether this broker leads it, and another could.

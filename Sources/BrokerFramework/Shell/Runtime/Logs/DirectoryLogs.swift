@@ -182,7 +182,7 @@ package final class DirectoryLogs: Sendable {
     // MARK: Deleting
 
     /// Lets go of topics' logs: their directories get another name now and are removed later. What cannot be moved is
-    /// tried again, and nothing takes its place before. All share one flush, for which the controller's thread waits.
+    /// tried again, and nothing takes its place before. Deleted topics share one flush, for which the controller's thread waits.
     ///
     /// - Parameter partitions: those that have moved to other brokers; nil if the topics were deleted.
     package func delete(_ topics: [TopicImage], only partitions: [PartitionIndex]? = nil) {
