@@ -82,10 +82,10 @@ struct DrainCommand: AsyncParsableCommand {
         // Brokers hear of a move's beginning, and of its end, a little later than the controller.
         var deadline: ContinuousClock.Instant?
         while true {
-            try await desk.waitForTheEnd(of: moving, patience: .seconds(connection.timeout))
+            try await desk.waitForTheEnd(of: moving)
             let held = try await desk.findPartitions { $0.replicas.contains(node) }
             guard let stayed = held.intersection(moving).min() else { return held }
-            let end = deadline ?? ContinuousClock.now + .seconds(connection.timeout)
+            let end = deadline ?? ContinuousClock.now + desk.patience
             deadline = end
             guard ContinuousClock.now < end else {
                 throw CommandFailure(

@@ -98,7 +98,7 @@ struct ApplyReassignmentCommand: AsyncParsableCommand {
             Output.note(
                 "\(HumanUnits.count(targets.count, "partition")) on the way; see 'broker reassign status'.")
             if watch {
-                try await desk.waitForTheEnd(of: Set(targets.map(\.partition)), patience: .seconds(connection.timeout))
+                try await desk.waitForTheEnd(of: Set(targets.map(\.partition)))
                 Output.note("Done.")
             }
             guard rate != nil else { return }
@@ -138,7 +138,7 @@ struct ReassignmentStatusCommand: AsyncParsableCommand {
     func run() async throws {
         try await connection.withCluster(isStream: true) { cluster in
             let desk = ReassignmentDesk(cluster)
-            if watch { try await desk.waitForTheEnd(patience: .seconds(connection.timeout)) }
+            if watch { try await desk.waitForTheEnd() }
             let moves = try await desk.progress()
             var out = Output()
             switch output {

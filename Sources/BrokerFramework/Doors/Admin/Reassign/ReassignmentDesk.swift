@@ -109,11 +109,13 @@ struct ReassignmentDesk {
         }
     }
 
-    /// Returns when none of the partitions is on its way any more.
+    /// How long to wait for what does not get on.
+    var patience: Duration { .milliseconds(admin.cluster.configuration.operationTimeoutMilliseconds) }
+
+    /// Returns when none of the partitions is on its way any more; gives up when none that is left has a leader to copy from.
     ///
     /// - Parameter partitions: nil for all there are.
-    /// - Parameter patience: how long to wait when none that is left has a leader to copy from.
-    func waitForTheEnd(of partitions: Set<TopicPartition>? = nil, patience: Duration) async throws {
+    func waitForTheEnd(of partitions: Set<TopicPartition>? = nil) async throws {
         var end = ContinuousClock.now + patience
         var shown = Progress()
         while true {
