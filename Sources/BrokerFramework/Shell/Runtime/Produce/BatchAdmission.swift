@@ -76,8 +76,7 @@ package struct BatchAdmission: Sendable {
         let admitted = try admitted(
             batch, payload: payload, compression: compression, target: target, summary: summary, config: config)
         // Interceptors and another codec may have added to it; Kafka looks again, too.
-        try checkSize(
-            admitted.header, config, limit: intercept == nil ? config.maxMessageBytes : config.maxInterceptedBytes)
+        try checkSize(admitted.header, config, isIntercepted: intercept != nil)
         return admitted
     }
 
@@ -111,7 +110,7 @@ package struct BatchAdmission: Sendable {
         _ batch: RecordBatch, version: Int16, isTransactional: Bool, config: TopicConfig
     ) throws(PartitionError) {
         let header = batch.header
-        try checkSize(header, config, limit: config.maxMessageBytes)
+        try checkSize(header, config, isIntercepted: false)
         guard header.baseOffset == 0 else {
             throw PartitionError(.invalidRecord, "the batch's base offset is \(header.baseOffset), not 0")
         }
@@ -154,11 +153,15 @@ package struct BatchAdmission: Sendable {
         )
     }
 
-    private func checkSize(_ header: RecordBatchHeader, _ config: TopicConfig, limit: Int) throws(PartitionError) {
+    private func checkSize(_ header: RecordBatchHeader, _ config: TopicConfig, isIntercepted: Bool)
+        throws(PartitionError)
+    {
+        let limit = isIntercepted ? TopicConfig.intercepted(limit: config.maxMessageBytes) : config.maxMessageBytes
         guard header.totalByteCount <= limit else {
             throw PartitionError(
                 .messageTooLarge,
-                "the batch has \(header.totalByteCount) bytes; max.message.bytes is \(config.maxMessageBytes)")
+                "the batch has \(header.totalByteCount) bytes; max.message.bytes is \(config.maxMessageBytes)"
+                    + (isIntercepted ? ", which interceptors may bring to \(limit)" : ""))
         }
         guard header.totalByteCount <= config.segmentBytes else {
             throw PartitionError(

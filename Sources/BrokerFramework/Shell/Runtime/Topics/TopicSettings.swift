@@ -50,9 +50,6 @@ package final class TopicSettings: Sendable {
 }
 
 extension TopicConfig {
-    /// How large interceptors may make a batch: librdkafka fills its own to the limit, and splits none.
-    var maxInterceptedBytes: Int { maxMessageBytes + min(3 * maxMessageBytes, 8 << 20) }
-
     /// What the log of a partition needs of it.
     package func logConfiguration(producerExpirationMilliseconds: Int64) -> LogConfiguration {
         var log = LogConfiguration()

@@ -95,8 +95,7 @@ extension BrokerConfig {
 
     /// What is sent to a topic is kept as safely as the topic, until the broker lets it go.
     private static func intakeLookup(_ owner: @escaping ConfigLookup) -> ConfigLookup {
-        // Interceptors may have added to it.
-        let largest = Int32(clamping: (Int(owner("max.message.bytes") ?? "") ?? 0) + (8 << 20))
+        let largest = Int32(clamping: TopicConfig.intercepted(limit: Int(owner("max.message.bytes") ?? "") ?? 0))
         let own = [
             "cleanup.policy": "", "interceptor": "",
             "partitioner.mode": PartitionerMode.clients.rawValue, "segment.bytes": "\(max(16 << 20, largest))",
@@ -118,6 +117,9 @@ extension BrokerConfig {
 }
 
 extension TopicConfig {
+    /// How large interceptors may make a batch where producers have that limit: librdkafka fills its own to it, and splits none.
+    package static func intercepted(limit: Int) -> Int { limit + min(3 * limit, 8 << 20) }
+
     /// The configuration that holds for a topic on this broker.
     public init(topic: String, image: MetadataImage, config: BrokerConfig) {
         self.init(config.topicLookup(topic, image: image))
