@@ -167,11 +167,11 @@ def test_a_key_may_end_at_a_byte_that_is_no_text(cli, topic):
     assert (row["key"], row["value"]) == ("k", "v")
 
 
-def test_without_acknowledgements_what_is_called_delivered_is(cli, topic):
+def test_without_acknowledgements_what_is_called_sent_arrives(cli, topic):
     name = topic()
     for number in range(30):
-        assert b"1 record delivered" in cli.run("produce", name, "--acks", "0", "-b", cli.broker.address,
-                                                input=b"%d\n" % number).stderr
+        assert b"1 record sent unconfirmed" in cli.run("produce", name, "--acks", "0", "-b", cli.broker.address,
+                                                       input=b"%d\n" % number).stderr
     assert cli.ask("consume", name, "--exit").split() == [b"%d" % number for number in range(30)]
 
 

@@ -127,7 +127,7 @@ struct ProduceCommand: AsyncParsableCommand {
                 throw error
             }
             await producer.close()
-            try tally.finish(topic: topic)
+            try tally.finish(topic: topic, isAcknowledged: acks != "0")
             try Interruption.check()
         }
     }

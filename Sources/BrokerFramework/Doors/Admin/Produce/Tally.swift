@@ -42,16 +42,17 @@ final class Tally: Sendable {
     func flush() { state.withLock { $0.output.flush() } }
 
     /// Tells how it went; throws the first failure, of a delivery or else of the listing.
-    func finish(topic: String) throws {
+    func finish(topic: String, isAcknowledged: Bool) throws {
         flush()
         let (delivered, failed, failure, lost) = state.withLock {
             ($0.deliveredCount, $0.failedCount, $0.failure, $0.output.failure)
         }
+        let done = isAcknowledged ? "delivered" : "sent unconfirmed"
         if let failure {
-            Output.note("\(delivered) records delivered to '\(topic)', \(failed) not.")
+            Output.note("\(delivered) records \(done) to '\(topic)', \(failed) not.")
             throw failure
         }
         if let lost { throw lost }
-        if !isListing { Output.note("\(HumanUnits.count(delivered, "record")) delivered to '\(topic)'.") }
+        if !isListing { Output.note("\(HumanUnits.count(delivered, "record")) \(done) to '\(topic)'.") }
     }
 }
