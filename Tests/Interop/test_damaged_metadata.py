@@ -117,8 +117,7 @@ def test_whom_kafka_was_told_to_shut_out_while_it_ran_is_not_let_in_again(start_
     broker.kill()
     log = metadata_files(broker.data, "log")[-1]
     last = records.read_batches(log.read_bytes())[-1]
-    config = b"\1\4\0\4" + b"".join(bytes([len(text) + 1]) + text.encode() for text in ("1", name, value)) + b"\0"
-    added = records.batch([records.Record(config)], base_offset=last.offsets[-1] + 1)
+    added = records.batch([broker_config(name, value)], base_offset=last.offsets[-1] + 1)
     with open(log, "ab") as file:
         file.write(added[:12] + struct.pack(">i", last.leader_epoch) + added[16:])
     with pytest.raises(AssertionError, match=f"{name}: changed for this broker while Kafka ran"):
@@ -127,3 +126,16 @@ def test_whom_kafka_was_told_to_shut_out_while_it_ran_is_not_let_in_again(start_
     assert name in dumped and "hidden" not in dumped
     broker.overrides[name] = value
     broker.start()
+
+
+def broker_config(name, value):
+    """The record of the metadata that sets a config of broker 1."""
+    return records.Record(b"\1\4\0\4" + b"".join(bytes([len(text) + 1]) + text.encode() for text in ("1", name, value)) + b"\0")
+
+
+def test_a_dump_hides_options_of_plug_ins_that_it_does_not_know(executable, tmp_path):
+    log = tmp_path / "__cluster_metadata-0" / f"{0:020}.log"
+    log.parent.mkdir()
+    log.write_bytes(records.batch([broker_config("authorizer.ldap.key", "hidden"), broker_config("log.retention.ms", "4711")]))
+    dumped = subprocess.run([executable, "dump-log", log, "--records"], capture_output=True, text=True).stdout
+    assert "authorizer.ldap.key" in dumped and "hidden" not in dumped and "4711" in dumped

@@ -96,8 +96,13 @@ struct DumpLogCommand: AsyncParsableCommand {
     private static func withoutSecret(_ record: MetadataRecord) -> MetadataRecord {
         guard case .config(var config) = record, config.value != nil else { return record }
         let definition = [Known.schemas.topic, Known.schemas.broker].lazy.compactMap { $0[config.name] }.first
-        guard (definition ?? Known.schemas.ofListener(config.name))?.type == .password else { return record }
-        config.value = "(secret)"
+        switch (definition ?? Known.schemas.ofListener(config.name))?.type {
+        case .password: config.value = "(secret)"
+        // An option of a plug-in that another executable has.
+        case nil where [ConfigResource.Kind.topic, .broker].map(\.rawValue).contains(config.resourceType):
+            config.value = "(unknown here, and perhaps secret)"
+        default: break
+        }
         return .config(config)
     }
 }
