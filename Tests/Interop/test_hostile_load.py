@@ -94,7 +94,9 @@ def test_requests_that_are_begun_and_left_hold_nobody_up(victim, request):
         assert attacker.result() > 0
 
 
-def test_what_is_asked_for_in_the_largest_numbers_leaves_nothing(victim, request):
+def test_what_is_asked_for_in_the_largest_numbers_leaves_nothing(start_broker, request):
+    # Its own: what another test has left would pass for the memory that it had before.
+    victim = start_broker({"queued.max.request.bytes": str(32 * MIB)})
     names = [f"absent-{i}" for i in range(100_000)]
     # Written down beforehand: the time it takes is not the broker's.
     asked = [(api, version, framed(request_bytes(api, version, 1, values, "wire"))) for api, version, values in (
