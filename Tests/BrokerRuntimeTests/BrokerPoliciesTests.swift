@@ -190,6 +190,46 @@ import Testing
         await broker.stop()
     }
 
+    private struct Choosy: SASLMechanism, Plugin {
+        static let name = "choosy"
+        static let summary = "Turns everybody away."
+        static let askedCount = Atomic(0)
+
+        struct Nobody: SASLServer {
+            func respond(to message: [UInt8]) throws(PluginError) -> SASLReply { throw .reject("No.") }
+        }
+
+        init(_ configuration: NoConfiguration) {}
+
+        func server(for context: SASLContext) throws(PluginError) -> any SASLServer {
+            // The start tries it without a client.
+            if context.connection.host.isEmpty { return Nobody() }
+            Self.askedCount.add(1, ordering: .relaxed)
+            throw .reject("Not from there.")
+        }
+
+        func client(_ options: [String: String]) throws(PluginError) -> any SASLClient { throw .reject("No.") }
+    }
+
+    @Test func `a mechanism that turns connections away is asked about the next`() async throws {
+        let plugins = try PluginSet {
+            DefaultPlugins()
+            Use(Choosy.self)
+        }
+        let policies = BrokerPolicies(principalBuilder: try AuthenticatedPrincipals())
+        let broker = try await TestBroker(composition: plugins, policies: policies).start([
+            "listeners": "SASL_PLAINTEXT://127.0.0.1:0", "sasl.enabled.mechanisms": "PLAIN,CHOOSY",
+            "sasl.mechanism.inter.broker.protocol": "PLAIN", "connection.failed.authentication.delay.ms": "0",
+        ])
+        for _ in 0..<10 {
+            let client = try await TestClient(broker)
+            _ = try? await client.call(SaslHandshakeRequest(mechanism: "CHOOSY"), version: 1)
+        }
+        let askedCount = Choosy.askedCount.load(ordering: .relaxed)
+        #expect(askedCount == 10)
+        await broker.stop()
+    }
+
     @Test func `a connection without a principal is closed`() async throws {
         let builder = Builder { _ throws(PluginError) in throw .reject("I do not know it.") }
         let broker = try await TestBroker(policies: BrokerPolicies(principalBuilder: builder)).start()

@@ -75,6 +75,12 @@ import Testing
         #expect(answer(use) { () throws(PluginError) in 1 } == nil)
     }
 
+    @Test func `an authorizer that wide requests keep busy is still asked`() {
+        let use = containment().use(.authorizer, "a", topic: nil)
+        for _ in 0..<20 { _ = use.call { () throws(Never) in time.advance(200) } }
+        #expect(answer(use) { () throws(PluginError) in 1 } == 1)
+    }
+
     @Test func `a call during which the whole process stood still is not held against the plug-in`() {
         let containment = containment()
         containment.watch(Timers(now: time.world.monotonicNanoseconds, schedule: { _, _ in Timers.Timer {} }))

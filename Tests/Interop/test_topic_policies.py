@@ -7,7 +7,7 @@ from confluent_kafka.admin import (AdminClient, AlterConfigOpType, ConfigEntry, 
 
 from broker import free_port, until
 from command_line import CommandLine
-from messages import CREATE_TOPICS, FIND_COORDINATOR
+from messages import CREATE_TOPICS, FIND_COORDINATOR, METADATA
 from test_cluster import PROPERTIES, Node, start_together
 
 POLICY_VIOLATION = 44
@@ -52,6 +52,13 @@ def test_a_topic_that_is_only_used_is_judged_too(strict):
     producer.close()
     until(lambda: "a topic that a client uses is not created" in strict.log(), what="the line in the log")
     assert "must begin with 'shop.'" in strict.log()
+
+
+def test_the_log_tells_of_a_topic_that_is_not_made_for_lack_of_brokers(start_broker):
+    broker = start_broker({"default.replication.factor": "3"})
+    with broker.connect() as wire:
+        assert wire.call(METADATA, 9, topics=[{"name": "wanted"}], allow_creation=True).topics[0].error
+    until(lambda: "a topic that a client uses is not created" in broker.log(), what="the line in the log")
 
 
 def test_the_command_line_says_why(executable, strict):
