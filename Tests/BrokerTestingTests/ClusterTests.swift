@@ -1,6 +1,7 @@
 import BrokerClient
 import BrokerTesting
 import BrokerWire
+import NIOCore
 import Testing
 
 @Suite(.timeLimit(.minutes(2)))
@@ -83,6 +84,42 @@ struct ClusterTests {
             _ = try await survivor.send(ProducerRecord(topic: "orders", value: "meanwhile"))
             broker.reconnect()
             _ = try await producer.send(ProducerRecord(topic: "orders", value: "after"))
+        }
+    }
+
+    @Test func `partitions that were added since a client last looked are found`() async throws {
+        try await withTestBroker(topics: ["t"]) { broker in
+            let consumer = try await broker.consumer(of: "t")
+            _ = try await broker.cluster.topic("t")
+            try await broker.admin.createPartitions(topic: "t", total: 2)
+            _ = try broker.produce([ProducerRecord(topic: "t", partition: 1, value: ByteBuffer(string: "new"))])
+            // One that cannot be read holds up no other.
+            await consumer.assign([1, 2].map { TopicPartition(topic: "t", partition: $0) })
+            #expect(try await consumer.poll(timeoutMilliseconds: 20_000).map(\.text) == ["new"])
+        }
+    }
+
+    @Test func `records are deleted at the next leader when the known one is gone`() async throws {
+        try await withTestBroker(nodes: 3, topics: ["t"]) { broker in
+            let cluster = Cluster(broker.clientConfiguration)
+            _ = try await broker.producer().send(ProducerRecord(topic: "t", value: "v"))
+            let leader = try await cluster.topic("t").partitions[0].leader
+            await broker.nodes.first { $0.nodeID == leader.map(Int.init) }?.stop()
+            let partition = TopicPartition(topic: "t", partition: 0)
+            #expect(try await AdminClient(cluster: cluster).deleteRecords(before: [partition: 1]) == [partition: 1])
+            await cluster.close()
+        }
+    }
+
+    @Test func `asking for the offsets of a topic does not make it`() async throws {
+        try await withTestBroker { broker in
+            var configuration = broker.clientConfiguration
+            configuration.operationTimeoutMilliseconds = 300
+            let admin = AdminClient(cluster: Cluster(configuration))
+            _ = try? await admin.listOffsets([TopicPartition(topic: "misspelt", partition: 0): .latest])
+            let topics = try broker.topics
+            #expect(topics == [])
+            await admin.cluster.close()
         }
     }
 }

@@ -99,18 +99,14 @@ extension AdminClient {
         of partition: TopicPartition, _ request: Request, timeoutMilliseconds: Int64? = nil,
         error: (Request.Response) -> (ErrorCode, String?)
     ) async throws(ClientError) -> Request.Response {
-        try await cluster.retrying { () async throws(ClientError) in
-            guard let (leader, _) = try await cluster.byLeader([partition]).first else {
-                throw .server(.unknownTopicOrPartition, "partition \(partition)")
-            }
-            let response = try await cluster.connection(to: leader).send(
-                request, timeoutMilliseconds: timeoutMilliseconds)
+        let answers = try await cluster.askLeaders(of: [partition]) {
+            leader, _ async throws(ClientError) -> PartitionAnswers<Request.Response> in
+            let response = try await leader.send(request, timeoutMilliseconds: timeoutMilliseconds)
             let (code, message) = error(response)
-            guard code == .none else {
-                try await cluster.refresh([partition.topic])
-                throw .server(code, "partition \(partition)", message: message)
-            }
-            return response
+            guard code == .none else { throw .server(code, "partition \(partition)", message: message) }
+            return [partition: .success(response)]
         }
+        guard let answer = answers[partition] else { throw .server(.unknownTopicOrPartition, "partition \(partition)") }
+        return answer
     }
 }

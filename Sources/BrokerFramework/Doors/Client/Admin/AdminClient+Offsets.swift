@@ -44,110 +44,43 @@ extension AdminClient {
     public func listOffsets(
         _ specs: [TopicPartition: OffsetSpec], isolation: IsolationLevel = .readUncommitted
     ) async throws(ClientError) -> [TopicPartition: ListedOffset] {
-        try await cluster.listOffsets(specs, isolation: isolation)
+        try await cluster.askLeaders(of: specs.keys) { leader, partitions async throws(ClientError) in
+            try await cluster.offsets(of: partitions, at: specs, isolation, from: leader)
+        }
     }
 
     /// Deletes every record before an offset; −1 means all there are. Answers each partition's new first offset.
     public func deleteRecords(
         before offsets: [TopicPartition: Offset]
     ) async throws(ClientError) -> [TopicPartition: Offset] {
-        var rest = offsets
-        var done: [TopicPartition: Offset] = [:]
-        try await cluster.retrying { () async throws(ClientError) in
-            var failure: ClientError?
-            for (leader, partitions) in try await cluster.byLeader(rest.keys.sorted()) {
-                let topics = Dictionary(grouping: partitions, by: \.topic).sorted { $0.key < $1.key }
-                let request = DeleteRecordsRequest(
-                    topics: topics.map { topic, partitions in
-                        .init(
-                            name: topic,
-                            partitions: partitions.map {
-                                .init(partitionIndex: $0.partition, offset: rest[$0] ?? 0)
-                            })
-                    }, timeoutMs: timeoutMilliseconds)
-                let response = try await cluster.connection(to: leader).send(request)
-                for topic in response.topics {
-                    for answer in topic.partitions {
-                        let partition = TopicPartition(topic: topic.name, partition: answer.partitionIndex)
-                        if answer.errorCode == .none {
-                            done[partition] = answer.lowWatermark
-                            rest[partition] = nil
-                        } else {
-                            failure = .server(answer.errorCode, "delete records of \(partition)")
-                        }
-                    }
+        try await cluster.askLeaders(of: offsets.keys) { leader, partitions async throws(ClientError) in
+            let topics = Dictionary(grouping: partitions, by: \.topic).sorted { $0.key < $1.key }
+            let request = DeleteRecordsRequest(
+                topics: topics.map { topic, partitions in
+                    .init(
+                        name: topic,
+                        partitions: partitions.map { .init(partitionIndex: $0.partition, offset: offsets[$0] ?? 0) })
+                }, timeoutMs: timeoutMilliseconds)
+            var answers = PartitionAnswers<Offset>()
+            for topic in try await leader.send(request).topics {
+                for answer in topic.partitions {
+                    let partition = TopicPartition(topic: topic.name, partition: answer.partitionIndex)
+                    answers[partition] =
+                        answer.errorCode == .none
+                        ? .success(answer.lowWatermark)
+                        : .failure(.server(answer.errorCode, "delete records of \(partition)"))
                 }
             }
-            if let failure {
-                try await cluster.refresh(Set(rest.keys.map(\.topic)).sorted())
-                throw failure
-            }
+            return answers
         }
-        return done
     }
 }
 
 extension Cluster {
-    /// Partitions grouped by the broker that leads them, in the order of the brokers' ids.
-    func byLeader(_ partitions: [TopicPartition]) async throws(ClientError) -> [(NodeID, [TopicPartition])] {
-        var groups: [NodeID: [TopicPartition]] = [:]
-        for partition in partitions {
-            let topic = try await topic(partition.topic)
-            guard let known = topic[partition.partition] else {
-                throw .server(.unknownTopicOrPartition, "partition \(partition)")
-            }
-            guard let leader = known.leader else {
-                try await refresh([partition.topic])
-                throw .server(.leaderNotAvailable, "partition \(partition)")
-            }
-            groups[leader, default: []].append(partition)
-        }
-        return groups.sorted { $0.key < $1.key }
-    }
-
-    nonisolated(nonsending) func listOffsets(
-        _ specs: [TopicPartition: OffsetSpec], isolation: IsolationLevel, timeoutMilliseconds: Int64? = nil
-    ) async throws(ClientError) -> [TopicPartition: ListedOffset] {
-        var rest = specs
-        var found: [TopicPartition: ListedOffset] = [:]
-        try await retrying(timeoutMilliseconds: timeoutMilliseconds) { () async throws(ClientError) in
-            var failure: ClientError?
-            for (leader, partitions) in try await byLeader(rest.keys.sorted()) {
-                let answers: [(TopicPartition, ListOffsetsResponse.ListOffsetsPartitionResponse)]
-                do throws(ClientError) {
-                    answers = try await askOffsets(of: partitions, specs: rest, leader: leader, isolation: isolation)
-                } catch {
-                    guard error.isRetriable else { throw error }
-                    failure = error
-                    continue
-                }
-                for (partition, answer) in answers {
-                    guard answer.errorCode == .none else {
-                        failure = .server(answer.errorCode, "offsets of \(partition)")
-                        continue
-                    }
-                    found[partition] = ListedOffset(
-                        offset: answer.offset >= 0 ? answer.offset : nil, timestamp: Timestamp(answer.timestamp),
-                        leaderEpoch: answer.leaderEpoch)
-                    rest[partition] = nil
-                }
-            }
-            if let failure {
-                // The leader may have moved.
-                try await refresh(Set(rest.keys.map(\.topic)).sorted())
-                throw failure
-            }
-            guard rest.isEmpty else {
-                throw ClientError(.malformedResponse, "the broker's answer leaves out \(rest.keys.sorted())")
-            }
-        }
-        return found
-    }
-
-    private nonisolated(nonsending) func askOffsets(
-        of partitions: [TopicPartition], specs: [TopicPartition: OffsetSpec], leader: NodeID,
-        isolation: IsolationLevel
-    ) async throws(ClientError) -> [(TopicPartition, ListOffsetsResponse.ListOffsetsPartitionResponse)] {
+    nonisolated(nonsending) func offsets(
+        of partitions: [TopicPartition], at specs: [TopicPartition: OffsetSpec], _ isolation: IsolationLevel,
+        from leader: BrokerConnection
+    ) async throws(ClientError) -> PartitionAnswers<ListedOffset> {
         let topics = Dictionary(grouping: partitions, by: \.topic).sorted { $0.key < $1.key }
         let request = ListOffsetsRequest(
             replicaID: -1, isolationLevel: isolation.rawValue,
@@ -162,9 +95,18 @@ extension Cluster {
             }, timeoutMs: configuration.toldTimeoutMilliseconds)
         var oldest: Int16 = isolation == .readCommitted ? 2 : 1
         if specs.values.contains(.maxTimestamp) { oldest = 7 }
-        let response = try await connection(to: leader).send(request, within: oldest...11)
-        return response.topics.flatMap { topic in
-            topic.partitions.map { (TopicPartition(topic: topic.name, partition: $0.partitionIndex), $0) }
+        var answers = PartitionAnswers<ListedOffset>()
+        for topic in try await leader.send(request, within: oldest...11).topics {
+            for answer in topic.partitions {
+                let partition = TopicPartition(topic: topic.name, partition: answer.partitionIndex)
+                let listed = ListedOffset(
+                    offset: answer.offset >= 0 ? answer.offset : nil, timestamp: Timestamp(answer.timestamp),
+                    leaderEpoch: answer.leaderEpoch)
+                answers[partition] =
+                    answer.errorCode == .none
+                    ? .success(listed) : .failure(.server(answer.errorCode, "offsets of \(partition)"))
+            }
         }
+        return answers
     }
 }

@@ -178,13 +178,16 @@ public actor Cluster {
         return known
     }
 
+    /// Has the metadata of topics asked for again when it is next needed.
+    func outdate(_ names: [String]) { for name in names { fetchedAt[name] = nil } }
+
     /// The metadata of a topic as it is now, asked for once.
     func refreshed(_ name: String) async throws(ClientError) -> TopicMetadata {
         try await refresh([name])
         return try fetched(name)
     }
 
-    private func fetched(_ name: String) throws(ClientError) -> TopicMetadata {
+    func fetched(_ name: String) throws(ClientError) -> TopicMetadata {
         if let topic = metadata.topics[name] { return topic }
         throw .server(metadata.errors[name] ?? .unknownTopicOrPartition, "topic '\(name)'")
     }
@@ -221,7 +224,7 @@ public actor Cluster {
         return try fetched(name)
     }
 
-    private func fetchMetadata(_ names: [String]?, mayCreate: Bool = true) async throws(ClientError) {
+    func fetchMetadata(_ names: [String]?, mayCreate: Bool = true) async throws(ClientError) {
         let connection = try await anyConnection()
         let request = MetadataRequest(
             topics: names.map { $0.map { .init(name: $0) } },

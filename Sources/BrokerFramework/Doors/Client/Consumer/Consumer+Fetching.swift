@@ -75,39 +75,25 @@ extension Consumer {
                 }
         }
         mark(lost)
-        Task { [specs] in
-            do throws(ClientError) {
-                let found = try await self.offsets(specs, configuration.isolation)
-                for (partition, offset) in found where partitions[partition]?.generation == lost[partition] {
-                    partitions[partition]?.position = .offset(offset)
+        Task { [specs, cluster, isolation = configuration.isolation] in
+            let answers = await cluster.askLeadersOnce(of: Array(specs.keys), mayCreate: true) {
+                @Sendable leader, partitions async throws(ClientError) in
+                try await cluster.offsets(of: partitions, at: specs, isolation, from: leader)
+            }
+            for (partition, answer) in answers where partitions[partition]?.generation == lost[partition] {
+                switch answer {
+                case .success(let found):
+                    // No record is that young: go on at the end.
+                    let otherwise: PartitionReading.Position =
+                        specs[partition] == .latest ? .offset(0) : .unresolved(.end)
+                    partitions[partition]?.position = found.offset.map { .offset($0) } ?? otherwise
                     partitions[partition]?.failures = nil
+                case .failure(let error): failed([partition], error)
                 }
-            } catch {
-                failed(lost.keys.sorted(), error)
             }
             end(lost)
             wake()
         }
-    }
-
-    private func offsets(
-        _ specs: [TopicPartition: OffsetSpec], _ isolation: IsolationLevel
-    ) async throws(ClientError) -> [TopicPartition: Offset] {
-        let listed = try await cluster.listOffsets(specs, isolation: isolation, timeoutMilliseconds: 0)
-        var offsets: [TopicPartition: Offset] = [:]
-        var younger: [TopicPartition: OffsetSpec] = [:]
-        for (partition, found) in listed {
-            if let offset = found.offset { offsets[partition] = offset } else { younger[partition] = .latest }
-        }
-        // No record is that young: go on at the end.
-        if !younger.isEmpty {
-            for (partition, found) in try await cluster.listOffsets(
-                younger, isolation: isolation, timeoutMilliseconds: 0)
-            {
-                offsets[partition] = found.offset ?? 0
-            }
-        }
-        return offsets
     }
 
     // MARK: Fetching
