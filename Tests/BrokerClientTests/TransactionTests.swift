@@ -231,4 +231,20 @@ struct TransactionTests {
             await source.close()
         }
     }
+
+    @Test func `what is processed anew, and aborted, is given out again though the group has its offset`() async throws
+    {
+        try await with { broker, cluster in
+            _ = try broker.produce([ProducerRecord(topic: "in", partition: 0, value: ByteBuffer(string: "a"))])
+            let (producer, consumer) = (try producer(cluster), consumer(cluster, group: "g"))
+            let partition = TopicPartition(topic: "in", partition: 0)
+            await consumer.assign([partition])
+            #expect(try await producer.process(consumer, timeoutMilliseconds: 20_000) { _, _ in } == 1)
+            try await consumer.seek(partition, to: .offset(0))
+            await #expect(throws: Refusal.self) {
+                try await producer.process(consumer, timeoutMilliseconds: 20_000) { _, _ in throw Refusal() }
+            }
+            #expect(try await producer.process(consumer, timeoutMilliseconds: 20_000) { _, _ in } == 1)
+        }
+    }
 }

@@ -166,8 +166,9 @@ extension Consumer {
             for (partition, generation) in left where partitions[partition]?.generation == generation {
                 let offset = found[partition]?.offset
                 partitions[partition]?.committed = offset
-                if case .undecided(let start, let end) = partitions[partition]?.position {
-                    partitions[partition]?.position = .offset(offset == end ? end : start)
+                if case .undecided(let range, let mark) = partitions[partition]?.position {
+                    let isCommitted = offset == range.upperBound && found[partition]?.metadata == mark
+                    partitions[partition]?.position = .offset(isCommitted ? range.upperBound : range.lowerBound)
                 } else if let offset {
                     partitions[partition]?.position = .offset(offset)
                 } else {

@@ -8,6 +8,8 @@ struct ConsumerProgress: Sendable {
     let ranges: [TopicPartition: Range<Offset>]
     /// Who was given them: a later generation must not commit them.
     let member: GroupMember.Identity
+    /// Goes with the offsets as their metadata, and shows whose they are: after a seek back the group may have the same already.
+    let mark: String
 }
 
 extension Consumer {
@@ -35,7 +37,7 @@ extension Consumer {
             ranges: starts.reduce(into: [:]) { ranges, start in
                 if let end = ends[start.key], end > start.value { ranges[start.key] = start.value..<end }
             },
-            member: group.committer)
+            member: group.committer, mark: String(random(), radix: 36))
     }
 
     /// Makes progress part of a transaction.
@@ -55,7 +57,9 @@ extension Consumer {
                 .init(
                     name: topic,
                     partitions: ranges.map {
-                        .init(partitionIndex: $0.key.partition, committedOffset: $0.value.upperBound)
+                        .init(
+                            partitionIndex: $0.key.partition, committedOffset: $0.value.upperBound,
+                            committedMetadata: progress.mark)
                     })
             })
         try await cluster.retrying { () async throws(ClientError) in
@@ -77,7 +81,7 @@ extension Consumer {
                 partitions[partition]?.committed = range.upperBound
             } else {
                 partitions[partition]?.go(
-                    to: .undecided(start: range.lowerBound, end: range.upperBound), generation: nextGeneration())
+                    to: .undecided(range, mark: progress.mark), generation: nextGeneration())
             }
         }
         wake()

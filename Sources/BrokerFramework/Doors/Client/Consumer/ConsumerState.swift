@@ -8,7 +8,7 @@ struct PartitionReading: Sendable {
         /// Where the group left it; still to be asked for.
         case committed
         /// Before or behind what was given out in a transaction of which it is not known to have been committed; the group's offset tells.
-        case undecided(start: Offset, end: Offset)
+        case undecided(Range<Offset>, mark: String)
         /// None, and no policy to find one.
         case missing
         case offset(Offset)
