@@ -155,4 +155,17 @@ struct RewriteTests {
         let last = try open(killed.reopened(), facts: LogRecoveryFacts(wasClean: false, recoveryPoint: 1))
         #expect(last.logStartOffset == 1 && last.activeProducers.map(\.lastSequence) == [0])
     }
+
+    @Test func `a cleaning during which the log was cut touches nothing that has come since`() throws {
+        let log = try written(CrashStorage())
+        try log.clean {
+            try log.truncate(to: 8, now: 0)
+            try log.append(batch(4))
+            try log.roll(now: 0)
+            _ = try log.rewriteSegments([0, 6], now: 0) { _ in nil }
+            _ = try log.deleteSegments(below: 12)
+        }
+        #expect(try log.everything().map(\.header.baseOffset) == [0, 2, 4, 6, 8])
+        #expect(try log.clean { try log.deleteSegments(below: 6).isEmpty } == false)
+    }
 }

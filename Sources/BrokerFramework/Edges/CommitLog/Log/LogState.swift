@@ -22,6 +22,8 @@ struct LogState: ~Copyable, Sendable {
     var lastFlush: Timestamp
     /// Changes when the log is cut, so that what was prepared outside the lock can be told to be stale.
     var generation: UInt64 = 0
+    /// Whether it was cut since the cleaning that is under way began; nil if none is.
+    var isCleaningStale: Bool?
     var failure: LogError?
     /// The log is being closed, and brought to the disk together with others.
     var isSecuredByOthers = false

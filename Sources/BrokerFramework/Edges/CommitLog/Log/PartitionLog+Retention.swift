@@ -63,6 +63,7 @@ extension PartitionLog {
         try writer.withLock { _ throws(LogError) in
             let doomed = try state.withLock { state throws(LogError) -> [Segment] in
                 try state.checkUsable()
+                if state.isCleaningStale == true { return [] }
                 // How far producers are is known from their batches, or from a snapshot behind them: batches go when that is
                 // written, or has found no room, which they then make.
                 let isKnown = state.producers.producers.isEmpty || state.snapshotsLackRoom

@@ -27,8 +27,8 @@ extension PartitionLog {
         _ bases: [Offset], now: Timestamp, keep: (RecordBatch) throws(LogError) -> ByteBuffer?
     ) throws(LogError) -> DeletedFiles {
         let nothing = DeletedFiles(paths: [], byteCount: 0)
-        guard let last = bases.last else { return nothing }
-        let generation = state.withLock { $0.generation }
+        let (generation, isStale) = state.withLock { ($0.generation, $0.isCleaningStale == true) }
+        guard let last = bases.last, !isStale else { return nothing }
         var old: [Segment] = []
         for base in bases {
             guard let segment = try loadedSegment(base) else { return nothing }

@@ -101,6 +101,7 @@ extension PartitionLog {
 
         state.withLock { state in
             state.generation += 1
+            state.isCleaningStale? = true
             state.sealed.removeSubrange(index...)
             state.active = segment
             state.recent = RecentBatches(offset: end, position: segment.size)
@@ -223,6 +224,7 @@ extension PartitionLog {
             let file = storage.file(path)
             state.withLock { state in
                 state.generation += 1
+                state.isCleaningStale? = true
                 state.sealed = []
                 state.active = Segment(baseOffset: offset, created: now)
                 state.active.file = file

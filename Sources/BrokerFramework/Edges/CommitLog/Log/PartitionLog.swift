@@ -133,9 +133,15 @@ package final class PartitionLog: Sendable {
 
     /// Runs `body` unless somebody else cleans the log now: two passes at a time would judge by what the other takes away,
     /// and write to the same file. Answers nil then.
+    ///
+    /// Once the log is cut, `body` rewrites and deletes nothing more: it would go by records that are gone.
     @discardableResult
     package func clean<Answer>(_ body: () throws -> Answer) rethrows -> Answer? {
-        let answer = try inspect(body)
+        let answer = try inspect {
+            state.withLock { $0.isCleaningStale = false }
+            defer { state.withLock { $0.isCleaningStale = nil } }
+            return try body()
+        }
         if answer == nil { isCleaningDue.store(true, ordering: .relaxed) }
         return answer
     }
