@@ -2,13 +2,14 @@
 import confluent_kafka
 import pytest
 
-from broker import until
+from broker import partition_directory, until
 from bystander import MIB
 from clients import Confluent, Message
+from command_line import CommandLine
 from conftest import create_topic
 from messages import INCREMENTAL_ALTER_CONFIGS
 from records import Record, batch
-from talk import end_offset, fetch, produce, values
+from talk import end_offset, fetch, list_offset, produce, values
 from test_retention import SOON
 
 
@@ -68,3 +69,23 @@ def test_a_value_that_was_replaced_goes_in_time_though_its_segment_is_young(star
             return len(values(fetch(wire, name))) < len(sent) / 2
 
         until(replaced, 20, 0.2, "old values to go")
+
+
+def test_a_retention_that_is_lifted_during_a_compaction_deletes_nothing_after_it(start_broker):
+    broker = start_broker({"log.cleaner.backoff.ms": 200, "log.cleaner.io.max.bytes.per.second": MIB})
+    name = create_topic(broker, cleanup_policy="compact,delete", segment_bytes=MIB, retention_bytes=6 * MIB, min_compaction_lag_ms=10**8)
+    commands = CommandLine(broker.executable, broker)
+    with broker.connect() as wire:
+        def write(numbers):
+            for number in numbers:
+                assert produce(wire, name, batch([Record(bytes(100_000), b"%d" % number)])).error == 0
+
+        write(range(25))
+        commands.ask("configs", "set", "--topic", name, "min.compaction.lag.ms=0", "min.cleanable.dirty.ratio=1",
+                     "max.compaction.lag.ms=1000")
+        until(lambda: list(partition_directory(broker, name).glob("*.cleaned")), 30, what="a compaction under way")
+        commands.ask("configs", "set", "--topic", name, "retention.bytes=-1")
+        write(range(25, 100))
+        commands.ask("configs", "set", "--broker", 1, f"log.cleaner.io.max.bytes.per.second={1000 * MIB}")
+        until(lambda: broker.log(100).count("compacted a log") > 1, 60, what="its end, and the next")
+        assert list_offset(wire, name, -2).offset == 0

@@ -50,6 +50,7 @@ package struct Cleaner: Sendable {
     }
 
     private func apply(_ policy: ContainedCleanupPolicy, to partition: Partition) throws {
+        guard partition.isCleaned(by: policy) else { return }
         var view = try describe(partition, for: policy)
         var plan = policy.plan(for: view)
         if seals(partition, view, plan, policy) {
@@ -57,7 +58,7 @@ package struct Cleaner: Sendable {
             view = try describe(partition, for: policy)
             plan = policy.plan(for: view)
         }
-        guard let last = view.segments.last else { return }
+        guard let last = view.segments.last, partition.isCleaned(by: policy) else { return }
         if let below = plan.deleteBelow { try delete(below: min(below, last.nextOffset), of: partition) }
         if let range = plan.rewrite { try rewrite(range, of: partition, view, policy) }
     }
@@ -166,6 +167,7 @@ package struct Cleaner: Sendable {
             return view.now - $0.largestTimestamp > longest * 10
         }
         for group in groups {
+            guard partition.isCleaned(by: policy) else { return }
             // An index knows no position beyond 2³¹−1.
             pass.room = max(0, group.reduce(Int(Int32.max)) { $0 - Int($1.byteCount) })
             let files = try log.rewriteSegments(group.map(\.baseOffset), now: view.now) { batch in
@@ -179,7 +181,7 @@ package struct Cleaner: Sendable {
             partition.logs.unlinkLater(files, of: log, config: config)
         }
         // Not if it has got other options meanwhile, or has gone: what it has judged says nothing then.
-        if partition.settings.plugins.judges(by: policy) {
+        if partition.isCleaned(by: policy) {
             partition.logs.cleaned(log, below: max(pass.end, view.firstUncleanedOffset), by: policy.name)
         }
         logger.info(
@@ -210,5 +212,12 @@ package struct Cleaner: Sendable {
             }
         }
         return groups
+    }
+}
+
+extension Partition {
+    /// Whether its topic still wants that: a round may take hours, and one that has changed its role hears of no configs any more.
+    fileprivate func isCleaned(by policy: ContainedCleanupPolicy) -> Bool {
+        !isGone && settings.plugins.judges(by: policy)
     }
 }
