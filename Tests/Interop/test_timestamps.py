@@ -6,6 +6,9 @@ import kafka
 import pytest
 
 from clients import LIBRARIES, Confluent, KafkaPython, Kcat, Message, named
+from conftest import create_topic
+from records import Record, batch
+from talk import fetch, list_offset, produce
 
 HOUR = 3_600_000
 
@@ -95,3 +98,17 @@ def test_time_is_searched_inside_a_compressed_batch(broker, topic):
         assert (found.offset, found.timestamp) == (322, start + 322_000)
     finally:
         consumer.close()
+
+
+@pytest.mark.parametrize("timestamp", [-1, 0])
+def test_a_log_without_timestamps_is_not_read_whole_for_its_first_fetch(start_broker, timestamp):
+    broker = start_broker()
+    name = create_topic(broker, segment_bytes=8 << 20, retention_ms=-1)
+    with broker.connect() as wire:
+        for _ in range(300):
+            assert produce(wire, name, batch([Record(bytes(100_000), timestamp=timestamp)])).error == 0
+    with broker.restart().connect() as wire:
+        assert fetch(wire, name, isolation=1).records
+        assert list_offset(wire, name, 0).offset == timestamp
+    with open(f"/proc/{broker.process.pid}/io") as counts:
+        assert int(counts.readline().split()[1]) < 8 << 20

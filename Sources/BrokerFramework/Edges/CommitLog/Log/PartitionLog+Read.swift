@@ -239,8 +239,7 @@ extension PartitionLog {
 
 extension Segment {
     mutating func dropIndexes() {
-        // Without timestamps the file has no entry and is not trusted: a fetch would read all of the segment.
-        guard indexesAreWritten, largestTimestamp ?? .max > 0 else { return }
+        guard indexesAreWritten else { return }
         (offsetIndex, timeIndex, aborted) = (nil, nil, nil)
     }
 }

@@ -58,14 +58,22 @@ struct SegmentFiles: Sendable {
         let base = segment.baseOffset
         guard let offsetBytes = try storage.readWhole(path(base, .offsetIndex)),
             let timeBytes = try storage.readWhole(path(base, .timeIndex)),
-            let offsets = OffsetIndex(offsetBytes), let times = TimeIndex(timeBytes)
+            let offsets = OffsetIndex(offsetBytes), var times = TimeIndex(timeBytes)
         else { return nil }
         let transactionBytes = try storage.readWhole(path(base, .transactionIndex)) ?? ByteBuffer()
         guard let aborted = TransactionIndex.decode(transactionBytes) else { return nil }
         if let last = offsets.entries.last, Int(last.position) >= segment.size { return nil }
-        // A segment with records has at least the entry that sealing it added, unless no record has a timestamp: then
-        // rebuilding finds that out.
-        if times.entries.isEmpty && segment.size > 0 { return nil }
+        // A segment with records has at least the entry that sealing it added, unless no record has a timestamp.
+        if times.entries.isEmpty, segment.size > 0 {
+            guard let last = offsets.entries.last else { return nil }
+            var scanner = BatchScanner(log(of: segment), from: Int(last.position), limit: segment.size)
+            while case .batch(let header, _) = try scanner.next() {
+                if header.maxTimestamp > 0 { return nil }
+                // Its entry looks like an empty slot.
+                if header.maxTimestamp == 0 { times.append(timestamp: 0, relativeOffset: 0) }
+            }
+            guard scanner.position == segment.size else { return nil }
+        }
         var loaded = segment
         loaded.offsetIndex = offsets
         loaded.timeIndex = times
