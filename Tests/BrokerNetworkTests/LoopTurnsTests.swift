@@ -58,4 +58,24 @@ struct LoopTurnsTests {
         loop.execute { for number in 0..<20 { ask(Int64(number)) } }
         try await end.futureResult.get()
     }
+
+    @Test func `cheap turns do not each wait for a round of a busy loop`() async throws {
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let loop = group.next()
+        let (turns, rounds) = (LoopTurns(loop), Progress())
+        let others = loop.scheduleRepeatedTask(initialDelay: .zero, delay: .microseconds(10)) { _ in
+            let end = loop.now + .milliseconds(20)
+            while loop.now < end {}
+            rounds.count.add(1, ordering: .relaxed)
+        }
+        let end = loop.makePromise(of: Int64.self)
+        loop.execute {
+            rounds.count.store(0, ordering: .relaxed)
+            for _ in 0..<200 { turns.wait {} }
+            turns.wait { end.succeed(rounds.count.load(ordering: .relaxed)) }
+        }
+        #expect(try await end.futureResult.get() < 100)
+        others.cancel()
+        try await group.shutdownGracefully()
+    }
 }

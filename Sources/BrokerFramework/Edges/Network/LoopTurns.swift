@@ -1,7 +1,7 @@
 import NIOCore
 import Synchronization
 
-/// Lets the connections of one event loop that have much to do take turns, each between two looks at the sockets.
+/// Lets the connections of one event loop that have much to do take turns, between two looks at the sockets.
 ///
 /// An event loop does whatever is due before it looks at a socket again, so connections that each came back by themselves
 /// could keep it from that for good.
@@ -112,15 +112,26 @@ final class LoopTurns: Sendable {
         if isAlone { scheduleNext() }
     }
 
+    /// Turns get half as much time as the rest of the loop has had since the last: on a busy one, each would cost a whole round.
     private func scheduleNext() {
-        eventLoop.scheduleTask(in: .microseconds(100)) { [self] in
+        let due = eventLoop.now + .microseconds(100)
+        eventLoop.scheduleTask(deadline: due) { [self] in
+            let now = eventLoop.now
+            takeTurns(until: now + .nanoseconds(min((now - due).nanoseconds / 2, 50_000_000)))
+        }
+    }
+
+    private func takeTurns(until end: NIODeadline) {
+        var (isMore, count) = (true, 0)
+        // A few at a time: what they leave for later is a part of them, and comes before the next.
+        repeat {
             waiting.withLock { $0.rounds.first?.first?.turn }?()
-            let isMore = waiting.withLock { waiting in
+            isMore = waiting.withLock { waiting in
                 waiting.removeFirst()
                 return !waiting.rounds.isEmpty
             }
-            // Not before what the turn has left for later: that is a part of it.
-            if isMore { eventLoop.execute { [self] in scheduleNext() } }
-        }
+            count += 1
+        } while isMore && count < 16 && eventLoop.now < end
+        if isMore { eventLoop.execute { [self] in eventLoop.now < end ? takeTurns(until: end) : scheduleNext() } }
     }
 }
