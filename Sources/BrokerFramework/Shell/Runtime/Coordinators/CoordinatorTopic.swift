@@ -76,7 +76,8 @@ package struct CoordinatorTopic: Sendable {
         case .success(let reply):
             guard let topic = reply.topics.first, topic.errorCode != .none, topic.errorCode != .topicAlreadyExists
             else {
-                return nil
+                // Who has not heard of it would take the wrong partition for a group's.
+                return metadata.image.topics[name] == nil ? KafkaError(.coordinatorNotAvailable) : nil
             }
             reason = topic.errorMessage
         case .failure(let error): reason = error.message
