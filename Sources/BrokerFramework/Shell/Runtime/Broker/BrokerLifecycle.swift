@@ -124,7 +124,9 @@ final class BrokerLifecycle: Sendable {
             answer = try await controller.submit(registration, within: timeoutMilliseconds)
         }
         switch answer.errorCode {
-        case .none: metadata.brokerEpoch.store(answer.brokerEpoch, ordering: .releasing)
+        case .none:
+            metadata.brokerEpoch.store(answer.brokerEpoch, ordering: .releasing)
+            controller.brokerRegistered()
         case .duplicateBrokerRegistration:
             throw KafkaError(
                 answer.errorCode,

@@ -8,7 +8,7 @@ internal import BrokerWire
 /// the replies that wait for that.
 struct ActiveController {
     private(set) var controller: Controller
-    /// Which of the other brokers are there.
+    /// Which of the brokers are there.
     var sessions: BrokerSessions
     private var parked: [Parked] = []
     private var balanceDue: Int64
@@ -27,8 +27,9 @@ struct ActiveController {
     init(_ controller: Controller, at now: Int64) {
         self.controller = controller
         let config = controller.settings.config
+        // Its own may be a former process's, and this one take long to recover.
         sessions = BrokerSessions(
-            controller.image.brokers.keys.filter { $0 != config.nodeID },
+            controller.image.brokers.keys.filter { $0 != config.nodeID || controller.image.brokers.count > 1 },
             timeoutMilliseconds: config.long("broker.session.timeout.ms"), at: now)
         committedEnd = controller.image.offset + 1
         balanceDue = now.later(by: Self.balanceInterval(config))

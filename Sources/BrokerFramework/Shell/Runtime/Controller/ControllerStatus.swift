@@ -16,6 +16,8 @@ package final class ControllerStatus: Sendable {
     let leader = Atomic<Int32>(-1)
     /// Whether other voters went on when this node failed.
     let hasSurvivors = Atomic(false)
+    /// Whether this process has registered as a broker.
+    let hasBroker = Atomic(false)
     let kraftVersion = Atomic<Int16>(0)
     /// How often a leader was elected that may lack records.
     let uncleanElectionCount = Atomic<Int>(0)

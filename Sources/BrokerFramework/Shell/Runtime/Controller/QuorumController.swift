@@ -159,7 +159,8 @@ final class QuorumController {
     private func tick() {
         tell { try $0.tick() }
         guard !isStopped, let deadline = active?.nextDeadline, deadline <= now() else { return }
-        for broker in active?.sessions.silent(at: now()) ?? [] { fence(broker, "it is silent") }
+        let own = status.hasBroker.load(ordering: .relaxed) ? settings.config.nodeID : nil
+        for broker in active?.sessions.silent(at: now()) ?? [] where broker != own { fence(broker, "it is silent") }
         guard let elections = active?.elections(at: now()), !elections.isEmpty else { return }
         decide(elections, "leaders could not be elected")
     }
