@@ -169,7 +169,6 @@ extension ReplicaManager {
     func configuration(_ settings: TopicSettings) -> LogConfiguration {
         var log = settings.config.logConfiguration(
             producerExpirationMilliseconds: config.current.long("producer.id.expiration.ms"))
-        log.verifiesTransactions = true
         // Only sealed segments are cleaned (KIP-354), and a policy has the other half of the time.
         if settings.plugins.rewritesRecords {
             log.segmentMilliseconds = min(

@@ -210,6 +210,10 @@ package final class ReplicaManager: Sendable {
         let partition = state.withLock { state in
             // Another thread may have been faster; the log manager has given both the same log.
             if let partition = state.partitions[key] { return partition }
+            // Before anybody finds it: until then it would tell the checkpoint's high watermark as the end.
+            if let image = metadata.image.topics[key.topic]?.partitions[Int(key.partition)], image.leader == nodeID {
+                made.tell { $0.assigned(image, at: world.monotonicMilliseconds) }
+            }
             state.partitions[key] = made
             state.byName[made.topic] = made
             return made

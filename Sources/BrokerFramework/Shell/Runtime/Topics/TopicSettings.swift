@@ -53,6 +53,7 @@ extension TopicConfig {
     /// What the log of a partition needs of it.
     package func logConfiguration(producerExpirationMilliseconds: Int64) -> LogConfiguration {
         var log = LogConfiguration()
+        log.verifiesTransactions = true
         log.segmentBytes = segmentBytes
         log.segmentMilliseconds = segmentMilliseconds
         log.segmentJitterMilliseconds = segmentJitterMilliseconds
