@@ -25,6 +25,8 @@ final class ReplicaFetcher: Sendable {
         var unflushed: Set<Key> = []
         /// Throttled ones that had all that was committed. They do not rest: their leader, and its producers, wait for them.
         var caughtUp: Set<Key> = []
+        /// By which request each got records last, where the leader keeps no session that lets them take turns (KIP-74).
+        var served: [Key: Int] = [:]
         var connection: OutboundConnection?
         /// Whether something is under way that begins the next request.
         var isBusy = false
@@ -82,6 +84,7 @@ final class ReplicaFetcher: Sendable {
         state.withLock { state in
             state.partitions[key] = nil
             state.caughtUp.remove(key)
+            state.served[key] = nil
             (state.resting[key], state.backoffs[key]) = (nil, nil)
             return !state.partitions.isEmpty
         }
@@ -214,7 +217,7 @@ final class ReplicaFetcher: Sendable {
                 request.maxWaitMs = min(request.maxWaitMs, Int32(clamping: left))
             }
             var told: [Key: Partition.FollowedEnd] = [:]
-            var wanted: [TopicID: [FetchRequest.FetchPartition]] = [:]
+            var wanted: [Int: [TopicID: [FetchRequest.FetchPartition]]] = [:]
             for (key, partition) in state.partitions where state.resting[key] == nil {
                 guard let end = partition.followedEnd else { continue }
                 // It was added just now, and is flushed before the next request.
@@ -224,7 +227,7 @@ final class ReplicaFetcher: Sendable {
                 }
                 told[key] = end
                 if state.session.epoch > 0, state.session.told[key] == end { continue }
-                wanted[key.topic, default: []].append(
+                wanted[state.served[key] ?? 0, default: [:]][key.topic, default: []].append(
                     .init(
                         partition: key.partition, currentLeaderEpoch: end.leaderEpoch, fetchOffset: end.log.offset,
                         lastFetchedEpoch: end.log.epoch, logStartOffset: end.logStartOffset,
@@ -233,7 +236,9 @@ final class ReplicaFetcher: Sendable {
             let forgotten = Dictionary(grouping: state.session.told.keys.filter { told[$0] == nil }, by: \.topic)
             state.session.told = told
             (request.sessionID, request.sessionEpoch) = (state.session.id, state.session.epoch)
-            request.topics = wanted.map { .init(topicID: $0, partitions: $1) }
+            request.topics = wanted.sorted { $0.key < $1.key }.flatMap {
+                $0.value.map { .init(topicID: $0, partitions: $1) }
+            }
             request.forgottenTopicsData = forgotten.map { .init(topicID: $0, partitions: $1.map(\.partition)) }
             return (request, told)
         }
@@ -302,6 +307,9 @@ final class ReplicaFetcher: Sendable {
                     logStartOffset: answer.logStartOffset, askedAt: asked)
                 state.withLock { state in
                     state.backoffs[key] = nil
+                    if state.session.id == 0, answer.records?.buffer?.readableBytes ?? 0 > 0 {
+                        state.served[key] = state.requestCount
+                    }
                     if mustFlush { state.unflushed.insert(key) }
                 }
                 if isThrottled(partition) {
