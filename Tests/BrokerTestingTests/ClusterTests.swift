@@ -39,7 +39,9 @@ struct ClusterTests {
         }
     }
 
-    @Test func `a consumer reads from the replica in its own rack, and from the leader when that is gone`() async throws
+    @Test(arguments: [false, true])
+    func `a consumer reads from the replica in its own rack, and from the leader when that is gone`(isCutOff: Bool)
+        async throws
     {
         try await withTestBroker(nodes: 3, topics: ["orders"]) { broker in
             let leader = try #require(try await broker.admin.describeTopic("orders").partitions[0].leader)
@@ -50,9 +52,7 @@ struct ClusterTests {
             configuration.rack = "rack-\(near.nodeID)"
             let consumer = try await broker.consumer(of: "orders", configuration: configuration)
             func next() async throws -> String? {
-                while true {
-                    if let record = try await consumer.poll(timeoutMilliseconds: 100).first { return record.text }
-                }
+                try await consumer.poll(timeoutMilliseconds: 60_000).first?.text
             }
             #expect(try await next() == "1")
             // Everything is there, and no other broker is asked for it.
@@ -67,7 +67,7 @@ struct ClusterTests {
             }
             #expect(asked.map(\.nodeID) == [near.nodeID])
 
-            await near.stop()
+            if isCutOff { near.isolate() } else { await near.stop() }
             _ = try await producer.send(ProducerRecord(topic: "orders", value: "6"))
             #expect(try await next() == "6")
         }

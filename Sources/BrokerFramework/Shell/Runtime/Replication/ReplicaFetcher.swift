@@ -51,10 +51,19 @@ final class ReplicaFetcher: Sendable {
     private let source: NodeID
     private let surroundings: ReplicaFetchers.Surroundings
     private let state = Mutex(State())
+    /// In the timers' nanoseconds.
+    private let answeredAt: Atomic<Int64>
 
     init(from source: NodeID, _ surroundings: ReplicaFetchers.Surroundings) {
         self.source = source
         self.surroundings = surroundings
+        answeredAt = Atomic(surroundings.timers.now())
+    }
+
+    /// Whether the leader has answered lately.
+    var isInTouch: Bool {
+        let silence = surroundings.timers.now() - answeredAt.load(ordering: .relaxed)
+        return silence / 1_000_000 < Int64(surroundings.limits.quietWaitMilliseconds) + 2000
     }
 
     func add(_ partition: Partition, _ key: Key) {
@@ -265,6 +274,7 @@ final class ReplicaFetcher: Sendable {
             return state.partitions
         }
         guard response.errorCode == .none else { return rest() }
+        answeredAt.store(surroundings.timers.now(), ordering: .relaxed)
         // What takes its time is not done on the connection's thread.
         let isInMainStorage = response.responses.allSatisfy { topic in
             topic.partitions.allSatisfy { answer in

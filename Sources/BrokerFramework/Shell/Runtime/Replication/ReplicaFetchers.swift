@@ -57,7 +57,8 @@ package final class ReplicaFetchers: Sendable {
     ) {
         let config = live.file
         let wait = config.long("replica.fetch.wait.max.ms")
-        var outbound = threads.outbound(config, requestTimeout: config.long("replica.socket.timeout.ms"))
+        let timeout = config.long("replica.socket.timeout.ms")
+        var outbound = threads.outbound(config, requestTimeout: timeout)
         // A batch comes whole, however large: to refuse it would end the copying of all partitions of its leader.
         outbound.maximumResponseByteCount = .max
         surroundings = Surroundings(
@@ -66,7 +67,9 @@ package final class ReplicaFetchers: Sendable {
             limits: Limits(
                 maxWaitMilliseconds: Int32(clamping: wait),
                 quietWaitMilliseconds: Int32(
-                    clamping: max(wait, min(wait.multipliedCapped(by: 8), config.long("replica.lag.time.max.ms") / 4))),
+                    clamping: max(
+                        wait, min(wait.multipliedCapped(by: 8), config.long("replica.lag.time.max.ms") / 4, timeout / 2)
+                    )),
                 minBytes: Int32(clamping: config.int("replica.fetch.min.bytes")),
                 maxResponseBytes: Int32(clamping: config.int("replica.fetch.response.max.bytes")),
                 maxPartitionBytes: Int32(clamping: config.int("replica.fetch.max.bytes"))),
@@ -89,6 +92,11 @@ package final class ReplicaFetchers: Sendable {
             return fetcher
         }
         fetcher?.add(partition, key)
+    }
+
+    /// Whether a partition's leader has answered lately. A broker that is cut off does not hear that it is out of sync.
+    func isInTouch(about key: ReplicaFetcher.Key) -> Bool {
+        state.withLock { state in state.sources[key].flatMap { state.fetchers[$0] } }?.isInTouch ?? false
     }
 
     func forget(_ key: ReplicaFetcher.Key) {

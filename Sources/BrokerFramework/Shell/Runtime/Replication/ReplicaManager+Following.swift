@@ -163,7 +163,8 @@ extension ReplicaManager {
 
     /// A replica that another broker leads, for consumers that read where it is nearer (KIP-392); nil unless it is in sync.
     func copy(of topic: TopicID, _ partition: PartitionIndex) -> PartitionPlace? {
-        copy(Key(topic: topic, partition: partition), if: \.isInSync)
+        let key = Key(topic: topic, partition: partition)
+        return copy(key) { $0.isInSync && fetchers.isInTouch(about: key) }
     }
 
     /// A replica of this broker, whoever leads the partition.
