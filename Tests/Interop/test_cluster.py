@@ -4,7 +4,7 @@ import signal
 import subprocess
 import time
 
-import confluent_kafka
+import confluent_kafka.admin
 import pytest
 
 from broker import Broker, free_port, until
@@ -350,3 +350,10 @@ def test_a_producer_that_waits_for_followers_does_not_get_far_ahead_of_them(exec
     finally:
         for node in nodes.values():
             node.discard()
+
+
+def test_groups_are_listed_right_after_a_broker_has_left(cluster):
+    cluster[3].stop()
+    admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": cluster[1].address})
+    until(lambda: len(admin.describe_cluster().result(10).nodes) == 2, 8, what="two brokers")
+    assert not admin.list_consumer_groups(request_timeout=8).result().errors

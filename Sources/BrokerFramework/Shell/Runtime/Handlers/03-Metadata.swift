@@ -128,11 +128,14 @@ struct MetadataHandler: APIHandler {
 
     private func response(_ request: MetadataRequest, _ call: Call<MetadataRequest>) -> MetadataResponse {
         let image = metadata.image
-        var response = MetadataResponse(clusterID: cluster.clusterID, controllerID: image.liveBrokers.first?.id ?? -1)
+        let reachable = image.liveBrokers.first { endpoints.address(of: $0, for: call.peer) != nil }
+        var response = MetadataResponse(clusterID: cluster.clusterID, controllerID: reachable?.id ?? -1)
+        // Who asks for the brokers alone is about to ask each of them.
+        let asksForLeaders = request.topics?.isEmpty != true
         // Who answers is there, also while the cluster has yet to notice that it is back.
         let mentioned = image.brokers.values.filter {
             !$0.isFenced || $0.id == cluster.nodeID
-                || watch.hasJustLeft($0.id) && call.peer.software.withLock { $0.contains("rdkafka") }
+                || asksForLeaders && watch.hasJustLeft($0.id) && call.peer.software.withLock { $0.contains("rdkafka") }
         }
         response.brokers = mentioned.sorted { $0.id < $1.id }.compactMap { broker in
             guard let address = endpoints.address(of: broker, for: call.peer) else { return nil }
