@@ -11,8 +11,8 @@ extension GroupShard {
     package func outdatedPatterns(
         of id: String, _ topics: SubscribableTopics, at now: CoordinatorTime
     ) -> [TopicMatcher] {
-        consumerGroups[id]?.patterns.values.filter {
-            !$0.isUpToDate(with: topics) || now.monotonic - $0.updatedAt >= context.settings.patternRefreshInterval
+        consumerGroups[id]?.patterns.values.compactMap {
+            $0.outdated(by: topics, orAfter: context.settings.patternRefreshInterval, at: now.monotonic)
         } ?? []
     }
 

@@ -5,9 +5,10 @@ package struct TopicMatcher: Sendable {
     package let pattern: String
     package private(set) var names: Set<String> = []
     private let compiled: NamePattern
-    private var version: Int64 = -1
-    /// On the monotonic clock. What a member may know of can change without the metadata.
-    private(set) var updatedAt: Int64 = .min / 2
+    /// −1 while it is to be held against all topics.
+    package private(set) var version: Int64 = -1
+    /// When that was done last, on the monotonic clock. What a member may know of can change without the metadata.
+    private var updatedAt: Int64 = .min / 2
 
     package init(_ pattern: String) throws(NamePattern.Problem) {
         self.pattern = pattern
@@ -17,13 +18,19 @@ package struct TopicMatcher: Sendable {
     /// About how much memory it takes.
     var byteCount: Int { (compiled.steps.count + names.count) * 100 + pattern.utf8.count * 10 }
 
-    func isUpToDate(with topics: SubscribableTopics) -> Bool { version >= topics.version }
+    /// What a search is to begin with; nil if none is needed.
+    func outdated(by topics: SubscribableTopics, orAfter interval: Int64, at now: Int64) -> TopicMatcher? {
+        var outdated = self
+        if now - updatedAt >= interval { outdated.version = -1 } else if version >= topics.version { return nil }
+        return outdated
+    }
 
     /// Before its first search that is so for any topic.
     func mayStand(for topic: String) -> Bool { version < 0 || names.contains(topic) }
 
     fileprivate mutating func take(_ names: Set<String>, version: Int64, at now: Int64) {
-        (self.names, self.version, updatedAt) = (names, version, now)
+        if self.version < 0 { updatedAt = now }
+        (self.names, self.version) = (names, version)
     }
 
     /// Whether one name can take milliseconds.

@@ -107,7 +107,7 @@ struct BrokerData: Sendable {
     var subscribers: [MetadataPublisher.Subscriber] {
         let isFirst = Atomic(true)
         return [
-            { [metadata] _, image in metadata.publish(image) },
+            { [metadata] delta, image in metadata.publish(image, delta) },
             { [acls] delta, _ in
                 guard let acls,
                     isFirst.exchange(false, ordering: .relaxed)

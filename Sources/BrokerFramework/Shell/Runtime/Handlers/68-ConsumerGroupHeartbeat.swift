@@ -92,10 +92,10 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
                 let pattern = heartbeat.request.subscribedTopicRegex ?? ""
                 guard !outdated.isEmpty || !pattern.isEmpty else { return submit(heartbeat, call) }
                 inTurn(of: searches.usual, for: call) { [turn = outdated.isEmpty ? nil : turn] in
-                    let names = image.topics.names.filter { !TopicName.isInternal($0) }
+                    let matchers = outdated + [try? Self.matcher(for: pattern)].compactMap(\.self)
+                    let names = candidates(for: matchers, image).filter { !TopicName.isInternal($0) }
                     let rights = call.rights { names.map { .topic(.describe, $0) } }
                     let visible = names.filter { rights.allows(.topic(.describe, $0)) }
-                    let matchers = outdated + [try? Self.matcher(for: pattern)].compactMap(\.self)
                     let search = TopicSearch(matchers, among: visible, version: heartbeat.topics.version, at: now)
                     goOn(with: search, for: call) { found in
                         var informed = heartbeat
@@ -105,6 +105,14 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
                 }
             } catch { call.respond(.failure(error)) }
         }
+    }
+
+    /// The topics that patterns may stand for now. As a rule few are new, and every group with a pattern comes to look.
+    private func candidates(for matchers: [TopicMatcher], _ image: MetadataImage) -> [String] {
+        guard let made = metadata.topicsMade(after: matchers.map(\.version).min() ?? -1) else {
+            return image.topics.names
+        }
+        return matchers.reduce(into: Set(made)) { $0.formUnion($1.names) }.filter { image.topics[$0] != nil }
     }
 
     private func inTurn(

@@ -11,6 +11,7 @@ package final class MetadataCache: Sendable {
     }
 
     private let box = Mutex(Box(MetadataImage()))
+    private let news = Mutex<(since: Int64, topics: [(name: String, offset: Int64)])>((0, []))
     /// Of this process's registration; −1 before it. The image has that of whichever process has the node's id now.
     let brokerEpoch = Atomic<Int64>(-1)
 
@@ -18,5 +19,20 @@ package final class MetadataCache: Sendable {
 
     package var image: MetadataImage { box.withLock { $0 }.image }
 
-    package func publish(_ image: MetadataImage) { box.withLock { $0 = Box(image) } }
+    package func publish(_ image: MetadataImage, _ delta: MetadataDelta = MetadataDelta()) {
+        let before = self.image.topics
+        let made = delta.changedTopics.compactMap { before[$0] == nil ? image.topics[$0]?.name : nil }
+        news.withLock { news in
+            news.topics += made.map { ($0, image.offset) }
+            if news.topics.count > 5000 { news = (image.offset, []) }
+            // Who has looked at this very image may have asked the authorizer before that had them.
+            if !delta.addedAcls.isEmpty || !delta.removedAcls.isEmpty { news = (image.offset + 1, []) }
+        }
+        box.withLock { $0 = Box(image) }
+    }
+
+    /// The topics that were made after the image of an offset; nil if that is long ago, or if ACLs may have shown others since.
+    package func topicsMade(after offset: Int64) -> [String]? {
+        news.withLock { $0.since <= offset ? $0.topics.reversed().prefix { $0.offset > offset }.map(\.name) : nil }
+    }
 }
