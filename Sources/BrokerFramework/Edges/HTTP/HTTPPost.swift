@@ -30,7 +30,7 @@ package enum HTTPPost {
                 try pipeline.addHTTPClientHandlers()
                 try pipeline.addHandler(Answer(done))
             }
-        }.connect(host: host, port: port).whenComplete { result in
+        }.connect(host: host == "localhost" ? "127.0.0.1" : host, port: port).whenComplete { result in
             guard case .success(let channel) = result else { return done.completeWith(result.map { _ in }) }
             done.futureResult.whenComplete { _ in channel.close(promise: nil) }
             channel.write(HTTPClientRequestPart.head(head), promise: nil)

@@ -63,12 +63,14 @@ package final class HostNames: Sendable {
         var list: UnsafeMutablePointer<addrinfo>?
         guard getaddrinfo(host, nil, &hints, &list) == 0, let list else { return [] }
         defer { freeaddrinfo(list) }
-        return sequence(first: list.pointee) { $0.ai_next?.pointee }.compactMap { entry -> String? in
+        let all = sequence(first: list.pointee) { $0.ai_next?.pointee }.compactMap { entry -> String? in
             var text = [CChar](repeating: 0, count: 128)
             guard getnameinfo(entry.ai_addr, entry.ai_addrlen, &text, 128, nil, 0, NI_NUMERICHOST) == 0 else {
                 return nil
             }
             return String(validating: text.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
         }
+        // As in Java. A listener on `localhost` has only the one, and anybody on the machine may wait for passwords at the other.
+        return all.contains("127.0.0.1") ? all.filter { $0 != "::1" } : all
     }
 }

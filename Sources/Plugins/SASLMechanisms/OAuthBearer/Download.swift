@@ -61,7 +61,9 @@ final class Download: ChannelInboundHandler {
             }
         }
         let timer = loop.scheduleTask(in: timeout) { answer.fail(PluginError.retry("it did not answer in time")) }
-        bootstrap.connect(host: host, port: port).cascadeFailure(to: answer)
+        // SwiftNIO would try ::1 first, where anybody on the machine may wait with keys of their own.
+        bootstrap.connect(host: host.lowercased() == "localhost" ? "127.0.0.1" : host, port: port).cascadeFailure(
+            to: answer)
         defer { timer.cancel() }
         return try await answer.futureResult.get()
     }

@@ -63,11 +63,7 @@ final class OutboundLink: Sendable {
                                 ?? .eventLoops(channel.eventLoop, now: World.system.monotonicNanoseconds)))
                 }
             }
-        // What is no name need not be looked up.
-        let connected =
-            (try? SocketAddress(ipAddress: host, port: port)).map { bootstrap.connect(to: $0) }
-            ?? bootstrap.resolver(Lookup(host, port: port, on: loop)).connect(host: host, port: port)
-        connected.flatMapThrowing { channel in
+        bootstrap.connect(name: host, port: port, on: loop).flatMapThrowing { channel in
             let handler = try channel.pipeline.syncOperations.handler(type: OutboundHandler.self)
             return OutboundLink(
                 address: address, channel: channel, handler: NIOLoopBound(handler, eventLoop: channel.eventLoop),
@@ -193,32 +189,6 @@ final class OutboundLink: Sendable {
                     .malformedResponse, "\(address) sent an answer that does not parse: \(error)", underlying: error))
         }
     }
-}
-
-/// In place of SwiftNIO's resolver, where the attempts to reach a node whose name is gone would pile up before all others.
-///
-/// The kinds of addresses are exchanged so that IPv4 is tried first, as in Java: a listener on `localhost` has only that, and
-/// anybody on the machine may wait for passwords at the other.
-private struct Lookup: Resolver, Sendable {
-    private let found: EventLoopFuture<[SocketAddress]>
-
-    init(_ host: String, port: Int, on loop: any EventLoop) {
-        let promise = loop.makePromise(of: [SocketAddress].self)
-        HostNames.system.lookUp(host) {
-            promise.succeed($0.compactMap { try? SocketAddress(ipAddress: $0, port: port) })
-        }
-        found = promise.futureResult
-    }
-
-    func initiateAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> {
-        found.map { $0.filter { $0.protocol == .inet6 } }
-    }
-
-    func initiateAAAAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> {
-        found.map { $0.filter { $0.protocol == .inet } }
-    }
-
-    func cancelQueries() {}
 }
 
 extension TimeAmount {

@@ -1,6 +1,7 @@
 import BrokerHTTP
 import BrokerMetadata
 import BrokerModel
+import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
@@ -98,7 +99,8 @@ struct ConsoleDoor: Sendable {
                     try broker.pipeline.syncOperations.addHandler(Relay(to: page))
                 }
             }
-        return bootstrap.connect(host: endpoint.host, port: endpoint.port).flatMapThrowing { broker in
+        return bootstrap.connect(name: endpoint.host, port: endpoint.port, on: page.eventLoop).flatMapThrowing {
+            broker in
             // The page may have gone meanwhile.
             page.closeFuture.whenComplete { _ in broker.close(promise: nil) }
             try page.pipeline.syncOperations.addHandler(
