@@ -12,6 +12,7 @@ from kafka.partitioner import murmur2
 from playwright.sync_api import expect, sync_playwright
 
 from broker import free_port, until
+from certificates import Authority
 from clients import Confluent
 from command_line import CommandLine
 from groups import fresh
@@ -350,6 +351,18 @@ def test_people_log_in_and_see_what_they_may(start_broker, open_console, authori
     assert page.get_by_role("link", name="others").count() == 0
     page.get_by_role("link", name="theirs").click()
     expect(page.locator("details.record", has_text="for alice")).to_be_visible()
+
+
+def test_it_reaches_its_own_broker_whoever_has_issued_the_certificate(start_broker, open_console, authority, tmp_path):  # noqa: F811
+    broker = guarded(start_broker, authority, **{
+        "listeners": "PLAINTEXT://127.0.0.1:0,SASL_SSL://127.0.0.1:0", "http.listener": "127.0.0.1:0", "sasl.enabled.mechanisms": "PLAIN",
+        "ssl.keystore.location": Authority(tmp_path).issue("public", "/CN=kafka", "DNS:kafka.example.org")})
+    produce(broker, "theirs", ["for alice"])
+    page = open_console(f"http://127.0.0.1:{broker.ready['http']['port']}", "topics")
+    page.get_by_label("User").fill("alice")
+    page.get_by_label("Password").fill("alice's secret")
+    page.get_by_role("button", name="Go on").click()
+    expect(page.get_by_role("link", name="theirs")).to_be_visible()
 
 
 def test_rights_and_logins_are_given_and_taken(start_broker, open_console):

@@ -18,7 +18,7 @@ struct Endpoint: TLSEndpoint {
         self.isServer = isServer
         files = try Self.files(settings)
         let material = try Material(settings, isServer: isServer)
-        trusted = TrustStore(material.authorities)
+        trusted = TrustStore(material.authorities, isPinned: settings.isPinned)
         let configuration = try material.configuration(settings, isServer: isServer)
         // To make one takes as long as there are authorities.
         let uses = isServer && settings.clientAuthentication != .none ? material.authorities.count : .max

@@ -1,3 +1,4 @@
+import NIOCore
 import NIOSSL
 import TLSSupport
 
@@ -11,8 +12,12 @@ import TLSSupport
 /// signed: BoringSSL takes everything in a store for an authority.
 struct TrustStore: Sendable {
     private let singles: Set<NIOSSLCertificate>
+    private let isPinned: Bool
 
-    init(_ certificates: [NIOSSLCertificate]) { singles = Set(certificates.filter { !$0.isAuthority }) }
+    init(_ certificates: [NIOSSLCertificate], isPinned: Bool) {
+        singles = Set(certificates.filter { isPinned || !$0.isAuthority })
+        self.isPinned = isPinned
+    }
 
     func server(_ context: NIOSSLContext) throws -> NIOSSLServerHandler {
         if singles.isEmpty { return NIOSSLServerHandler(context: context) }
@@ -21,6 +26,13 @@ struct TrustStore: Sendable {
 
     /// - Parameter name: what the server is asked for; nil if it is known by its address.
     func client(_ context: NIOSSLContext, name: String?, checksName: Bool) throws -> NIOSSLClientHandler {
+        if isPinned {
+            return try NIOSSLClientHandler(
+                context: context, serverHostname: name,
+                customVerificationCallback: { chain, verdict in
+                    verdict.succeed(chain.first.map(singles.contains) == true ? .certificateVerified : .failed)
+                })
+        }
         guard singles.isEmpty else {
             return try (self as any ChainWatching).watchingClient(context, name: name, checksName: checksName)
         }

@@ -125,7 +125,8 @@ struct BrokerAssembly {
         shutdown.add { joining.stop() }
         let renewal = threads.timers.every(milliseconds: 10_000) { [logger] in
             threads.workers.run {
-                security.renewCertificates(and: [operations.console?.encryption, door?.encryption], logger)
+                let console = operations.console?.encryption
+                security.renewCertificates(and: [console?.own, console?.others, door?.encryption], logger)
             }
         }
         shutdown.add { renewal.cancel() }

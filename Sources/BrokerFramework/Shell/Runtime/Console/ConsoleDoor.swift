@@ -18,8 +18,8 @@ struct ConsoleDoor: Sendable {
     private let listener: Endpoint
     private let mechanisms: [String]
     private let isReadOnly: Bool
-    /// Nil where the listener does not encrypt.
-    let encryption: Encryption?
+    /// Towards this broker and the others; nil where the listener does not encrypt.
+    let encryption: (own: Encryption, others: Encryption)?
     private let metadata: MetadataCache
     /// Whether the authorizer or the principal builder may go by clients' addresses in a way that the ACLs do not show.
     private let hasOwnRules: Bool
@@ -45,11 +45,16 @@ struct ConsoleDoor: Sendable {
             kind(listener)?.usesSASL == true
             ? ConfigDefinition.items(of: config.text("sasl.enabled.mechanisms", listener: listener.name) ?? "") : []
         var settings = config.tlsSettings(of: listener.name)
+        let identity = exchange(&settings.identity, with: TLSSettings.Store())
         // Who issued its own certificate is trusted where nobody else is named.
-        if settings.trust.isEmpty { settings.trust = settings.identity }
-        settings.identity = TLSSettings.Store()
-        let endpoint = kind(listener)?.usesTLS == true ? try plugins.tls?.client(settings) : nil
-        encryption = endpoint.map(Encryption.init)
+        if settings.trust.isEmpty { settings.trust = identity }
+        var own = settings
+        (own.trust, own.isPinned, own.checksHost) = (identity, true, false)
+        if kind(listener)?.usesTLS == true, let tls = plugins.tls {
+            encryption = (Encryption(try tls.client(own)), Encryption(try tls.client(settings)))
+        } else {
+            encryption = nil
+        }
         self.metadata = metadata
         let builder = plugins.policies.listenerPrincipalBuilders[listener.name] ?? plugins.policies.principalBuilder
         hasOwnRules =
@@ -93,7 +98,7 @@ struct ConsoleDoor: Sendable {
         guard let (endpoint, host) = place(of: node) else { return page.close() }
         let bootstrap = ClientBootstrap(group: page.eventLoop)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-            .channelInitializer { [encryption] broker in
+            .channelInitializer { [encryption = node == nodeID ? encryption?.own : encryption?.others] broker in
                 broker.eventLoop.makeCompletedFuture {
                     try encryption?.endpoint.protect(broker, host: host)
                     try broker.pipeline.syncOperations.addHandler(Relay(to: page))

@@ -95,6 +95,8 @@ public struct TLSSettings: Hashable, Sendable {
     public var cipherSuites: [String] = []
     /// Whether a server's certificate must be for the host that the client wants to reach.
     public var checksHost = true
+    /// Whether a server's certificate must itself be one of `trust`, whoever has issued it. A provider that cannot see to that throws.
+    public var isPinned = false
 
     public init() {}
 
