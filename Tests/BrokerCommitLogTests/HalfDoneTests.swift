@@ -11,8 +11,13 @@ private final class MeddlingStorage: StorageBackend {
     let disk = CrashStorage()
     let victim = Mutex<PartitionLog?>(nil)
     let growing = Mutex<PartitionLog?>(nil)
+    /// Has its first segments joined when an index is next read.
+    let joined = Mutex<PartitionLog?>(nil)
 
     func file(_ path: String) -> any StorageFile {
+        if path.hasSuffix(".index"), let log = joined.withLock({ $0.take() }) {
+            _ = try? log.rewriteSegments([0, 2, 4], now: 0) { $0.buffer }
+        }
         if path.hasSuffix("checkpoint.tmp"), let log = victim.withLock({ $0 }) {
             victim.withLock { $0 = nil }
             _ = try? log.deleteSegments(below: log.logStartOffset)
@@ -52,6 +57,20 @@ struct HalfDoneTests {
     private func cut(_ log: PartitionLog, fully: Bool) throws {
         if fully { return try log.truncateFullyAndStart(at: 40, now: 0) }
         try log.truncate(to: 8, now: 0)
+    }
+
+    @Test func `a lookup by time misses no record of segments that are joined meanwhile`() throws {
+        let storage = MeddlingStorage()
+        let log = try open(storage)
+        for time: Timestamp in [100, 200, 300, 400] {
+            try log.append(batch(2, timestamp: time))
+            try log.roll(now: 0)
+        }
+        try log.flush(now: 0)
+        log.dropIndexes()
+        storage.joined.withLock { $0 = log }
+        #expect(try log.offset(atOrAfter: 200) { _ in nil }?.offset == 2)
+        #expect(try log.segments().map(\.baseOffset) == [0, 6, 8])
     }
 
     @Test func `appends do not wait while rewritten segments are exchanged`() throws {

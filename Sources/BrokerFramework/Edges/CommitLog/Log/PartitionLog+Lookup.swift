@@ -54,6 +54,23 @@ extension PartitionLog {
     package func offset(
         atOrAfter timestamp: Timestamp, decompressing: Decompression
     ) throws(LogError) -> TimestampedOffset? {
+        try undisturbed { () throws(LogError) in try find(timestamp, decompressing) }
+    }
+
+    /// Looks again if segments were joined or taken away meanwhile: their records would pass for gone.
+    private func undisturbed(_ look: () throws(LogError) -> TimestampedOffset?) throws(LogError) -> TimestampedOffset? {
+        while true {
+            let generation = state.withLock { $0.generation }
+            do {
+                let found = try look()
+                if state.withLock({ $0.generation == generation }) { return found }
+            } catch {
+                guard state.withLock({ $0.generation != generation || $0.isExchanging }) else { throw error }
+            }
+        }
+    }
+
+    private func find(_ timestamp: Timestamp, _ decompressing: Decompression) throws(LogError) -> TimestampedOffset? {
         let start = logStartOffset
         for segment in try knownSegments() where segment.nextOffset > start {
             guard try largestTimestamp(of: segment) >= timestamp, let segment = try loadedSegment(segment.baseOffset)
@@ -71,16 +88,17 @@ extension PartitionLog {
 
     /// The record with the largest timestamp of all, the first if there are several; nil without records. May block.
     package func offsetOfMaxTimestamp(decompressing: Decompression) throws(LogError) -> TimestampedOffset? {
-        let latest = try segments().max { $0.largestTimestamp < $1.largestTimestamp }
-        guard let latest, latest.largestTimestamp > -1 else { return nil }
-        guard let best = try loadedSegment(latest.baseOffset) else {
-            return try offsetOfMaxTimestamp(decompressing: decompressing)
-        }
-        let largest = best.largestTimestamp
-        let from = best.offsetIndex?.position(for: best.relative(best.offsetOfLargestTimestamp)) ?? 0
-        return try scan(best, from: from) { batch in
-            batch.header.maxTimestamp == largest
-                ? Self.first(in: batch, from: 0, decompressing) { $0 == largest } : nil
+        try undisturbed { () throws(LogError) in
+            let latest = try segments().max { $0.largestTimestamp < $1.largestTimestamp }
+            guard let latest, latest.largestTimestamp > -1, let best = try loadedSegment(latest.baseOffset) else {
+                return nil
+            }
+            let largest = best.largestTimestamp
+            let from = best.offsetIndex?.position(for: best.relative(best.offsetOfLargestTimestamp)) ?? 0
+            return try scan(best, from: from) { batch in
+                batch.header.maxTimestamp == largest
+                    ? Self.first(in: batch, from: 0, decompressing) { $0 == largest } : nil
+            }
         }
     }
 
