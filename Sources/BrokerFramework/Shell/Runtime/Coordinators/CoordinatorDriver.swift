@@ -142,6 +142,10 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     ///
     /// - Throws: `COORDINATOR_LOAD_IN_PROGRESS` if one of them is still being loaded.
     package func askAll<Result>(_ body: (inout Shard, CoordinatorTime) -> Result) throws(KafkaError) -> [Result] {
+        let count = metadata.image.topics[topic]?.partitions.count ?? 0
+        guard state.withLock({ $0.isStarted && $0.partitionCount == count }) else {
+            throw KafkaError(.coordinatorLoadInProgress)
+        }
         var results: [Result] = []
         for slot in slots {
             do throws(KafkaError) { results.append(try ask(slot, body)) } catch {
