@@ -94,6 +94,10 @@ struct DumpLogCommand: AsyncParsableCommand {
 
     /// What nobody is told who asks a broker is not told here either.
     private static func withoutSecret(_ record: MetadataRecord) -> MetadataRecord {
+        if case .userScramCredential(var user) = record {
+            (user.salt, user.storedKey, user.serverKey) = (ByteBuffer(), ByteBuffer(), ByteBuffer())
+            return .userScramCredential(user)
+        }
         guard case .config(var config) = record, config.value != nil else { return record }
         let definition = [Known.schemas.topic, Known.schemas.broker].lazy.compactMap { $0[config.name] }.first
         switch (definition ?? Known.schemas.ofListener(config.name))?.type {
