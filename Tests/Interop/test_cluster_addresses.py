@@ -1,22 +1,27 @@
 """Which addresses nodes tell, and what they make of those that are wrong or slow."""
+import asyncio
 import base64
 import contextlib
+import fcntl
 import re
 import select
 import shutil
+import signal
 import socket
 import socketserver
 import struct
 import threading
 import time
 
+import aiokafka
 import pytest
 
 from broker import free_port, until
 from command_line import CommandLine
 from messages import CREATE_TOPICS, METADATA
+from records import Record, batch
 from talk import produce
-from test_cluster import PROPERTIES, Node, assert_needs_its_file, start_together, until_known
+from test_cluster import PROPERTIES, Node, assert_needs_its_file, leader, start_together, until_known
 from test_operations import Door
 from wire import Closed
 
@@ -171,3 +176,71 @@ def test_a_node_whose_file_names_another_as_the_only_voter_founds_no_cluster_of_
     change(mistaken, f",CONTROLLER://{second}", "")
     with mistaken.start().connect() as wire:
         assert len(wire.call(METADATA, 9, topics=[]).brokers) == 2
+
+
+def one_voter_and_a_broker(node, more=""):
+    voter = f"127.0.0.1:{free_port()}"
+    alone = PROPERTIES.replace("broker,controller", "broker").replace(",CONTROLLER://{controller}", "").replace("{voters}", f"1@{voter}")
+    return node(1, {1: voter}, template=PROPERTIES + more), node(2, {2: ""}, template=alone + more)
+
+
+def copied(nodes, partitions=1, **configs):
+    """Makes the topic `t`, which node 1 leads and node 2 follows."""
+    with nodes[0].connect() as wire:
+        assert wire.call(CREATE_TOPICS, 5, topics=[{
+            "name": "t", "assignments": [{"index": index, "brokers": [1, 2]} for index in range(partitions)],
+            "configs": [{"name": name.replace("_", "."), "value": str(value)} for name, value in configs.items()]}]).topics[0].error == 0
+    until_known(nodes, "t")
+
+
+def test_others_lead_while_the_controller_s_own_broker_recovers(node):
+    nodes = [each.start() for each in one_voter_and_a_broker(node, "broker.session.timeout.ms=4000\n")]
+    copied(nodes)
+    with nodes[0].connect() as wire:
+        assert produce(wire, "t", acks=-1).error == 0
+    until(lambda: leader({1: nodes[0]}, "t") == (1, {1, 2}), 30, what="both in sync")
+    nodes[0].kill()
+    with open(next(nodes[0].data.glob("t-0/*.log"))) as segment:
+        # Whoever opens it waits; the signal that tells of that is one that does nothing.
+        fcntl.fcntl(segment, fcntl.F_SETSIG, signal.SIGURG)
+        fcntl.fcntl(segment, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+        nodes[0].launch()
+        until(lambda: leader({2: nodes[1]}, "t")[0] == 2, 25, what="the other's lead")
+    nodes[0].ready_line(time.monotonic() + 30)
+
+
+def test_a_follower_without_a_session_gets_a_large_batch_among_busy_partitions(node):
+    nodes = one_voter_and_a_broker(node, "max.incremental.fetch.session.cache.slots=0\nreplica.fetch.max.bytes=10000\n")
+    way, done = far_away(nodes[0], 0.1), threading.Event()
+    start_together(nodes)
+    copied(nodes, 2, min_insync_replicas=2)
+
+    def keep_busy():
+        with nodes[0].connect() as wire:
+            while not done.wait(0.02):
+                for partition in (0, 1):
+                    produce(wire, "t", partition=partition, acks=1)
+
+    busy = threading.Thread(target=keep_busy)
+    busy.start()
+    with nodes[0].connect(timeout=30) as wire:
+        errors = [produce(wire, "t", batch([Record(bytes(20_000))]), partition=index, acks=-1, timeout=15_000).error for index in (0, 1)]
+    done.set()
+    busy.join()
+    way.shutdown()
+    assert errors == [0, 0]
+
+
+@pytest.mark.parametrize("name", "abcd")
+def test_the_first_offsets_of_a_cluster_may_be_a_transaction_s(node, name):
+    _, nodes = voters_in_the_log(node)
+    start_together(nodes)
+    copied(nodes)
+
+    async def commit():
+        async with aiokafka.AIOKafkaProducer(bootstrap_servers=nodes[0].address, transactional_id=name) as producer:
+            async with producer.transaction():
+                await producer.send_and_wait("t", b"x")
+                await producer.send_offsets_to_transaction({aiokafka.TopicPartition("t", 0): 1}, "g")
+
+    asyncio.run(asyncio.wait_for(commit(), 60))
