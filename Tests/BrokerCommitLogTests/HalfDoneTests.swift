@@ -6,7 +6,7 @@ import NIOCore
 import Synchronization
 import Testing
 
-/// Has a log's old segments deleted just when a flush finds no room for its epochs, or appends to one whenever a file is renamed.
+/// Has a log's old segments deleted just when a flush finds no room for its epochs, or appends to one whenever names change.
 private final class MeddlingStorage: StorageBackend {
     let disk = CrashStorage()
     let victim = Mutex<PartitionLog?>(nil)
@@ -32,7 +32,10 @@ private final class MeddlingStorage: StorageBackend {
         try disk.rename(path, to: newPath)
     }
     func remove(_ path: String) throws(StorageError) { try disk.remove(path) }
-    func synchronizeDirectory(_ directory: String) throws(StorageError) { try disk.synchronizeDirectory(directory) }
+    func synchronizeDirectory(_ directory: String) throws(StorageError) {
+        _ = try? growing.withLock { $0 }?.append(batch(), epoch: 1)
+        try disk.synchronizeDirectory(directory)
+    }
     func lock(_ path: String) throws(StorageError) -> any StorageLock { try disk.lock(path) }
     func space() throws(StorageError) -> StorageSpace { try disk.space() }
 }
@@ -71,6 +74,15 @@ struct HalfDoneTests {
         storage.joined.withLock { $0 = log }
         #expect(try log.offset(atOrAfter: 200) { _ in nil }?.offset == 2)
         #expect(try log.segments().map(\.baseOffset) == [0, 6, 8])
+    }
+
+    @Test func `appends do not wait for the disk while a segment is sealed`() throws {
+        let storage = MeddlingStorage()
+        let log = try written(storage)
+        storage.growing.withLock { $0 = log }
+        #expect(try log.roll(now: 0) == 24)
+        storage.growing.withLock { $0 = nil }
+        #expect(try killed(log, on: storage.disk).logEndOffset == 25)
     }
 
     @Test func `appends do not wait while rewritten segments are exchanged`() throws {

@@ -60,10 +60,11 @@ extension PartitionLog {
 
     /// Who appends waits meanwhile, on a network thread: there may be thousands of segments.
     private func deleteFewSegments(below offset: Offset) throws(LogError) -> DeletedFiles {
-        try writer.withLock { _ throws(LogError) in
+        if state.withLock({ $0.sealed.first?.nextOffset ?? .max <= offset }) { try holdPlace() }
+        return try writer.withLock { _ throws(LogError) in
             let doomed = try state.withLock { state throws(LogError) -> [Segment] in
                 try state.checkUsable()
-                if state.isCleaningStale == true { return [] }
+                if state.isCleaningStale == true || state.active.file == nil { return [] }
                 // How far producers are is known from their batches, or from a snapshot behind them: batches go when that is
                 // written, or has found no room, which they then make.
                 let isKnown = state.producers.producers.isEmpty || state.snapshotsLackRoom
@@ -72,7 +73,6 @@ extension PartitionLog {
                 return Array(doomed)
             }
             guard !doomed.isEmpty else { return DeletedFiles(paths: [], byteCount: 0) }
-            try holdPlace()
             state.withLock { state in
                 state.sealed.removeFirst(doomed.count)
                 state.generation += 1
@@ -94,15 +94,17 @@ extension PartitionLog {
     }
 
     /// Sees to it that the log's end survives whatever becomes of the sealed segments: an empty file stands for it until
-    /// there are records behind them. The caller holds `writer`.
+    /// there are records behind them. Who appends does not wait for the disk meanwhile.
     func holdPlace() throws(LogError) {
-        let file = state.withLock { $0.active.file == nil && !$0.sealed.isEmpty ? $0.activeFile : nil }
-        guard let file else { return }
-        do {
-            try file.truncate(to: 0)
-            try storage.secureDirectory(directory)
-        } catch { throw fail(error) }
-        state.withLock { $0.hasActiveFile(file) }
+        let made = try writer.withLock { _ throws(LogError) -> (file: any StorageFile, base: Offset)? in
+            try checkUsable()
+            let file = state.withLock { $0.active.file == nil && !$0.sealed.isEmpty ? $0.activeFile : nil }
+            do throws(StorageError) { try file?.truncate(to: 0) } catch { throw fail(error) }
+            return file.map { ($0, activeBaseOffset) }
+        }
+        guard let made else { return }
+        do { try storage.secureDirectory(directory) } catch { throw fail(error) }
+        writer.withLock { _ in state.withLock { if $0.active.baseOffset == made.base { $0.hasActiveFile(made.file) } } }
     }
 
     /// Takes segments' files out of the log. Where there is no room for another name, they go at once.

@@ -52,10 +52,7 @@ extension PartitionLog {
                 return nothing
             }
         }
-        try writer.withLock { _ throws(LogError) in
-            try checkUsable()
-            do throws(LogError) { try holdPlace() } catch { throw drop(rewriting, .log(error)) }
-        }
+        do { try holdPlace() } catch { throw flusher.withLock { _ in drop(rewriting, .log(error)) } }
         // Not under the writer's lock: a network thread would wait for a flush under way, and for each fsync of the exchange.
         return try flusher.withLock { _ throws(LogError) in
             // Whoever lets go of the log waits for the lock: its directory is still its own.
@@ -74,7 +71,7 @@ extension PartitionLog {
         }
     }
 
-    /// Under the writer's lock or the flusher's.
+    /// Under the flusher's lock.
     private func drop(_ rewriting: SegmentRewriting, _ error: SegmentFailure) -> LogError {
         // Left behind the file would take up room, and at the next start speak against a later rewriting. But under the name of a
         // log that is closed another one may be.

@@ -60,9 +60,9 @@ extension PartitionLog {
                 try state.cutTornTail()
                 try state.roll(now: now)
             }
-            try holdPlace()
-            return activeBaseOffset
         }
+        try holdPlace()
+        return activeBaseOffset
     }
 
     // MARK: Cutting
