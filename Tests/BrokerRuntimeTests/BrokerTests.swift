@@ -210,6 +210,21 @@ struct BrokerTests {
         await broker.stop()
     }
 
+    @Test func `a topic is deleted while its records wait for the disk`() async throws {
+        let storage = HeldStorage()
+        let broker = try await TestBroker(storage: storage).start(["background.threads": "3"])
+        let (producer, admin) = (try await TestClient(broker), try await TestClient(broker))
+        try await admin.create("t", configs: [("flush.messages", "1")])
+        storage.hold("t-0/0")
+        try await producer.send(TestClient.produceRequest(producerBatch(1).build(), "t", acks: -1), version: 9)
+        while storage.heldCount == 0 { await Task.yield() }
+        _ = try await admin.call(DeleteTopicsRequest(topicNames: ["t"], timeoutMs: 10_000), version: 5)
+        try await admin.create("t")
+        #expect(try await admin.produce(producerBatch(1).build(), to: "t").baseOffset == 0)
+        storage.release()
+        await broker.stop()
+    }
+
     @Test func `no flush waits behind those who describe the log directories`() async throws {
         let storage = HeldStorage()
         let broker = try await TestBroker(storage: storage).start(["background.threads": "3"])

@@ -27,6 +27,8 @@ struct LogState: ~Copyable, Sendable {
     var failure: LogError?
     /// The log is being closed, and brought to the disk together with others.
     var isSecuredByOthers = false
+    /// A flush waits for records to reach the disk, and changes no file before it has looked at `failure` again.
+    var isSecuringRecords = false
     /// A rewritten segment's file is being given its name, or files are being cut away.
     var isExchanging = false
 

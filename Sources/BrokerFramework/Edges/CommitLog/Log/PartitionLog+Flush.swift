@@ -109,12 +109,14 @@ extension PartitionLog {
 
     private func perform(_ work: inout FlushWork) throws(StorageError) {
         if work.isDurable {
-            for segment in work.segments {
+            state.withLock { $0.isSecuringRecords = true }
+            defer { state.withLock { $0.isSecuringRecords = false } }
+            for file in work.segments.map(files.log) + [work.active].compactMap(\.self) {
                 try checkIsOpen()
-                try files.log(of: segment).secure()
+                try file.secure()
             }
-            try work.active?.secure()
         }
+        try checkIsOpen()
         if let stale = work.stale { try files.removeIndexes(of: stale) }
         var (indexed, written): ([Segment], [LogState.PendingSnapshot]) = ([], [])
         for segment in work.sealedToIndex {
@@ -232,18 +234,16 @@ extension PartitionLog {
                 return state.hasFiles
             }
             if hasFiles { try settleActive(now: now, durably: durably) }
-            closeFiles()
+            flusher.withLock { _ in closeFiles() }
         }
     }
 
-    /// Waits for who flushes or exchanges segments now. The caller holds `writer`.
+    /// The caller holds `writer`, and nobody flushes or exchanges segments.
     func closeFiles() {
-        flusher.withLock { _ in
-            state.withLock { state in
-                state.failure = .closed
-                state.generation += 1
-                for segment in state.segments { segment.file?.close() }
-            }
+        state.withLock { state in
+            state.failure = .closed
+            state.generation += 1
+            for segment in state.segments { segment.file?.close() }
         }
     }
 

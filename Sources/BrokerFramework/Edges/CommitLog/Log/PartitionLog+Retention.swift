@@ -130,7 +130,11 @@ extension PartitionLog {
     /// Takes no more calls and writes nothing more: the log's directory is about to go. Waits for who writes now.
     package func abandon() {
         // A flush of thousands of segments sees it, and ends.
-        state.withLock { $0.failure = .closed }
-        writer.withLock { _ in closeFiles() }
+        let isSecuringRecords = state.withLock { state in
+            state.failure = .closed
+            return state.isSecuringRecords
+        }
+        // A gigabyte's fsync takes seconds, and this is the controller's thread.
+        writer.withLock { _ in if isSecuringRecords { closeFiles() } else { flusher.withLock { _ in closeFiles() } } }
     }
 }
