@@ -244,3 +244,17 @@ def test_the_first_offsets_of_a_cluster_may_be_a_transaction_s(node, name):
                 await producer.send_offsets_to_transaction({aiokafka.TopicPartition("t", 0): 1}, "g")
 
     asyncio.run(asyncio.wait_for(commit(), 60))
+
+
+def test_a_follower_gets_in_sync_though_the_read_failed_with_which_it_caught_up(node):
+    nodes = [each.start() for each in one_voter_and_a_broker(node)]
+    copied(nodes, min_insync_replicas=2, segment_bytes=1 << 20)
+    nodes[1].stop()
+    until(lambda: leader({1: nodes[0]}, "t") == (1, {1}), what="the leader alone")
+    with nodes[0].connect() as wire:
+        for _ in range(2):
+            assert produce(wire, "t", batch([Record(bytes(600_000))]), acks=1).error == 0
+    min(nodes[0].data.glob("t-0/*.log")).write_bytes(b"?" * 700_000)
+    nodes[1].start()
+    # It has all that is committed.
+    until(lambda: leader({1: nodes[0]}, "t") == (1, {1, 2}), 20, what="both in sync")

@@ -90,7 +90,6 @@ final class FetchOperation: Sendable {
     }
 
     private func judge(_ results: Results) {
-        for (partition, proposal) in results.caughtUp { handler.inSync.propose(proposal, for: partition) }
         guard call.isWanted else {
             // The request may have begun a session after the client had left.
             handler.sessions.disconnected(call.peer.id)
@@ -135,9 +134,6 @@ final class FetchOperation: Sendable {
         /// Whether there is something that must not wait: an error, a diverging log, or the rest of an older segment.
         var mustAnswer = false
 
-        /// Who is in sync with partitions by now.
-        var caughtUp: [(partition: Partition, proposal: PartitionReplica.Proposal)] = []
-
         func fit(_ read: inout FetchRead, at index: Int) {
             read.maxBytes = min(read.maxBytes, max(0, maxBytes - byteCount))
             read.minOneBatch = index < firstWithRecords
@@ -168,7 +164,6 @@ final class FetchOperation: Sendable {
                 if fetched.diverging != nil || fetched.preferredReplica != nil || fetched.hasMoreBehind {
                     mustAnswer = true
                 }
-                if let proposal = fetched.proposal { caughtUp.append((fetched.partition, proposal)) }
                 answers[index].partition = fetched
             case .failure(let error):
                 // Told at once, it would be asked for again at once.
@@ -206,7 +201,7 @@ final class FetchOperation: Sendable {
         }
         round.finish(handler.timers) { results in
             if self.call.eventLoop.inEventLoop { return self.judge(results) }
-            if self.isHuge, results.mustAnswer, results.caughtUp.isEmpty { return self.respond(results) }
+            if self.isHuge, results.mustAnswer { return self.respond(results) }
             self.call.eventLoop.execute { self.inTurn { self.judge(results) } }
         }
     }
@@ -260,7 +255,7 @@ final class FetchOperation: Sendable {
         return FetchRead.Follower(
             id: replica.id,
             isEligible: broker.map { $0.isLive && (epoch == -1 || epoch == $0.epoch) } ?? false,
-            isSuperseded: epoch != -1 && epoch < broker?.epoch ?? -1)
+            isSuperseded: epoch != -1 && epoch < broker?.epoch ?? -1, inSync: handler.inSync)
     }
 
     // MARK: Waiting

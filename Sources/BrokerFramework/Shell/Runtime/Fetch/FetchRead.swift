@@ -23,12 +23,14 @@ package struct FetchRead: Sendable {
     var nearest: NearestReplica?
 
     /// A replica that reads what its leader has.
-    package struct Follower: Hashable, Sendable {
+    package struct Follower: Sendable {
         package var id: NodeID
         /// Whether its broker is alive and not about to stop.
         package var isEligible: Bool
         /// Whether another process has registered with its id since: what it has says nothing of that one's log (KIP-903).
         var isSuperseded = false
+        /// Who is told when it has caught up, whatever becomes of the answer.
+        let inSync: InSyncReplicas
         /// Where its copy begins.
         var logStart: Offset = -1
     }
@@ -86,6 +88,4 @@ package struct FetchedPartition: Sendable {
     var aborted: [AbortedTransaction]?
     /// What the reader saw of what it waits for: the log's end for a follower, the high watermark for a consumer.
     var awaitedEnd: Offset
-    /// What the controller is to be asked for, since a follower has caught up.
-    var proposal: PartitionReplica.Proposal?
 }

@@ -55,7 +55,7 @@ extension Partition {
             if fetched.preferredReplica != nil { return fetched }
         }
         if let follower = wanted.follower {
-            fetched.proposal = try note(follower, at: wanted.offset)
+            if let proposal = try note(follower, at: wanted.offset) { follower.inSync.propose(proposal, for: self) }
             fetched.highWatermark = self.highWatermark
             isThrottled = mayThrottle(follower.id)
             if isThrottled, throttle.note() > 0 { return fetched }
