@@ -1,4 +1,5 @@
 """Who belongs gets in, by every protocol and mechanism of every client; nobody else does."""
+import pathlib
 import shutil
 import socket
 import ssl
@@ -331,6 +332,10 @@ def test_who_is_removed_is_out_when_the_login_is_over(start_broker, authority):
         until(refused, 20, 0.1, f"a refusal; {errors}")
 
 
+def sockets(process):
+    return {str(link) for file in pathlib.Path(f"/proc/{process.pid}/fd").iterdir() if "socket" in str(link := file.readlink())}
+
+
 def test_the_own_producer_goes_on_when_its_login_is_over(start_broker, authority, tmp_path):
     broker = guarded(start_broker, authority, **{"connections.max.reauth.ms": "1000"})
     name, door = create_topic(broker, "t"), Door(broker, "SASL_PLAINTEXT", mechanism="PLAIN")
@@ -338,8 +343,14 @@ def test_the_own_producer_goes_on_when_its_login_is_over(start_broker, authority
     with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE) as producer:
         producer.stdin.write(b"before\n")
         producer.stdin.flush()
+        until(lambda: CommandLine(broker.executable, broker).ask("consume", name, "--exit"), what="the first record")
+        held = sockets(producer)
         time.sleep(2)
-        _, errors = producer.communicate(b"after\n", timeout=20)
+        producer.stdin.write(b"after\n")
+        producer.stdin.flush()
+        until(lambda: b"after" in CommandLine(broker.executable, broker).ask("consume", name, "--exit"), what="the second")
+        assert sockets(producer) == held, "a listener that is full would take no other connection"
+        _, errors = producer.communicate(timeout=20)
     assert producer.returncode == 0, errors
     assert CommandLine(broker.executable, broker).ask("consume", name, "--exit") == b"before\nafter\n"
 

@@ -93,7 +93,7 @@ extension ClientError {
         var server: ErrorCode?
         switch error.reason {
         case .connectionFailed: code = .connectionFailed
-        case .connectionClosed, .retired: code = .connectionClosed
+        case .connectionClosed: code = .connectionClosed
         case .closed:
             self = .closed
             return

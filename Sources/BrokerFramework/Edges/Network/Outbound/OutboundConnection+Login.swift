@@ -1,21 +1,28 @@
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
+import BrokerWorld
 import NIOCore
+import Synchronization
 
 extension OutboundConnection {
     /// Logs in; answers the connection if the other side lets this one in.
     func result(of login: OutboundSecurity.Login) async -> Result<OutboundConnection, OutboundError> {
+        isLoggingIn.store(true, ordering: .relaxed)
+        defer { isLoggingIn.store(false, ordering: .relaxed) }
         do throws(OutboundError) {
-            try await logIn(login)
+            link.loggedIn(for: try await logIn(login)) { [weak self] in
+                asynchronously { [self] in _ = await self?.result(of: login) }
+            }
             return .success(self)
         } catch {
-            close()
+            link.close(because: error)
             return .failure(error)
         }
     }
 
-    private func logIn(_ login: OutboundSecurity.Login) async throws(OutboundError) {
+    /// Answers for how many milliseconds the login is good; 0 for ever.
+    private func logIn(_ login: OutboundSecurity.Login) async throws(OutboundError) -> Int64 {
         let agreed = try await send(SaslHandshakeRequest(mechanism: login.mechanism), within: 1...1)
         guard agreed.errorCode == .none else {
             let theirs = agreed.mechanisms.isEmpty ? "no mechanism" : agreed.mechanisms.joined(separator: ", ")
@@ -24,10 +31,15 @@ extension OutboundConnection {
         }
         do {
             var client = try login.begin()
-            var challenge: [UInt8]?
-            while let message = try await client.respond(to: challenge) {
-                challenge = try await answer(to: message)
+            var last: SaslAuthenticateResponse?
+            while let message = try await client.respond(to: last.map { Array(buffer: $0.authBytes) }) {
+                let response = try await send(SaslAuthenticateRequest(authBytes: ByteBuffer(bytes: message)))
+                guard response.errorCode == .none else {
+                    throw PluginError.reject(response.errorMessage ?? "\(response.errorCode)")
+                }
+                last = response
             }
+            return last?.sessionLifetimeMs ?? 0
         } catch let error as OutboundError {
             // A connection that is lost is no wrong password.
             throw error
@@ -35,15 +47,5 @@ extension OutboundConnection {
             let reason = (error as? PluginError)?.message ?? "\(error)"
             throw OutboundError(.notAuthenticated, "cannot log in at \(address): \(reason)")
         }
-    }
-
-    private func answer(to message: [UInt8]) async throws -> [UInt8] {
-        let response = try await send(SaslAuthenticateRequest(authBytes: ByteBuffer(bytes: message)))
-        guard response.errorCode == .none else {
-            throw PluginError.reject(response.errorMessage ?? "\(response.errorCode)")
-        }
-        let lifetime = response.sessionLifetimeMs
-        if lifetime > 0 { retire(afterMilliseconds: lifetime - lifetime / 5) }
-        return Array(buffer: response.authBytes)
     }
 }

@@ -1,7 +1,7 @@
 internal import BrokerPrimitives
 package import BrokerWire
 internal import BrokerWorld
-internal import Synchronization
+package import Synchronization
 
 /// A connection that this side has opened to a broker or controller. Requests are pipelined: sent at once, answered in order.
 ///
@@ -13,7 +13,9 @@ package final class OutboundConnection: Sendable {
     /// What the other side said it can do.
     package let versions: SupportedVersions
 
-    private let link: OutboundLink
+    let link: OutboundLink
+    /// Whether answers wait for a login, which may take long at a node that is well.
+    package let isLoggingIn = Atomic(false)
 
     private init(_ link: OutboundLink, _ versions: SupportedVersions) {
         address = link.address
@@ -145,9 +147,6 @@ package final class OutboundConnection: Sendable {
     ) throws(OutboundError) {
         try link.sendWithoutAnswer(request, version: version, written: written)
     }
-
-    /// Has the connection end in good time, since the other side will end it. Whoever needs it then opens another.
-    func retire(afterMilliseconds delay: Int64) { link.retire(afterMilliseconds: delay) }
 
     /// Ends the connection; what waits for answers fails.
     package func close() { link.close() }

@@ -9,8 +9,6 @@ package struct OutboundError: Error, Sendable, CustomStringConvertible {
         case connectionClosed
         /// This side closed the connection.
         case closed
-        /// This side closed the connection, since its login is over: another one will do.
-        case retired
         /// No answer came in time; whether the request was carried out is unknown.
         case timedOut
         /// An answer could not be understood.

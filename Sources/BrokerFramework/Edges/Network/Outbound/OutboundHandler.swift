@@ -27,8 +27,10 @@ final class OutboundHandler: ChannelInboundHandler {
     private let timers: Timers
     private var timer: (task: Timers.Timer, deadline: Int64)?
     private var needsFlush = false
-    /// Whether the connection closes when all is answered.
-    private var isRetiring = false
+    /// When to log in anew (KIP-368), in the timers' nanoseconds, and what does it.
+    private var renewal: (due: Int64, begin: () -> Void)?
+    /// Requests that wait for that.
+    private var held: [() -> Void] = []
 
     init(address: String, maximumResponseByteCount: Int, timers: Timers) {
         self.timers = timers
@@ -112,13 +114,22 @@ final class OutboundHandler: ChannelInboundHandler {
         }
         pending.removeFirst()
         head.request.complete(.success(frame))
-        if isRetiring { retire() }
+        renewIfIdle()
     }
 
-    /// Closes the connection when all is answered.
-    func retire() {
-        isRetiring = true
-        if pending.isEmpty { end(OutboundError(.retired, "the login at \(address) is over")) }
+    /// Calls `send` now, or after logging in anew if that is due. On this connection: a full listener would take no other.
+    func whenLoggedIn(_ send: @escaping () -> Void) {
+        guard failure == nil, !held.isEmpty || renewal.map({ $0.due <= timers.now() }) == true else { return send() }
+        held.append(send)
+        renewIfIdle()
+    }
+
+    private func renewIfIdle() { if !held.isEmpty, pending.isEmpty { renewal.take()?.begin() } }
+
+    /// - Parameter lifetime: in milliseconds; 0 for ever.
+    func loggedIn(for lifetime: Int64, renew: @escaping () -> Void) {
+        if lifetime > 0 { renewal = (timers.deadline(afterMilliseconds: lifetime - lifetime / 5), renew) }
+        for send in exchange(&held, with: []) { send() }
     }
 
     func channelInactive(context: ChannelHandlerContext) {
@@ -140,6 +151,7 @@ final class OutboundHandler: ChannelInboundHandler {
         timer?.task.cancel()
         timer = nil
         for (request, _) in exchange(&pending, with: []) { request.complete(.failure(error)) }
+        for send in exchange(&held, with: []) { send() }
         context?.close(promise: nil)
     }
 

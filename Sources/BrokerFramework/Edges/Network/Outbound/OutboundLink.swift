@@ -14,7 +14,6 @@ final class OutboundLink: Sendable {
     private let handler: NIOLoopBound<OutboundHandler>
     private let nextCorrelationID = Atomic<Int32>(0)
     let configuration: OutboundConfiguration
-    private let isRetired = Atomic(false)
 
     private init(
         address: String, channel: any Channel, handler: NIOLoopBound<OutboundHandler>,
@@ -100,24 +99,19 @@ final class OutboundLink: Sendable {
         }
     }
 
-    var isOpen: Bool { channel.isActive && !isRetired.load(ordering: .relaxed) }
+    var isOpen: Bool { channel.isActive }
 
-    /// From then on takes no part in anything new, and closes when all is answered.
-    func retire(afterMilliseconds delay: Int64) {
-        let handler = handler
-        channel.eventLoop.scheduleTask(in: .limited(milliseconds: delay)) { [weak self] in
-            self?.isRetired.store(true, ordering: .relaxed)
-            handler.value.retire()
-        }
+    func loggedIn(for lifetime: Int64, renew: @escaping @Sendable () -> Void) {
+        if isOpen { channel.eventLoop.execute { [handler] in handler.value.loggedIn(for: lifetime, renew: renew) } }
     }
 
     func whenClosed(_ body: @escaping @Sendable () -> Void) { channel.closeFuture.whenComplete { _ in body() } }
 
-    func close() {
+    func close(because reason: OutboundError? = nil) {
         // A connection may be let go when its event loop has ended, and has closed it.
         guard channel.isActive else { return }
         let handler = handler
-        let error = OutboundError(.closed, "the connection to \(address) was closed")
+        let error = reason ?? OutboundError(.closed, "the connection to \(address) was closed")
         channel.eventLoop.execute { handler.value.end(error) }
     }
 
@@ -139,7 +133,12 @@ final class OutboundLink: Sendable {
             ) { result in
                 completion(result.flatMap { Self.decode(Request.Response.self, $0, version: version, from: address) })
             }
-            handler.value.send(pieces, expecting: pending)
+            let send = { handler.value.send(pieces, expecting: pending) }
+            if Request.apiKey == .saslHandshake || Request.apiKey == .saslAuthenticate {
+                send()
+            } else {
+                handler.value.whenLoggedIn(send)
+            }
         }
     }
 
@@ -148,7 +147,7 @@ final class OutboundLink: Sendable {
     ) throws(OutboundError) {
         let pieces = try encode(request, version: version, correlationID: nextID())
         let handler = handler
-        channel.eventLoop.execute { handler.value.send(pieces, written: written) }
+        channel.eventLoop.execute { handler.value.whenLoggedIn { handler.value.send(pieces, written: written) } }
     }
 
     private func nextID() -> Int32 { nextCorrelationID.wrappingAdd(1, ordering: .relaxed).newValue }

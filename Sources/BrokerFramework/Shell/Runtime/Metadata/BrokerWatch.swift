@@ -136,6 +136,7 @@ package final class BrokerWatch: Sendable {
                 switch state.pulses[life, default: AnswerPulse()].beat(at: now, longestSilence: longest) {
                 case .ask: due.append((life, connection))
                 case .wait: break
+                case .silent where connection.isLoggingIn.load(ordering: .relaxed): state.pulses[life] = nil
                 case .silent: silent.append(life)
                 }
             }

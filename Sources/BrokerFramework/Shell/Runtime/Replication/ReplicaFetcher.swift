@@ -172,7 +172,7 @@ final class ReplicaFetcher: Sendable {
             case .failure(let error):
                 state.withLock { $0.connection = nil }
                 // By this side, to ask for more.
-                if error.reason == .closed || error.reason == .retired { next() } else { rest() }
+                if error.reason == .closed { next() } else { rest() }
             }
         }
     }
