@@ -23,8 +23,11 @@ struct BundleCommand: AsyncParsableCommand {
         completion: .file(extensions: ["properties"]))
     var properties: String?
 
-    @Option(help: ArgumentHelp("Where the broker serves metrics and health.", valueName: "host:port"))
-    var http = "localhost:9644"
+    @Option(
+        help: ArgumentHelp(
+            "Where the broker serves metrics and health. (default: where its file says, or localhost:9644)",
+            valueName: "host:port"))
+    var http: String?
     @Option(help: "How to answer: text or json.")
     var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
@@ -50,6 +53,9 @@ struct BundleCommand: AsyncParsableCommand {
             }
             write("broker " + question.joined(separator: " "), said, ended: code.map { Int($0) })
         }
+        let listener = values["http.listener"].flatMap { $0.contains(":") && !$0.hasSuffix(":0") ? $0 : nil } ?? ":9644"
+        let http =
+            http ?? listener.replacing(/^(https?:\/\/)?/, with: "").replacing(/^(0\.0\.0\.0)?:/, with: "localhost:")
         guard let address = try? BrokerAddress.list(http).first else {
             throw ValidationError("--http must be host:port.")
         }
