@@ -6,7 +6,7 @@ internal import Synchronization
 extension PartitionLog {
     /// Cuts the log so that it ends at `offset`, or before the batch that holds it. May block.
     ///
-    /// The recovery point comes down with the log's end. The caller must write it to
+    /// The recovery point comes down with the log's end. If it has, the caller must write it to
     /// `recovery-point-offset-checkpoint` before it appends again: what is appended is not durable, though it may lie
     /// below the point that the checkpoint has.
     ///

@@ -140,7 +140,7 @@ extension Partition {
     }
 
     private func truncate(to offset: Offset) throws(LogError) {
-        let trusted = log.recoveryPoint
+        let (trusted, committed) = (log.recoveryPoint, log.highWatermark)
         // The batch that holds the offset goes as a whole.
         let end = try log.truncate(to: offset, now: world.wallTime())
         tell { $0.truncated(to: end) }
@@ -148,6 +148,7 @@ extension Partition {
         // What is appended from now on is not durable, though it may lie below the point that the checkpoint has. What fails is
         // tried again each second.
         logs.needCheckpoint()
+        guard end <= log.recoveryPoint || end < committed else { return }
         do { try logs.checkpointIfNeeded() } catch { state.withLock { $0.trustedEnd = max($0.trustedEnd, trusted) } }
     }
 
@@ -162,7 +163,6 @@ extension Partition {
             try log.truncateFullyAndStart(at: offset, now: world.wallTime())
             tell { $0.appended(to: offset) }
             logs.needCheckpoint()
-            try? logs.checkpointIfNeeded()
         }
     }
 

@@ -19,6 +19,8 @@ final class ReplicaFetcher: Sendable {
         var partitions: [Key: Partition] = [:]
         /// Those that are not to be asked for now, and until when, in the timers' nanoseconds.
         var resting: [Key: Int64] = [:]
+        /// Those whose logs are being cut, and that are not asked for meanwhile.
+        var cutting: Set<Key> = []
         /// For how many milliseconds those have rested last whose last answer was an error.
         var backoffs: [Key: Int64] = [:]
         /// Those that may have records which count only once they are on the disk.
@@ -150,7 +152,9 @@ final class ReplicaFetcher: Sendable {
         let (connection, isNeeded) = state.withLock { state in
             state.partitions = state.partitions.filter { $0.value.followedEnd != nil }
             let now = surroundings.timers.now()
-            let isNeeded = state.partitions.keys.contains { state.resting[$0] ?? now <= now }
+            let isNeeded = state.partitions.keys.contains {
+                state.resting[$0] ?? now <= now && !state.cutting.contains($0)
+            }
             if !isNeeded { state.isBusy = false }
             if state.connection?.isOpen != true {
                 state.connection = nil
@@ -214,7 +218,8 @@ final class ReplicaFetcher: Sendable {
             state.requestCount += 1
             // One that has interrupted another is answered soon, and not interrupted: partitions may come faster than answers.
             state.unanswered = exchange(&state.hasNew, with: false) ? nil : state.requestCount
-            if state.unanswered == nil || state.partitions.values.contains(where: \.isAwaited) {
+            if state.unanswered == nil || !state.cutting.isEmpty || state.partitions.values.contains(where: \.isAwaited)
+            {
                 request.maxWaitMs = min(request.maxWaitMs, Self.shortWaitMilliseconds)
             } else if state.emptyCount >= Self.quietCount {
                 // New records end the wait, and each request is about all partitions.
@@ -227,7 +232,7 @@ final class ReplicaFetcher: Sendable {
             }
             var told: [Key: Partition.FollowedEnd] = [:]
             var wanted: [Int: [TopicID: [FetchRequest.FetchPartition]]] = [:]
-            for (key, partition) in state.partitions where state.resting[key] == nil {
+            for (key, partition) in state.partitions where state.resting[key] == nil && !state.cutting.contains(key) {
                 guard let end = partition.followedEnd else { continue }
                 // It was added just now, and is flushed before the next request.
                 if state.unflushed.contains(key), partition.unflushedEnd != nil {
@@ -301,15 +306,18 @@ final class ReplicaFetcher: Sendable {
         do throws(LogError) {
             switch answer.errorCode {
             case .none where answer.divergingEpoch != .init():
-                let committed = partition.highWatermark
-                try partition.cut(
-                    epoch: answer.divergingEpoch.epoch, end: answer.divergingEpoch.endOffset, askedAt: asked)
-                if case let end = partition.log.logEndOffset, end < committed {
-                    surroundings.logger.error(
-                        "records that were committed are cut off, since the leader does not have them",
-                        metadata: [
-                            "partition": "\(partition.topic)", "leader": "\(source)", "offsets": "\(end..<committed)",
-                        ])
+                cutAside(partition, key) { [self] () throws(LogError) in
+                    let committed = partition.highWatermark
+                    try partition.cut(
+                        epoch: answer.divergingEpoch.epoch, end: answer.divergingEpoch.endOffset, askedAt: asked)
+                    if case let end = partition.log.logEndOffset, end < committed {
+                        surroundings.logger.error(
+                            "records that were committed are cut off, since the leader does not have them",
+                            metadata: [
+                                "partition": "\(partition.topic)", "leader": "\(source)",
+                                "offsets": "\(end..<committed)",
+                            ])
+                    }
                 }
             case .none:
                 let mustFlush = try partition.take(
@@ -327,16 +335,31 @@ final class ReplicaFetcher: Sendable {
                     let isBehind = partition.log.logEndOffset < answer.highWatermark
                     state.withLock { _ = isBehind ? $0.caughtUp.remove(key) : $0.caughtUp.update(with: key) }
                 }
-            case .offsetOutOfRange where asked.log == .unknown: try partition.mendGap(askedAt: asked)
+            case .offsetOutOfRange where asked.log == .unknown:
+                cutAside(partition, key) { () throws(LogError) in try partition.mendGap(askedAt: asked) }
             case .offsetOutOfRange: findStart(of: partition, key, asked)
             default: backOff(key)
             }
-        } catch {
-            surroundings.logger.warning(
-                "a replica cannot take what its leader has",
-                metadata: ["partition": "\(partition.topic)", "leader": "\(source)", "error": "\(error)"])
-            backOff(key)
+        } catch { failed(partition, key, error) }
+    }
+
+    /// Each cut waits for the disk, and an election brings hundreds: the other partitions are copied meanwhile.
+    private func cutAside(_ partition: Partition, _ key: Key, _ cut: @escaping @Sendable () throws(LogError) -> Void) {
+        guard state.withLock({ $0.cutting.insert(key).inserted }) else { return }
+        surroundings.threads.runLong { [self] in
+            do throws(LogError) { if !state.withLock({ $0.isStopped }) { try cut() } } catch {
+                failed(partition, key, error)
+            }
+            _ = state.withLock { $0.cutting.remove(key) }
+            begin()
         }
+    }
+
+    private func failed(_ partition: Partition, _ key: Key, _ error: LogError) {
+        surroundings.logger.warning(
+            "a replica cannot take what its leader has",
+            metadata: ["partition": "\(partition.topic)", "leader": "\(source)", "error": "\(error)"])
+        backOff(key)
     }
 
     /// Does not ask for a partition for a while. Not long at first: as a rule its new leader has not heard yet that it leads.
@@ -387,7 +410,7 @@ final class ReplicaFetcher: Sendable {
         connection.submit(request, version: version) { [self] result in
             let start = (try? result.get())?.topics.first?.partitions.first
             guard let start, start.errorCode == .none else { return }
-            surroundings.threads.run { try? partition.restart(at: start.offset, askedAt: asked) }
+            cutAside(partition, key) { () throws(LogError) in try partition.restart(at: start.offset, askedAt: asked) }
         }
     }
 }
