@@ -24,7 +24,10 @@ extension Partition {
     /// threads neither routers nor plain topics need.
     func waitForRouters() throws(PartitionError) {
         guard state.withLock({ $0.isSettling }) else { return }
-        let deadline = world.monotonicMilliseconds + Self.longestSettling
+        // One for the topic: other topics' plug-ins have the same threads, and a partition may be away for hours.
+        let deadline = settings.settlingDeadline.min(
+            world.monotonicMilliseconds + Self.longestSettling, ordering: .relaxed
+        ).newValue
         while try !router().isTopicRouted {
             guard world.monotonicMilliseconds < deadline else {
                 throw PartitionError(
@@ -32,10 +35,8 @@ extension Partition {
             }
             world.pause(1_000_000)
         }
-        let settings = state.withLock { state in
-            state.isSettling = false
-            return state.settings
-        }
+        state.withLock { $0.isSettling = false }
+        settings.settlingDeadline.store(.max, ordering: .relaxed)
         lane.setWanted(settings.plugins.seeRecords || logs.threads != nil)
     }
 

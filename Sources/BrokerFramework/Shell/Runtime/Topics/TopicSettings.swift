@@ -2,6 +2,7 @@ package import BrokerCommitLog
 package import BrokerMetadata
 package import BrokerModel
 internal import BrokerPluginAPI
+internal import Synchronization
 
 /// A topic's configuration and plug-ins, shared by its partitions until others take their place.
 package final class TopicSettings: Sendable {
@@ -45,6 +46,9 @@ package final class TopicSettings: Sendable {
 
     /// Whether the topic's partitioner chose for its producers once, and does so no more.
     var placesNoMore: Bool { hasIntake && config.partitionerMode != .route }
+
+    /// Until when records wait for those that it has placed, in monotonic milliseconds; set by the first that does.
+    let settlingDeadline = Atomic(Int64.max)
 
     deinit { containment.forget(plugins.uses) }
 }
