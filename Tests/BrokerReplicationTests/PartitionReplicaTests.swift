@@ -41,6 +41,17 @@ import Testing
         #expect(replica.highWatermark == 4)
     }
 
+    @Test func `records count as copied by those in sync, though they are too few to commit them`() {
+        var replica = replica([1, 2, 3], minInSyncReplicas: 3)
+        var partition = replica.partition
+        (partition.isr, partition.partitionEpoch) = ([1, 2], 1)
+        replica.assigned(partition, at: 0)
+        replica.appended(to: 5)
+        #expect(!replica.isCopied(below: 5))
+        _ = replica.fetched(by: 2, from: 5, at: 1)
+        #expect(replica.isCopied(below: 5) && replica.highWatermark == 0)
+    }
+
     @Test func `consumers may read from the leader, and from who is in sync and has what they want`() {
         var replica = replica([1, 2, 3])
         replica.appended(to: 5)

@@ -75,6 +75,13 @@ package struct PartitionReplica: Sendable {
         (byAll ? highWatermark : acknowledgedEnd) >= end
     }
 
+    /// Whether the followers in sync have everything below `end`, be they enough to commit it or not.
+    package func isCopied(below end: Offset) -> Bool {
+        hasEnoughInSync
+            ? highWatermark >= end
+            : followers.allSatisfy { !partition.isr.contains($0.id) || max($0.end, highWatermark) >= end }
+    }
+
     /// Whether there are records that wait for a flush.
     package var awaitsFlush: Bool { acknowledgedEnd < logEnd }
 

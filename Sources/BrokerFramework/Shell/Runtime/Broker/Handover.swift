@@ -77,7 +77,7 @@ extension ReplicaManager {
 extension Partition {
     /// Whether others that are in sync do not have all that this leader has taken before `end`.
     fileprivate func awaitsFollowers(below end: Offset) -> Bool {
-        state.withLock { $0.replica.role == .leader && $0.replica.highWatermark < min(end, $0.replica.logEnd) }
+        state.withLock { $0.replica.role == .leader && !$0.replica.isCopied(below: min(end, $0.replica.logEnd)) }
     }
 
     /// Whether this broker leads it, and another could.
