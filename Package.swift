@@ -142,7 +142,8 @@ let frameworkTargets: [Target] = [
         "Doors/Admin",
         values + [
             "BrokerMetadata", "BrokerWire", "BrokerCLibrary", "BrokerWorld", "BrokerCommitLog", "BrokerRuntime",
-            "BrokerClient", "BrokerPluginTesting", "DefaultPlugins", "FileStorage", nioCore, nioPosix, logging,
+            "BrokerClient", "BrokerNetwork", "BrokerPluginTesting", "DefaultPlugins", "FileStorage", nioCore, nioPosix,
+            logging,
             argumentParser, signals,
         ]),
     framework(

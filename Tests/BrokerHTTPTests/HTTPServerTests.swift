@@ -13,7 +13,7 @@ struct HTTPServerTests {
             return eventLoop.makeSucceededFuture(.text("\(request.path) [\(query)]"))
         }
         do {
-            try await body(try await server.listen(host: "127.0.0.1", port: 0))
+            try await body(try await server.listen(at: SocketAddress(ipAddress: "127.0.0.1", port: 0)))
         } catch {
             await server.stop()
             throw error

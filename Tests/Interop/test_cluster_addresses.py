@@ -10,13 +10,14 @@ import signal
 import socket
 import socketserver
 import struct
+import subprocess
 import threading
 import time
 
 import aiokafka
 import pytest
 
-from broker import free_port, until
+from broker import Broker, free_port, until
 from command_line import CommandLine
 from messages import CREATE_TOPICS, METADATA
 from records import Record, batch
@@ -258,3 +259,18 @@ def test_a_follower_gets_in_sync_though_the_read_failed_with_which_it_caught_up(
     nodes[1].start()
     # It has all that is committed.
     until(lambda: leader({1: nodes[0]}, "t") == (1, {1, 2}), 20, what="both in sync")
+
+
+@pytest.mark.parametrize("host", ["", "[::]", "[::1]"])
+def test_listeners_have_ipv6_where_only_the_loopback_has(executable, host):
+    network = ("unshare", "-n", "sh", "-c",
+               'ip link set lo up && ip address add 10.9.9.9/24 dev lo && grep -q lo /proc/net/if_inet6 && exec "$@"', "sh")
+    if subprocess.run([*network, "true"], capture_output=True).returncode:
+        pytest.skip("needs a network of its own, with IPv6")
+    broker = Broker(executable, overrides={"listeners": f"PLAINTEXT://{host}:9092", "http.listener": "0.0.0.0:9644"})
+    broker.prefix = network
+    try:
+        for port in (broker.start().port, 9644):
+            subprocess.run(["nsenter", "-n", "-t", str(broker.process.pid), "bash", "-c", f": </dev/tcp/::1/{port}"], check=True)
+    finally:
+        broker.discard()

@@ -61,7 +61,7 @@ package final class HTTPServer: Sendable {
 
     /// Listens on an address, port 0 for any free one; answers the port. Called again after a failure, not after
     /// success.
-    package func listen(host: String, port: Int) async throws -> Int {
+    package func listen(at address: SocketAddress) async throws -> Int {
         let channel = try await ServerBootstrap(group: group)
             .serverChannelOption(.backlog, value: 64)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -70,9 +70,9 @@ package final class HTTPServer: Sendable {
             .childChannelOption(.maxMessagesPerRead, value: 1)
             .childChannelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 1024))
             .childChannelInitializer { channel in self.initialize(channel) }
-            .bind(host: host, port: port).get()
+            .bind(to: address).get()
         listening.withLock { $0 = channel }
-        return channel.localAddress?.port ?? port
+        return channel.localAddress?.port ?? 0
     }
 
     private func initialize(_ channel: any Channel) -> EventLoopFuture<Void> {

@@ -114,17 +114,7 @@ package final class NetworkServer: Sendable {
                 .writeBufferWaterMark, value: ChannelOptions.Types.WriteBufferWaterMark(low: 1 << 20, high: 4 << 20)
             )
             .childChannelInitializer { channel in self.initialize(channel, listener: name, security) }
-        let channel: any Channel
-        if host.isEmpty || host == "0.0.0.0" {
-            // IPv6's "any" takes IPv4 too, where the machine has IPv6.
-            do { channel = try await bootstrap.bind(host: "::", port: port).get() } catch {
-                // Clients that prefer IPv6 would give their passwords to whoever has the port there.
-                if (error as? IOError)?.errnoCode == EADDRINUSE { throw error }
-                channel = try await bootstrap.bind(host: "0.0.0.0", port: port).get()
-            }
-        } else {
-            channel = try await bootstrap.bind(host: HostNames.system.listeningAddress(of: host), port: port).get()
-        }
+        let channel = try await SocketAddress.listen(at: host, port: port) { try await bootstrap.bind(to: $0).get() }
         listening.withLock { $0.append(channel) }
         return channel.localAddress?.port ?? port
     }

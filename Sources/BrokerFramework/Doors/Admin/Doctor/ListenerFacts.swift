@@ -1,8 +1,8 @@
 internal import BrokerClient
 internal import BrokerMetadata
+internal import BrokerNetwork
 internal import BrokerPrimitives
 internal import BrokerRuntime
-internal import BrokerWorld
 internal import NIOCore
 internal import NIOPosix
 
@@ -81,9 +81,9 @@ struct ListenerFacts: Hashable, Sendable {
         let bootstrap = ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
         do {
-            let host = listener.host.isEmpty ? "0.0.0.0" : listener.host
-            try await bootstrap.bind(host: HostNames.system.listeningAddress(of: host), port: listener.port).get()
-                .close()
+            try await SocketAddress.listen(at: listener.host, port: listener.port) {
+                try await bootstrap.bind(to: $0).get().close()
+            }
             return nil
         } catch { return ListenFailure.reason(error) }
     }

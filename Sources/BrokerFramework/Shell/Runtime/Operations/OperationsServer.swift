@@ -43,8 +43,7 @@ struct OperationsServer: Sendable {
         var failure = ""
         for endpoint in plan.endpoints {
             do {
-                let port = try await server.listen(
-                    host: HostNames.system.listeningAddress(of: endpoint.host), port: endpoint.port)
+                let port = try await SocketAddress.listen(at: endpoint.host, port: endpoint.port, server.listen)
                 if endpoint != first {
                     logger.info(
                         "the port for metrics and health is taken; another one is used",
