@@ -58,7 +58,9 @@ struct DescribeConfigsHandler: APIHandler {
                 result.configs = try values(of: resource, image) { Self.isWanted($0, keys) }.map {
                     Self.entry($0, $1, of: resource.kind, request)
                 }
-                room -= result.configs.reduce(0) { $0 + $1.approximateByteCount }
+                // Tools ask about all topics at once; these fill about the 100 MB that clients take.
+                let discount = resource.kind == .topic && !request.includeDocumentation ? 3 : 1
+                room -= result.configs.reduce(0) { $0 + $1.approximateByteCount } / discount
             } catch {
                 result.errorCode = error.code
                 result.errorMessage = error.message
