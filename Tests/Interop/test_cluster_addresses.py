@@ -274,3 +274,17 @@ def test_listeners_have_ipv6_where_only_the_loopback_has(executable, host):
             subprocess.run(["nsenter", "-n", "-t", str(broker.process.pid), "bash", "-c", f": </dev/tcp/::1/{port}"], check=True)
     finally:
         broker.discard()
+
+
+def test_a_topic_that_routes_no_more_waits_once_for_a_partition_that_is_away(node):
+    nodes = [each.start() for each in one_voter_and_a_broker(node)]
+    with nodes[0].connect(timeout=30) as wire:
+        wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "configs": [{"name": "partitioner.mode", "value": "route"}],
+                                             "assignments": [{"index": index, "brokers": [index + 1]} for index in (0, 1)]}])
+        until_known(nodes, "t")
+        nodes[1].stop()
+        produce(wire, "t", batch([Record(key=b"%d" % key) for key in range(50)]), timeout=500)
+        CommandLine(nodes[0].executable, nodes[0]).ask("configs", "set", "--topic", "t", "partitioner.mode=clients")
+        begun = time.monotonic()
+        assert [produce(wire, "t").error for _ in range(5)] == [7] * 5
+        assert time.monotonic() - begun < 20
