@@ -77,7 +77,8 @@ extension LogState {
             guard contiguous ? header.baseOffset == nextOffset : header.baseOffset >= nextOffset else {
                 throw .unexpectedOffset(expected: nextOffset, got: header.baseOffset)
             }
-            try Self.checkChecksum(header, in: records, at: position)
+            let batch = records.getSlice(at: records.readerIndex + position, length: header.totalByteCount)
+            if let problem = SegmentScan.checksumProblem(header, batch ?? ByteBuffer()) { throw .invalidBatch(problem) }
             if header.hasProducerID {
                 try add(header, in: records, at: position, origin: .replica, now: now, to: &producerAppend)
             }
@@ -165,18 +166,6 @@ extension LogState {
                 header.baseOffset <= Offset.max - Offset(Int32.max) - 1
             else { throw .invalidBatch(.badLastOffsetDelta(header.lastOffsetDelta)) }
             return header
-        }
-    }
-
-    private static func checkChecksum(
-        _ header: RecordBatchHeader, in records: ByteBuffer, at position: Int
-    ) throws(LogError) {
-        let computed = records.withUnsafeReadableBytes { raw in
-            let covered = position + RecordBatchHeader.Position.attributes..<position + header.totalByteCount
-            return CRC32C.checksum(UnsafeRawBufferPointer(rebasing: raw[covered]))
-        }
-        guard computed == header.checksum else {
-            throw .invalidBatch(.checksumMismatch(stored: header.checksum, computed: computed))
         }
     }
 
