@@ -26,7 +26,8 @@ package struct Cleaner: Sendable {
     @discardableResult
     func clean(_ partition: Partition, looksAtRecords: Bool = true) throws -> Void? {
         try partition.log.clean {
-            try deleteWhatReadersCannotReach(partition)
+            // What lies below the log's start, after DeleteRecords for example, goes whatever the policy.
+            try delete(below: partition.log.logStartOffset, of: partition)
             for policy in partition.settings.plugins.cleanupPolicies where looksAtRecords || !policy.looksAtRecords {
                 try apply(policy, to: partition)
             }
@@ -40,13 +41,6 @@ package struct Cleaner: Sendable {
         let judged = policies.map { partition.logs.firstUncleanedOffset(of: partition.log, by: $0.name) }.min() ?? 0
         let dirty = segments.reduce(Int64(0)) { $1.nextOffset > judged ? $0 + $1.size : $0 }
         return Double(dirty) / Double(max(1, partition.log.byteCount))
-    }
-
-    /// Segments that lie below the log's start, after DeleteRecords for example, go whatever the policy.
-    private func deleteWhatReadersCannotReach(_ partition: Partition) throws {
-        let start = partition.log.logStartOffset
-        guard try partition.log.segments().contains(where: { !$0.isActive && $0.nextOffset <= start }) else { return }
-        try delete(below: start, of: partition)
     }
 
     private func apply(_ policy: ContainedCleanupPolicy, to partition: Partition) throws {
