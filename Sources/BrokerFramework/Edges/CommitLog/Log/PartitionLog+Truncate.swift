@@ -134,27 +134,25 @@ extension PartitionLog {
         var bytesSince = 0
         var first = true
         var scanner = BatchScanner(file, from: from, limit: position)
-        do {
-            loop: while true {
-                switch try scanner.next() {
-                case .end: break loop
-                case .batch(let header, let at):
-                    end = header.nextOffset
-                    bytesSince += header.totalByteCount
-                    if at == 0 { segment.rollTimestamp = header.maxTimestamp }
-                    first = false
-                case .broken(let reason, let at):
-                    if let known = segment.damage.first(where: { $0.positions.contains(at) }) {
-                        end = max(end, known.offsets.upperBound)
-                        scanner.move(to: known.positions.upperBound)
-                        continue
-                    }
-                    throw LogError.corrupt(offset: end, reason: "at byte \(at): \(reason)")
+        loop: while true {
+            let step: BatchScanner.Step
+            do throws(StorageError) { step = try scanner.next() } catch { throw readFailure(error, at: end) }
+            switch step {
+            case .end: break loop
+            case .batch(let header, let at):
+                end = header.nextOffset
+                bytesSince += header.totalByteCount
+                if at == 0 { segment.rollTimestamp = header.maxTimestamp }
+                first = false
+            case .broken(let reason, let at):
+                if let known = segment.damage.first(where: { $0.positions.contains(at) }) {
+                    end = max(end, known.offsets.upperBound)
+                    scanner.move(to: known.positions.upperBound)
+                    continue
                 }
+                throw LogError.corrupt(offset: end, reason: "at byte \(at): \(reason)")
             }
-        } catch let error as LogError { throw error } catch let error as StorageError {
-            throw readFailure(error, at: end)
-        } catch { throw .closed }
+        }
         if first { end = kept.baseOffset }
         segment.bytesSinceIndexEntry = bytesSince
         segment.nextOffset = end
