@@ -28,11 +28,9 @@ package struct MetadataLoader: Sendable {
             var records = batch.records
             while let record = try next(&records) {
                 guard let value = record.value else { throw MetadataLoadError(record.offset, "it has no value") }
-                let decoded: MetadataRecord
-                do { decoded = try MetadataRecord.decodeFramed(value).record } catch {
+                do { try apply(MetadataRecord.decodeFramed(value).record, to: &delta) } catch {
                     throw MetadataLoadError(record.offset, "\(error)")
                 }
-                do { try apply(decoded, to: &delta) } catch { throw MetadataLoadError(record.offset, "\(error)") }
             }
         }
         image.offset = batch.header.lastOffset
