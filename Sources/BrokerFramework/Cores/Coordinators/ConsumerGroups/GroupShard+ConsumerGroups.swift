@@ -173,22 +173,12 @@ extension GroupShard {
         }
     }
 
-    /// A member has not shown itself, or has not let go of partitions that others wait for. Answers whether it is still there.
-    mutating func missed(_ member: String, of id: String, _ purpose: GroupContext.TimerKey.Purpose) -> Bool {
-        guard consumerGroups[id]?.members[member] != nil else { return false }
-        // Until it is written down that the member is gone, that is still to be done.
-        context.set(purpose, of: id, in: Self.shortWait)
-        return true
-    }
-
     /// Takes out, in one change, those who are missed.
     mutating func dismiss(_ members: [String], of id: String) {
         guard let group = consumerGroups[id], members.contains(where: { group.members[$0] != nil }) else { return }
         guard !context.isChanging(id) else { return context.dismissNext(members, of: id) }
         context.change(id, by: [.init(records: turnedBack(group, by: group.removal(of: members)))])
     }
-
-    private static let shortWait: Int64 = 100
 
     /// The change is over, whether it counts or not: whoever has waited is served.
     mutating func goOn(with id: String) {

@@ -213,7 +213,10 @@ package struct GroupShard: CoordinatorShard {
                 with(key.group) { $0.sessionEnded(id, &$1) }
                 forgetIfTrivial(key.group)
             case .consumer(let id), .revocation(let id):
-                if missed(id, of: key.group, key.purpose) { missing[key.group, default: []].append(id) }
+                guard consumerGroups[key.group]?.members[id] != nil else { continue }
+                // Until it is written down that the member is gone, that is still to be done.
+                context.set(key.purpose, of: key.group, in: 100)
+                missing[key.group, default: []].append(id)
             case .retention:
                 forgetExpiredOffsets()
                 context.set(.retention, of: "", in: context.settings.retentionCheckInterval)
