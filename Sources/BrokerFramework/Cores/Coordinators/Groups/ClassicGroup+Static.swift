@@ -72,16 +72,10 @@ extension ClassicGroup {
         update(memberID) { $0.join = nil }
         if let member = members[memberID] { keepAlive(member, &context) }
         // A group that moved on meanwhile leads the member through its rebalance: it will ask to sync and be told.
-        var response = generationReply(to: memberID, withMembers: false)
-        if isLeader {
-            if version >= 9 {
-                response = generationReply(to: memberID, withMembers: true)
-                response.skipAssignment = true
-            } else {
-                // Told that somebody else leads, it does not assign.
-                response.leader = previous.id
-            }
-        }
+        var response = generationReply(to: memberID, withMembers: isLeader && version >= 9)
+        response.skipAssignment = isLeader && version >= 9
+        // Told that somebody else leads, it does not assign.
+        if isLeader, version < 9 { response.leader = previous.id }
         context.reply(call, .join(response))
     }
 }
