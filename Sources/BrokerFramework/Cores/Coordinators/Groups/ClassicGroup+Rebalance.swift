@@ -107,12 +107,7 @@ extension ClassicGroup {
             context.cancel(.member(memberID), of: id)
             return completeJoinIfAllAreThere(&context)
         }
-        guard dismiss(memberID, &context) else { return }
-        switch state {
-        case .stable, .completingRebalance: prepareRebalance(&context)
-        case .preparingRebalance: completeJoinIfAllAreThere(&context)
-        case .empty: break
-        }
+        if dismiss(memberID, &context), state != .empty { prepareRebalanceOrCompleteJoin(&context) }
     }
 
     /// The one way out of the group: no call of the member is left waiting, and no timer. Answers whether it was there.
