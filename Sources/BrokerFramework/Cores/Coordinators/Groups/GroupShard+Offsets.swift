@@ -252,13 +252,10 @@ extension GroupShard {
 
     private func expiredOffsets(of group: ClassicGroup) -> [GroupCoordinatorRecord] {
         guard let known = offsets[group.id] else { return [] }
-        var records: [GroupCoordinatorRecord] = []
-        for topic in known.topicNames {
-            for (partition, offset) in known.partitions(of: topic) where isExpired(offset, of: topic, in: group) {
-                records.append(Self.tombstone(group.id, topic, partition))
-            }
+        return known.topicNames.flatMap { topic in
+            known.partitions(of: topic).filter { isExpired($0.offset, of: topic, in: group) }
+                .map { Self.tombstone(group.id, topic, $0.partition) }
         }
-        return records
     }
 
     private func isExpired(_ offset: CommittedOffset, of topic: String, in group: ClassicGroup) -> Bool {
