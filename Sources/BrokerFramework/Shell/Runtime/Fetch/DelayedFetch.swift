@@ -51,9 +51,8 @@ package final class DelayedFetch: Identifiable, Sendable {
         let wakes = state.withLock { state in
             guard !state.isWoken else { return false }
             change(&state)
-            guard state.missing <= 0 else { return false }
-            state.isWoken = true
-            return true
+            state.isWoken = state.missing <= 0
+            return state.isWoken
         }
         // Also on the loop itself: the append that wakes the fetch is answered first.
         if wakes { eventLoop.execute(wake) }

@@ -112,11 +112,7 @@ final class ReplicaFetcher: Sendable {
     // MARK: Asking
 
     private func begin() {
-        let begins = state.withLock { state in
-            guard !state.isBusy, !state.isStopped, !state.partitions.isEmpty else { return false }
-            state.isBusy = true
-            return true
-        }
+        let begins = state.withLock { !$0.isStopped && !$0.partitions.isEmpty && !exchange(&$0.isBusy, with: true) }
         if begins { next() }
     }
 

@@ -68,9 +68,8 @@ package final class SideLane: Sendable {
     func inTurn(_ work: @escaping @Sendable () -> Void) {
         let starts = state.withLock { state in
             state.waiting.append(work)
-            defer { state.isRunning = true }
             inUse.store(true, ordering: .relaxed)
-            return !state.isRunning
+            return !exchange(&state.isRunning, with: true)
         }
         if starts { handOn { self.runNext() } }
     }

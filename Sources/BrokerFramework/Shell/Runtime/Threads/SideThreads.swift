@@ -119,9 +119,7 @@ package final class SideThreads: WorkThreads {
             if !isSpare, let work = state.queue.popFirst() { return (work, []) }
             state.runnerCount -= 1
             state.idle.append(thread)
-            guard state.runnerCount == 0 else { return (nil, []) }
-            defer { state.waiters = [] }
-            return (nil, state.waiters)
+            return (nil, state.runnerCount == 0 ? exchange(&state.waiters, with: []) : [])
         }
         for waiter in waiters { waiter.resume() }
         return work
