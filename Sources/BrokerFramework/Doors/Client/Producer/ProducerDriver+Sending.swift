@@ -156,11 +156,10 @@ extension ProducerDriver {
             var isKnown = false
             let late = state.withLock { exchange(&$0.late, with: []) }
             for node in late { await cluster.suspect(node) }
-            do throws(ClientError) {
-                let found = try await cluster.refreshed(topic)
+            if let found = try? await cluster.refreshed(topic) {
                 learn(found)
                 isKnown = found.partitions.allSatisfy { $0.leader != nil }
-            } catch {}
+            }
             await refreshPartitioner(of: topic)
             await pause(cluster.configuration.retryBackoff, after: isKnown, \.topicFailures[topic])
             state.withLock { _ = $0.refreshing.remove(topic) }

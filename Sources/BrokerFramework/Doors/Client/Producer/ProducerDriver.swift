@@ -180,9 +180,7 @@ final class ProducerDriver: Sendable {
             let known = state.withLock({ $0.partitioners[topic] }),
             now - known.time > cluster.configuration.metadataMaximumAgeMilliseconds
         else { return }
-        do throws(ClientError) {
-            _ = try adopt(try await ConfiguredPartitioner(of: topic, cluster), of: topic, plugins)
-        } catch {}
+        _ = try? adopt(try await ConfiguredPartitioner(of: topic, cluster), of: topic, plugins)
     }
 
     private func topic(
