@@ -155,17 +155,8 @@ struct PartitionQueue<Waiter: Sendable>: Sendable {
     }
 
     private mutating func settleIdentity(_ fresh: ProducerIdentity?) {
-        if var current = identity {
-            guard needsNewEpoch else { return }
-            if current.epoch == .max, let fresh {
-                current = fresh
-            } else {
-                current.epoch &+= 1
-            }
-            identity = current
-        } else {
-            identity = fresh
-        }
+        guard identity == nil || needsNewEpoch else { return }
+        if lacksIdentity, let fresh { identity = fresh } else { identity?.epoch &+= 1 }
         isRefused = false
         gap = nil
         isEstablished = false
