@@ -70,16 +70,8 @@ extension RaftReplica {
 
     mutating func becomeProspective() {
         let state = role.electionState(of: local)
-        let leader: KnownLeader? =
-            switch role {
-            case .follower(let follower): follower.leader
-            case .prospective(let prospective): prospective.leader
-            // That it led must not be forgotten on disk, or it could be elected in the same epoch once more.
-            case .resigned: KnownLeader(id: local.id, endpoints: [])
-            case .unattached(let unattached):
-                unattached.leaderID.map { KnownLeader(id: $0, endpoints: endpoints(of: $0)) }
-            case .candidate, .leader: nil
-            }
+        // That it led must not be forgotten on disk, or it could be elected in the same epoch once more.
+        let leader = knownLeader ?? state.leaderID.map { KnownLeader(id: $0, endpoints: []) }
         become(
             .prospective(
                 Prospective(
