@@ -56,11 +56,7 @@ extension RaftReplica {
             if let leader = prospective.leader, voters[leader.id] != nil || !leader.endpoints.isEmpty {
                 return becomeFollower(of: leader, epoch: epoch)
             }
-            return become(
-                .unattached(
-                    Unattached(
-                        epoch: epoch, leaderID: prospective.leader?.id, votedFor: prospective.votedFor,
-                        electionDeadline: drawElectionDeadline())))
+            return waitForElection()
         }
         requestVotes(prospective.ballots, isPreVote: true)
     }

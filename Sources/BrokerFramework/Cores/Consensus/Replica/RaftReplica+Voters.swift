@@ -43,8 +43,8 @@ extension RaftReplica {
         }
     }
 
-    /// Others have to be asked than until now.
-    private mutating func waitForElection() {
+    /// Begins anew in this epoch: the voters have said no, or are others now.
+    mutating func waitForElection() {
         let state = role.electionState(of: local)
         become(
             .unattached(
