@@ -288,3 +288,18 @@ def test_a_topic_that_routes_no_more_waits_once_for_a_partition_that_is_away(nod
         begun = time.monotonic()
         assert [produce(wire, "t").error for _ in range(5)] == [7] * 5
         assert time.monotonic() - begun < 20
+
+
+def test_a_follower_takes_up_a_new_topic_though_its_leader_takes_no_connection(node):
+    nodes = one_voter_and_a_broker(node)
+    way = far_away(nodes[0], 0)
+    start_together(nodes)
+    copied(nodes, min_insync_replicas=2)
+    with nodes[0].connect(timeout=30) as wire:
+        assert produce(wire, "t", acks=-1).error == 0
+        way.verify_request = lambda *_: False
+        time.sleep(0.1)
+        wire.call(CREATE_TOPICS, 5, topics=[{"name": "new", "assignments": [{"index": 0, "brokers": [1, 2]}]}])
+        until_known(nodes, "new")
+        assert [produce(wire, name, acks=-1, timeout=15_000).error for name in ("new", "t")] == [0, 0]
+    way.shutdown()

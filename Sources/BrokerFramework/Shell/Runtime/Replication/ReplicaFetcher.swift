@@ -30,6 +30,8 @@ final class ReplicaFetcher: Sendable {
         /// By which request each got records last, where the leader keeps no session that lets them take turns (KIP-74).
         var served: [Key: Int] = [:]
         var connection: OutboundConnection?
+        /// Takes its place when it is closed.
+        var spare: OutboundConnection?
         /// Whether something is under way that begins the next request.
         var isBusy = false
         var requestCount = 0
@@ -85,9 +87,17 @@ final class ReplicaFetcher: Sendable {
         later(2) { $0.interrupt(waiting) }
     }
 
+    /// Not before there is another connection: a listener that is full would take none.
     private func interrupt(_ request: Int) {
-        let connection = state.withLock { $0.unanswered == request ? $0.connection : nil }
-        connection?.close()
+        guard state.withLock({ $0.unanswered == request }) else { return }
+        open { [self] opened in
+            let former = state.withLock { state -> OutboundConnection? in
+                guard opened != nil, state.unanswered == request, !state.isStopped else { return nil }
+                state.spare = opened
+                return state.connection
+            }
+            former?.close()
+        }
     }
 
     /// Answers whether there are any others left.
@@ -105,7 +115,7 @@ final class ReplicaFetcher: Sendable {
         state.withLock { state in
             state.isStopped = true
             state.partitions = [:]
-            state.connection = nil
+            (state.connection, state.spare) = (nil, nil)
         }
     }
 
@@ -153,7 +163,7 @@ final class ReplicaFetcher: Sendable {
             }
             if !isNeeded { state.isBusy = false }
             if state.connection?.isOpen != true {
-                state.connection = nil
+                state.connection = state.spare.take()
                 state.session = Session()
             }
             return (state.connection, isNeeded)
@@ -177,12 +187,15 @@ final class ReplicaFetcher: Sendable {
         }
     }
 
+    private func open(then: @escaping @Sendable (OutboundConnection?) -> Void) {
+        guard let endpoint = surroundings.endpoint(of: source) else { return then(nil) }
+        OutboundConnection.open(host: endpoint.host, port: endpoint.port, configuration: surroundings.configuration) {
+            then(try? $0.get())
+        }
+    }
+
     private func connect() {
-        guard let endpoint = surroundings.endpoint(of: source) else { return rest() }
-        OutboundConnection.open(
-            host: endpoint.host, port: endpoint.port, configuration: surroundings.configuration
-        ) { [self] result in
-            let opened = try? result.get()
+        open { [self] opened in
             state.withLock { state in
                 state.connection = state.isStopped ? nil : opened
                 state.session = Session()
