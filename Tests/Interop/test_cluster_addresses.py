@@ -303,3 +303,21 @@ def test_a_follower_takes_up_a_new_topic_though_its_leader_takes_no_connection(n
         until_known(nodes, "new")
         assert [produce(wire, name, acks=-1, timeout=15_000).error for name in ("new", "t")] == [0, 0]
     way.shutdown()
+
+
+def test_a_follower_leaves_the_wrong_node_that_an_old_address_of_its_leader_has_led_to(node, tmp_path):
+    hosts = tmp_path / "hosts"
+    hosts.write_text("127.0.0.2 leader\n")
+    nodes = one_voter_and_a_broker(node)
+    nodes[1].prefix = ("unshare", "-m", "sh", "-c", f'mount --bind {hosts} /etc/hosts && exec "$@"', "sh")
+    if subprocess.run([*nodes[1].prefix, "true"], capture_output=True).returncode:
+        pytest.skip("needs an /etc/hosts of its own")
+    change(nodes[0], "advertised.listeners=PLAINTEXT://127.0.0.1", "advertised.listeners=PLAINTEXT://leader")
+    change(nodes[1], nodes[1].address, f"127.0.0.2:{nodes[0].port}")
+    nodes[1].host, nodes[1].port = "127.0.0.2", nodes[0].port
+    start_together(nodes)
+    copied(nodes, min_insync_replicas=2)
+    with nodes[0].connect(timeout=30) as wire:
+        assert produce(wire, "t", acks=-1, timeout=500).error
+        hosts.write_text("127.0.0.1 leader\n")
+        assert produce(wire, "t", acks=-1, timeout=25_000).error == 0

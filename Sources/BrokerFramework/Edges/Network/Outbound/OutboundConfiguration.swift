@@ -23,6 +23,8 @@ package struct OutboundConfiguration: Sendable {
     package var security = OutboundSecurity()
     /// Whether what has not been sent when a connection is closed must never arrive.
     package var closesAbruptly = false
+    /// Whether a connection ends when the name that it was opened by turns out to lead elsewhere.
+    package var followsNames = false
 
     package init(clientID: String, softwareName: String, softwareVersion: String) {
         self.clientID = clientID

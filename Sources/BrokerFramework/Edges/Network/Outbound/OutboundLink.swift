@@ -67,7 +67,10 @@ final class OutboundLink: Sendable {
             return OutboundLink(
                 address: address, channel: channel, handler: NIOLoopBound(handler, eventLoop: channel.eventLoop),
                 configuration: configuration)
-        }.whenComplete { result in
+        }.whenComplete { (result: Result<OutboundLink, any Error>) in
+            if configuration.followsNames, (try? SocketAddress(ipAddress: host, port: port)) == nil {
+                try? result.get().follow(host)
+            }
             then(
                 result.mapError { error in
                     var failure = OutboundError(
@@ -75,6 +78,17 @@ final class OutboundLink: Sendable {
                     failure.isRefused = Self.code(error) == ECONNREFUSED
                     return failure
                 })
+        }
+    }
+
+    /// Closes if a name comes to lead elsewhere within the first minutes. Its address may have been out of date, and another node's
+    /// by then, as with pods that come back together: that one would answer, and refuse everything for ever.
+    private func follow(_ host: String, after seconds: Int64 = 5) {
+        guard seconds < 600, isOpen, let reached = channel.remoteAddress?.ipAddress else { return }
+        channel.eventLoop.scheduleTask(in: .seconds(seconds)) { [weak self] in
+            guard let self, isOpen else { return }
+            HostNames.system.lookUp(host) { if !$0.isEmpty, !$0.contains(reached) { self.close() } }
+            follow(host, after: 2 * seconds)
         }
     }
 

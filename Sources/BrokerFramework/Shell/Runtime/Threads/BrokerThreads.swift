@@ -62,6 +62,7 @@ struct BrokerThreads: Sendable {
         var outbound = OutboundConfiguration(config, requestTimeout: requestTimeout)
         outbound.security = security[keyPath: party]
         outbound.group = network
+        outbound.followsNames = !areShared
         // Only where nothing runs beside the clock can it not overtake an answer.
         if areShared { outbound.timers = timers }
         if let opened { outbound.opened = opened }
