@@ -186,3 +186,15 @@ def test_an_answer_is_sent_from_no_more_files_than_a_hard_disk_finds_in_a_moment
     answer = connection.call(FETCH, 12, max_bytes=50 << 20, topics=[
         {"name": name, "partitions": [{"index": index, "offset": 0} for index in range(100)]}])
     assert 0 < sum(bool(row.records) for row in answer.topics[0].partitions) <= (64 if ours else 100)
+
+
+def test_who_always_asks_in_the_same_order_gets_every_partition_in_its_turn(connection, topic):
+    name, served = topic(partitions=100), set()
+    for partition in range(100):
+        assert produce(connection, name, batch([Record(bytes(50_000))]), partition=partition).error == 0
+    for _ in range(10):
+        (told,) = connection.call(FETCH, 11, topics=[
+            {"name": name, "partitions": [{"index": index, "offset": 0} for index in range(100)]}]).topics
+        assert [row.index for row in told.partitions] == list(range(100))
+        served |= {row.index for row in told.partitions if row.records}
+    assert len(served) == 100

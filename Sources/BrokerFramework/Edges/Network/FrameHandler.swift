@@ -59,6 +59,8 @@ package final class Peer: Sendable {
     package let refusals = Mutex<[Int: Int32]>([:])
     /// For how many more requests those are kept; 0 if there are none.
     package let refusalLifetime = Atomic<Int>(0)
+    /// The hash of the partition for which its last fetch without a session had no room; 0 if there was none.
+    package let passedOver = Atomic<Int>(0)
     /// Whether the connection is gone, for other threads than its own.
     package let hasLeft = Atomic<Bool>(false)
 

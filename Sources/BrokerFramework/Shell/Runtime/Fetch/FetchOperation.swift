@@ -23,6 +23,8 @@ final class FetchOperation: Sendable {
     private let isolation: Isolation
     private let minBytes: Int
     private let maxBytes: Int
+    /// How many the client would take.
+    private let askedBytes: Int
     private let deadline: Int64
     private let isHurried = Atomic(false)
     private let holdsNext = Atomic(false)
@@ -40,7 +42,8 @@ final class FetchOperation: Sendable {
         handler: FetchHandler, request: borrowing FetchRequest, call: Call<FetchRequest>, plan: FetchSessions.Plan,
         byteLimit: Int?
     ) {
-        maxBytes = min(max(0, Int(request.maxBytes)), handler.maxResponseByteCount, byteLimit ?? .max)
+        askedBytes = max(0, Int(request.maxBytes))
+        maxBytes = min(askedBytes, handler.maxResponseByteCount, byteLimit ?? .max)
         minBytes = min(Int(request.minBytes), maxBytes)
         replica = (request.follower, request.replicaState.replicaEpoch)
         rack = request.rackID
@@ -295,7 +298,7 @@ final class FetchOperation: Sendable {
     private func respond(_ results: Results) {
         var response = FetchResponse(sessionID: plan.sessionID)
         var regions: [StorageRegion] = []
-        let told = plan.session?.withSession { session in
+        var told = plan.session?.withSession { session in
             let told = results.answers.filter { answer in
                 guard !plan.isIncremental || session.mustTell(answer.summary, of: answer.key) else { return false }
                 session.told(answer.summary, of: answer.key)
@@ -303,6 +306,13 @@ final class FetchOperation: Sendable {
             }
             if let key = firstPassedOver(in: results.answers) { session.begin(with: key) }
             return told
+        }
+        // Within a limit of its own the order is the client's affair (KIP-74).
+        if results.maxBytes < askedBytes, told == nil, let key = firstPassedOver(in: results.answers) {
+            call.peer.passedOver.store(key.hashValue, ordering: .relaxed)
+        }
+        if plan.rotation > 0 {
+            told = Array(results.answers.suffix(plan.rotation) + results.answers.dropLast(plan.rotation))
         }
         for answer in told ?? results.answers { append(answer, to: &response, regions: &regions) }
         call.respond(response, regions: regions)

@@ -25,6 +25,14 @@ package final class FetchSessions: Sendable {
         package var requests: [FetchSession.Request]
         /// Whether only what has changed is told, and not every partition.
         package var isIncremental = false
+        /// So many partitions that were named first are read last.
+        var rotation = 0
+
+        /// Without a session: begins with the partition of that hash. librdkafka asks in the same order each time.
+        mutating func begin(with hash: Int) {
+            guard session == nil, let first = requests.firstIndex(where: { $0.key.hashValue == hash }) else { return }
+            (requests, rotation) = (Array(requests[first...] + requests[..<first]), first)
+        }
     }
 
     private struct State {

@@ -7,6 +7,7 @@ import BrokerReplication
 import BrokerWire
 import BrokerWorld
 import NIOCore
+import Synchronization
 
 /// Reads records; waits for them if there are too few (KIP-227 sessions, KIP-320 truncation detection).
 ///
@@ -61,7 +62,7 @@ final class FetchHandler: APIHandler {
             sessions.end(request.sessionID)
             return call.respond(FetchResponse())
         }
-        let plan: FetchSessions.Plan
+        var plan: FetchSessions.Plan
         do throws(FetchSessionError) {
             plan = try sessions.plan(
                 of: call.peer.id, sessionID: request.sessionID, epoch: request.sessionEpoch, usesTopicIDs: usesTopicIDs,
@@ -71,6 +72,7 @@ final class FetchHandler: APIHandler {
             return call.respond(FetchResponse(errorCode: error.code))
         }
         if byteLimit == 0 { return call.respond(FetchResponse(sessionID: plan.sessionID)) }
+        if case let hash = call.peer.passedOver.exchange(0, ordering: .relaxed), hash != 0 { plan.begin(with: hash) }
         // Many partitions are read in a later turn: hundreds of such requests must not be under way together.
         if plan.requests.count > FetchOperation.cheapPartitionCount, call.eventLoop.inEventLoop {
             call.holdNext()
