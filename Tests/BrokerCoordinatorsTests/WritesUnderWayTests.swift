@@ -22,6 +22,19 @@ struct WritesUnderWayTests {
         #expect(isSame(other.list(states: []), bench.shard.list(states: [])))
     }
 
+    @Test func `a member that has given up on an answer is told its partitions again`() {
+        let (bench, topics) = (GroupBench(), BenchTopics(["t": 2]))
+        var (first, second) = (BenchConsumer(id: "a"), BenchConsumer(id: "b"))
+        bench.heartbeat(&first, topics)
+        bench.heartbeat(&second, topics)
+        for _ in 0..<2 { bench.heartbeat(&first, topics) }
+        var unheard = second
+        bench.heartbeat(&unheard, topics)
+        #expect(unheard.owned.count == 1 && second.owned.isEmpty && unheard.epoch == second.epoch)
+        bench.heartbeat(&second, topics)
+        #expect(second.owned == unheard.owned)
+    }
+
     @Test func `a dead member is put out of a group that keeps changing`() {
         let (bench, topics) = (GroupBench(), BenchTopics(["t": 6]))
         var consumers = (0..<12).map { BenchConsumer(id: "\($0)") }

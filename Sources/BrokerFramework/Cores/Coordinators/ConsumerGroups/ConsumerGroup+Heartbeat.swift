@@ -60,7 +60,9 @@ extension ConsumerGroup {
         if group.epoch > group.assignmentEpoch {
             decision.response.heartbeatIntervalMs = min(heartbeat.interval, Int32(clamping: pause))
         }
-        if request.memberEpoch == 0 || heartbeat.isFull || next.partitions != before.partitions {
+        // librdkafka does not ask for all of it again when it has given up on an answer.
+        let mayHaveMissedIt = unconfirmed.contains(next.id) && heartbeat.owned != next.partitions
+        if request.memberEpoch == 0 || heartbeat.isFull || mayHaveMissedIt || next.partitions != before.partitions {
             decision.response.assignment = .init(
                 topicPartitions: next.partitions.byTopic.map { .init(topicID: $0, partitions: $1) })
         }

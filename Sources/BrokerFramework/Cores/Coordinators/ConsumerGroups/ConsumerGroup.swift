@@ -29,6 +29,8 @@ package struct ConsumerGroup: Sendable {
     private var owners: [AssignablePartition: String] = [:]
     /// The version of the metadata that the topics were last looked up in; not written down.
     var checkedVersion: Int64 = -1
+    /// The members that have not said yet that they have just their partitions; not written down.
+    private(set) var unconfirmed: Set<String> = []
     /// Of the patterns that members subscribe to; not written down.
     var patterns: [String: TopicMatcher] = [:]
     /// How many members subscribe to each pattern.
@@ -84,6 +86,10 @@ package struct ConsumerGroup: Sendable {
         for matcher in matchers { patterns[matcher.pattern] = matcher }
     }
 
+    mutating func confirm(_ owned: Set<AssignablePartition>, of member: String) {
+        if members[member]?.partitions == owned { unconfirmed.remove(member) }
+    }
+
     // MARK: Records
 
     mutating func apply(_ record: GroupCoordinatorRecord) {
@@ -116,13 +122,16 @@ package struct ConsumerGroup: Sendable {
             }
             var member = members[key.memberID] ?? ConsumerMember(id: key.memberID)
             member.take(value)
-            members[key.memberID] = member
+            if members.updateValue(member, forKey: member.id)?.partitions != member.partitions {
+                unconfirmed.insert(member.id)
+            }
             for partition in member.held { owners[partition] = member.id }
         default: break
         }
     }
 
     private mutating func remove(_ id: String) {
+        unconfirmed.remove(id)
         release(id)
         count(-1, subscriber: id)
         members[id] = nil

@@ -63,6 +63,7 @@ extension GroupShard {
         let nameByteCount = heartbeat.request.subscribedTopicNames?.reduce(0) { $0 + $1.utf8.count + 50 } ?? 0
         if draft.byteCount + nameByteCount > Draft.maximumByteCount { write(&draft) }
         guard !context.isChanging(id) else { return context.wait(for: id, .heartbeat(heartbeat, call)) }
+        if let owned = heartbeat.owned { consumerGroups[id]?.confirm(owned, of: heartbeat.memberID) }
         var group = draft.outcome(at: now.monotonic) ?? consumerGroups[id] ?? ConsumerGroup(id: id)
         var change = GroupContext.Change(heartbeat: heartbeat)
         var isConverted = false
