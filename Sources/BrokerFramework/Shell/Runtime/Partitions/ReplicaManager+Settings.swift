@@ -130,12 +130,23 @@ extension ReplicaManager {
     ) -> (used: [TopicImage], unused: [TopicImage]) {
         // A broker's configs are the defaults of every topic, and an intake's are its topic's.
         let concerned =
-            resources.contains { $0.kind == .broker }
+            resources.contains { $0.kind == .broker } && hasOtherDefaults(image)
             ? Array(image.topics.all)
             : resources.lazy.compactMap { $0.kind == .topic ? image.topics[$0.name] : nil }
                 .flatMap { [$0, image.topics.intake(of: $0.id)].compactMap(\.self) }
         let used = state.withLock { state in Set(state.settings.keys) }
         return (concerned.filter { used.contains($0.id) }, concerned.filter { !used.contains($0.id) })
+    }
+
+    /// Most configs of brokers are nothing to topics, and to go through 20,000 of those keeps the quorum's thread for seconds.
+    private func hasOtherDefaults(_ image: MetadataImage) -> Bool {
+        func defaults(_ image: MetadataImage) -> [String?] {
+            let lookup = config.file.topicLookup("", image: image)
+            return config.file.schemas.topic.definitions.map { lookup($0.name) }
+                + ["", "\(nodeID)"].map { image.config(of: ConfigResource(.broker, $0))["producer.id.expiration.ms"] }
+        }
+        let before = state.withLock { $0.image }
+        return before.offset < 0 || defaults(before) != defaults(image)
     }
 
     private func reconfigure(_ topic: TopicImage, _ image: MetadataImage) {
