@@ -46,7 +46,7 @@ public struct MetadataImage: Sendable {
     /// The finalized feature levels, by name.
     public private(set) var features: [String: Int16] = [:]
     public private(set) var configs: TreeDictionary<ConfigResource, [String: String]> = [:]
-    /// About what they take in a snapshot, where each repeats the name of its resource.
+    /// About what they take in a snapshot, where each repeats the name of its resource, and in plug-ins, which keep each item of a list.
     package private(set) var configByteCount = 0
     public private(set) var quotas = ClientQuotasImage()
     public private(set) var acls = AclsImage()
@@ -157,7 +157,10 @@ public struct MetadataImage: Sendable {
 
     private mutating func set(_ values: [String: String], of resource: ConfigResource) {
         func byteCount(of values: [String: String]) -> Int {
-            values.reduce(0) { $0 + resource.name.utf8.count + $1.key.utf8.count + $1.value.utf8.count }
+            values.reduce(0) { sum, config in
+                let items = config.value.utf8.count { $0 == UInt8(ascii: ",") }
+                return sum + resource.name.utf8.count + config.key.utf8.count + config.value.utf8.count + 128 * items
+            }
         }
         let before = config(of: resource)
         configByteCount += byteCount(of: values) - byteCount(of: before)
