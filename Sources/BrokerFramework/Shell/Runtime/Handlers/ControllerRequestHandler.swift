@@ -54,7 +54,11 @@ struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
                     let hasFailed = (response as? any TopLevelErrorResponse)?.errorCode ?? .none != .none
                     return request.validateOnly || hasFailed ? [] : request.subjects(in: image)
                 }
-            case .failure(let error): call.respond(request.response(to: error, version: call.version))
+            case .failure(let error):
+                call.respond(request.response(to: error, version: call.version)) {
+                    // What was given up on may still be done.
+                    error.code == .requestTimedOut && !request.validateOnly ? request.subjects(in: image) : []
+                }
             }
         }
     }
