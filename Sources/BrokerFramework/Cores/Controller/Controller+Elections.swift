@@ -73,12 +73,19 @@ extension Controller {
         }
     }
 
+    package static let maximumBalancedCount = 1000
+
     /// Lets preferred leaders take over again; so many at once at most.
     package func balanceLeaders() -> [MetadataRecord] {
         let planner = PartitionPlanner(self)
         var count = 0
         return partitionChanges { topic, number, partition in
-            guard count < 1000, partition.leader != -1, partition.leader != partition.replicas.first,
+            guard count < Self.maximumBalancedCount, partition.leader != -1, let preferred = partition.replicas.first,
+                partition.leader != preferred,
+                // One broker leads both, or the election is taken back at once.
+                planner.counterpart(number, of: topic).map({
+                    $0.replicas.first == preferred && $0.isr.contains(preferred)
+                }) ?? true,
                 let change = planner.change(number, of: topic, by: .preferred)
             else { return nil }
             count += 1

@@ -106,7 +106,7 @@ struct PartitionPlanner {
     }
 
     /// A partition's intake, or an intake's partition.
-    private func counterpart(_ number: PartitionIndex, of topic: TopicImage) -> PartitionImage? {
+    func counterpart(_ number: PartitionIndex, of topic: TopicImage) -> PartitionImage? {
         let other = TopicName.owner(ofIntake: topic.name) ?? image.topics.intake(of: topic.id)?.id
         return other.flatMap { image.topics.partition(number, of: $0) }
     }

@@ -51,8 +51,11 @@ struct ActiveController {
             return controller.electLeaderless()
         }
         guard now >= balanceDue else { return [] }
-        balanceDue = now.later(by: Self.balanceInterval(config))
-        return config.flag("auto.leader.rebalance.enable") ? controller.balanceLeaders() : []
+        let elections = config.flag("auto.leader.rebalance.enable") ? controller.balanceLeaders() : []
+        if elections.count < Controller.maximumBalancedCount {
+            balanceDue = now.later(by: Self.balanceInterval(config))
+        }
+        return elections
     }
 
     /// Takes up what was decided: the records' end in the log is `end`.
