@@ -52,6 +52,23 @@ import Testing
         #expect(replica.isCopied(below: 5) && replica.highWatermark == 0)
     }
 
+    @Test func `a follower is not in sync while it lacks what its leader has taken alone`() {
+        var replica = replica([1, 2], minInSyncReplicas: 2, maximumLag: 30_000)
+        var partition = replica.partition
+        (partition.isr, partition.partitionEpoch) = ([1], 1)
+        replica.assigned(partition, at: 0)
+        replica.appended(to: 2000)
+        #expect(replica.fetched(by: 2, from: 0, at: 10_000) == nil)
+        var faster = replica
+        faster.appended(to: 3000)
+        #expect(faster.fetched(by: 2, from: 2000, at: 10_100) == nil)
+        #expect(faster.fetched(by: 2, from: 3000, at: 10_200)?.isr == [1, 2])
+        // Producers that outrun it do not keep it out, and consumers waiting, for ever.
+        replica.appended(to: 9000)
+        #expect(replica.fetched(by: 2, from: 1000, at: 10_100) == nil)
+        #expect(replica.fetched(by: 2, from: 2000, at: 10_200)?.isr == [1, 2])
+    }
+
     @Test func `consumers may read from the leader, and from who is in sync and has what they want`() {
         var replica = replica([1, 2, 3])
         replica.appended(to: 5)

@@ -255,9 +255,12 @@ def test_a_follower_gets_in_sync_though_the_read_failed_with_which_it_caught_up(
     with nodes[0].connect() as wire:
         for _ in range(2):
             assert produce(wire, "t", batch([Record(bytes(600_000))]), acks=1).error == 0
-    min(nodes[0].data.glob("t-0/*.log")).write_bytes(b"?" * 700_000)
+    segment = min(nodes[0].data.glob("t-0/*.log"))
+    content = segment.read_bytes()
+    segment.write_bytes(b"?" * len(content))
     nodes[1].start()
-    # It has all that is committed.
+    time.sleep(1)
+    segment.write_bytes(content)
     until(lambda: leader({1: nodes[0]}, "t") == (1, {1, 2}), 20, what="both in sync")
 
 

@@ -11,11 +11,15 @@ struct FollowerProgress: Sendable {
     private var caughtUpAt: Int64
     private var gotOnAt = Int64.min / 2
     private var lastFetch: (at: Int64, logEnd: Offset)?
+    /// Whether it has caught up as far as it can since it was last away.
+    private(set) var isBack = false
+    /// Until then: where the leader's log ended when this round of catching up began, and how much it lacked.
+    private var round: (end: Offset, lack: Int64)?
     /// Whether it has everything but the newest records and may soon be in sync: records then wait for it, too. Otherwise it
     /// would never catch up with a leader that goes on alone.
     private(set) var isNear = false
     /// Whether its broker is alive, as far as the cluster knows. A fetch may have been on its way when that went.
-    var isThere = true { didSet { if !isThere { isNear = false } } }
+    var isThere = true { didSet { if !isThere { (isNear, isBack, round) = (false, false, nil) } } }
 
     /// - Parameter caughtUpAt: now for one that may have everything: it is given time to show it.
     init(id: NodeID, caughtUpAt: Int64) {
@@ -24,6 +28,12 @@ struct FollowerProgress: Sendable {
     }
 
     mutating func fetched(from offset: Offset, logEnd: Offset, at now: Int64, isEligible: Bool, maximumLag: Int64) {
+        if let lastFetch, now - lastFetch.at > maximumLag { (isBack, round) = (false, nil) }
+        if isThere, !isBack, offset >= round?.end ?? .min {
+            // One that gains nothing in a round is at the heels of producers, or outrun by them.
+            isBack = offset >= logEnd || logEnd - offset >= round?.lack ?? .max
+            round = (logEnd, logEnd - offset)
+        }
         if offset >= logEnd {
             caughtUpAt = max(caughtUpAt, now)
         } else if let lastFetch, offset >= lastFetch.logEnd {

@@ -168,6 +168,10 @@ package struct PartitionReplica: Sendable {
         guard isEligible, followers[index].isThere, proposedISR == nil, !partition.isr.contains(follower),
             offset >= max(highWatermark, epochStart)
         else { return nil }
+        // With too few in sync the high watermark stands still, while hours of records may be taken with acks=1.
+        guard hasEnoughInSync || followers[index].isBack else {
+            return nil
+        }
         return propose(partition.isr + [follower])
     }
 
