@@ -69,7 +69,7 @@ struct MetadataHandler: APIHandler {
             }
             let wait = max(quota?.throttleMilliseconds ?? 0, (try? result.get())?.toldMilliseconds ?? 0)
             // Whatever came of it, the answer tells what exists now.
-            goOn(with: request) {
+            let answer: @Sendable () -> Void = {
                 call.respond(response(request, call), throttleMilliseconds: wait) {
                     // What was given up on may still be made.
                     (decided.isEmpty ? missing : decided.filter { $0.errorCode == .none }.map(\.name)).map {
@@ -77,6 +77,9 @@ struct MetadataHandler: APIHandler {
                     }
                 }
             }
+            guard metadata.image.brokers.count > 1, !decided.isEmpty else { return goOn(with: request, answer) }
+            // Its leader may not have heard of it yet, and what is sent with acks=0 is not sent again.
+            _ = timers.schedule(afterMilliseconds: 100) { goOn(with: request, answer) }
         }
     }
 
