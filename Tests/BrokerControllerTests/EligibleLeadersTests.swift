@@ -137,11 +137,27 @@ struct EligibleLeadersTests {
         #expect(try partition(cluster).leader == 2)
     }
 
-    @Test func `replicas that have run all the time tell their ends by registering again`() throws {
+    @Test(arguments: [false, true])
+    func `a replica that does not tell its end is waited for until it goes, or for a time`(goes: Bool) throws {
         var cluster = try cluster(least: 1)
         for broker: NodeID in [3, 2, 1] { try cluster.commit(cluster.controller.fence(broker)) }
-        for broker: NodeID in [3, 2] { try register(broker, end: nil, &cluster) }
-        try register(1, end: LogEnd(epoch: 0, offset: 3), isDamaged: true, &cluster)
+        try register(2, end: nil, &cluster)
+        try register(1, end: LogEnd(epoch: 0, offset: 3), &cluster)
+        #expect(try partition(cluster).leader == -1)
+        try cluster.commit(goes ? cluster.controller.fence(2) : cluster.controller.electLeaderless())
+        #expect(try partition(cluster).leader == 1)
+    }
+
+    /// - Parameter told: where their logs ended when they came back, and began to copy.
+    @Test(arguments: [false, true], [nil, LogEnd(epoch: 0, offset: 1)])
+    func `replicas that have run all the time tell their ends by registering again`(isDamaged: Bool, told: LogEnd?)
+        throws
+    {
+        var cluster = try cluster(least: 1)
+        for broker: NodeID in [3, 2] { try cluster.commit(cluster.controller.fence(broker)) }
+        for broker: NodeID in [3, 2] { try register(broker, end: told, &cluster) }
+        try cluster.commit(cluster.controller.fence(1))
+        try register(1, end: LogEnd(epoch: 0, offset: 3), isDamaged: isDamaged, &cluster)
         for (broker, end): (NodeID, Offset) in [(2, 5), (3, 9)] {
             #expect(try partition(cluster).awaitsLogEnd(of: broker))
             var request = BrokerRegistrationRequest(brokerID: broker, incarnationID: id(900))

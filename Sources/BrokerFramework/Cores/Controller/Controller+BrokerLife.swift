@@ -71,6 +71,7 @@ extension Controller {
         // One that has registered anew is fenced, and has kept its partitions.
         return (registered.isFenced ? [] : [change(of: registered, isFenced: true)])
             + partitionChanges { topic, number, partition in
+                if partition.awaitsLogEnd(of: broker) { return planner.change(number, of: topic) }
                 guard partition.isr.contains(broker) || partition.leader == broker else { return nil }
                 return planner.withdrawal(of: broker, from: number, of: topic)
             }

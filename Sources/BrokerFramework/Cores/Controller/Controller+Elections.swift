@@ -98,7 +98,7 @@ extension Controller {
     /// - Parameter arrived: a broker that can lead from now on.
     package func electLeaderless(arrived: NodeID? = nil) -> [MetadataRecord] {
         var planner = PartitionPlanner(self)
-        if let arrived { planner.live.insert(arrived) }
+        if let arrived { planner.live.insert(arrived) } else { planner.isPatient = false }
         return partitionChanges { topic, number, partition in
             partition.leader == -1 && partition.replicas.contains(where: planner.live.contains)
                 ? planner.change(number, of: topic) : nil

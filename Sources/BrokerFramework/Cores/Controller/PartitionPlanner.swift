@@ -20,6 +20,8 @@ struct PartitionPlanner {
 
     /// The brokers that can lead.
     var live: Set<NodeID>
+    /// Whether live replicas get time to tell where their logs end. Kafka's never do, nor those that cannot be opened.
+    var isPatient = true
     private let image: MetadataImage
     private let usesEligibleLeaders: Bool
     private let standard: ConfigLookup
@@ -49,6 +51,15 @@ struct PartitionPlanner {
         noteEligible(&next, before, topic, fallen: id)
         if id != nil, usesEligibleLeaders {
             next.fallenReplicas = before.fallenReplicas.filter { $0.id != id } + fallen
+        }
+        // Those that run have copied more since they told. An unclean election cannot wait to hear it.
+        for replica in next.replicas
+        where next.isr.isEmpty && !before.isr.isEmpty && !allowsUnclean(topic) && replica != id
+            && live.contains(replica)
+            && next.logEnd(of: replica) != nil
+        {
+            next.fallenReplicas =
+                next.fallenReplicas.filter { $0.id != replica } + [FallenReplica(replica, logEnd: .unknown)]
         }
         var last = before.leader == -1 ? before.lastKnownEligibleLeaderReplicas.first : before.leader
         // Before there were eligible leaders, the last one stayed in sync.
@@ -103,6 +114,10 @@ struct PartitionPlanner {
         // An intake is kept as its topic is.
         let owner = TopicName.owner(ofIntake: topic.name).flatMap { image.topics[$0]?.name }
         return image.config(of: ConfigResource(.topic, owner ?? topic.name))[name] ?? standard(name)
+    }
+
+    private func allowsUnclean(_ topic: TopicImage) -> Bool {
+        config("unclean.leader.election.enable", of: topic) == "true"
     }
 
     /// A partition's intake, or an intake's partition.
@@ -175,9 +190,13 @@ struct PartitionPlanner {
         if usesEligibleLeaders, next.isr.isEmpty, next.eligibleLeaderReplicas.isEmpty,
             let leader = heirs(of: last, in: next).first(where: live.contains)
         {
-            return leader
+            // One that has run all the time may have what the crash has taken from the others.
+            let isEarly =
+                !next.awaitsLogEnd(of: leader)
+                && next.replicas.contains { live.contains($0) && next.awaitsLogEnd(of: $0) }
+            return isEarly && isPatient && election != .unclean ? nil : leader
         }
-        guard election == .unclean || config("unclean.leader.election.enable", of: topic) == "true" else { return nil }
+        guard election == .unclean || allowsUnclean(topic) else { return nil }
         let there = next.replicas.filter(live.contains)
         return there.first { next.logEnd(of: $0) == nil } ?? next.longest(of: there).first
     }
@@ -190,7 +209,7 @@ struct PartitionPlanner {
             return others.allSatisfy { partition.logEnd(of: $0) ?? .unknown != .unknown }
                 ? partition.longest(of: others) : []
         }
-        let heard = others.filter { live.contains($0) || partition.logEnd(of: $0) != nil }
+        let heard = others.filter { live.contains($0) || partition.logEnd(of: $0) ?? .unknown != .unknown }
         guard let end = partition.logEnd(of: last), end != .unknown else { return [last] }
         // That there never was a record needs a witness.
         if end == .none, heard.isEmpty, !others.isEmpty { return [] }

@@ -13,6 +13,8 @@ struct ActiveController {
     private var parked: [Parked] = []
     private var balanceDue: Int64
     private var leaderlessDue: Int64
+    /// Whether a broker has come or gone since ``elections(at:)`` was last asked.
+    private var haveBrokersChanged = true
     private var committedEnd: Offset
 
     /// A reply that waits for the records below `end` to be committed.
@@ -46,6 +48,8 @@ struct ActiveController {
     /// The elections that nothing but time brings about. To be asked now and then.
     mutating func elections(at now: Int64) -> [MetadataRecord] {
         let config = controller.settings.config
+        // So long replicas have to tell where their logs end.
+        if exchange(&haveBrokersChanged, with: false), leaderlessDue > .min { leaderlessDue = now.later(by: 15_000) }
         if now >= leaderlessDue {
             leaderlessDue = now.later(by: config.long("unclean.leader.election.interval.ms"))
             return controller.electLeaderless()
@@ -65,6 +69,7 @@ struct ActiveController {
         for record in records { try image.apply(record, to: &delta) }
         image.offset = end - 1
         controller.image = image
+        if delta.brokersChanged { haveBrokersChanged = true }
         // Who allows unclean elections is waiting for one.
         for case .config(let config) in records where config.name == "unclean.leader.election.enable" {
             leaderlessDue = .min
