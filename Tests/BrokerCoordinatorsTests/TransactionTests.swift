@@ -26,6 +26,16 @@ import Testing
         #expect(state(bench) == .ongoing)
     }
 
+    @Test(arguments: [0, 1] as [ProducerEpoch])
+    func `a coordinator that was deposed ends no producer that has gone on at the next`(ahead: ProducerEpoch) throws {
+        let bench = TransactionBench()
+        let producer = try #require(bench.producer(bench.begin()))
+        bench.holdsWrites = true
+        let call = bench.end((producer.id, producer.epoch + ahead))
+        bench.decide(.notLeaderOrFollower)
+        #expect(bench.code(call) == .notCoordinator)
+    }
+
     @Test func `a client of transaction version 1 keeps its epoch, and may repeat how it ended`() throws {
         let bench = TransactionBench()
         let producer = try #require(bench.producer(bench.begin()))

@@ -60,7 +60,8 @@ extension TransactionShard {
             producer =
                 known.isSpent ? (fresh, 0, known.previousEpoch) : (known.producerID, known.epoch, known.previousEpoch)
         } else {
-            return refuse(call, .producerFenced)
+            return confirm(
+                .producer(.failure(.producerFenced)), call, for: id, (request.producerID, request.producerEpoch))
         }
         if known.state == .ongoing {
             wait(for: id, .begin(request, fresh: fresh, call))
@@ -75,6 +76,21 @@ extension TransactionShard {
 
     private mutating func refuse(_ call: CallToken, _ code: ErrorCode) { reply(call, .producer(.failure(code))) }
 
+    /// Gives a final answer that changes nothing only when a write has shown that this broker still leads: the producer may have
+    /// gone on at the next coordinator. One of an earlier epoch is shut out there, too.
+    private mutating func confirm(
+        _ answer: TransactionReply, _ call: CallToken, for id: String,
+        _ producer: (id: ProducerID, epoch: ProducerEpoch)
+    ) {
+        guard let known = transactions[id], producer.id != known.producerID || producer.epoch >= known.epoch,
+            // Such writes must not put off its abort.
+            known.state != .ongoing || now.wall - known.started < Int64(known.timeout)
+        else {
+            return reply(call, answer)
+        }
+        change(id, to: known, reply: answer, call)
+    }
+
     /// Makes partitions part of a transaction, which begins with the first; answers later, with `.added`.
     package mutating func add(_ change: TransactionChange, _ call: CallToken, at now: CoordinatorTime) {
         self.now = now
@@ -86,7 +102,9 @@ extension TransactionShard {
             return reply(call, .added(.concurrentTransactions))
         }
         if mustWait(for: id, .add(change, call)) { return }
-        if let code = refusal(of: change) { return reply(call, .added(code)) }
+        if let code = refusal(of: change) {
+            return confirm(.added(code), call, for: id, (change.producerID, change.epoch))
+        }
         guard let transaction = transactions[id] else { return reply(call, .added(.invalidProducerIdMapping)) }
         if transaction.state == .ongoing, transaction.partitions.isSuperset(of: change.partitions) {
             return reply(call, .added(.none))
@@ -152,17 +170,18 @@ extension TransactionShard {
             let same = EndTxnResponse(producerID: known.producerID, producerEpoch: known.epoch)
             return reply(call, .ended(isSame ? same : .failure(code)))
         }
-        guard known.producerID == request.producerID else {
-            return reply(call, .ended(.failure(.invalidProducerIdMapping)))
+        let producer = (request.producerID, request.producerEpoch)
+        guard producer == (known.producerID, known.epoch) else {
+            let code: ErrorCode = known.producerID == request.producerID ? .producerFenced : .invalidProducerIdMapping
+            return confirm(.ended(.failure(code)), call, for: id, producer)
         }
-        guard known.epoch == request.producerEpoch else { return reply(call, .ended(.failure(.producerFenced))) }
         switch known.state {
         case .ongoing: break
         // A client that cannot know whether anything has arrived aborts in any case.
         case .empty, .completeCommit, .completeAbort:
             if raisesEpoch, !request.committed { break }
             let isSame = !raisesEpoch && known.state == (request.committed ? .completeCommit : .completeAbort)
-            return reply(call, .ended(isSame ? EndTxnResponse() : .failure(.invalidTxnState)))
+            return confirm(.ended(isSame ? EndTxnResponse() : .failure(.invalidTxnState)), call, for: id, producer)
         case .prepareCommit, .prepareAbort: return reply(call, .ended(.failure(.concurrentTransactions)))
         }
         let next = known.decided(
