@@ -72,15 +72,15 @@ extension ReplicaManager {
         while true {
             let image = metadata.image
             let settings = makeSettings(topic, image)
-            let known = state.withLock { state in
-                if let earlier = state.settings[topic.id] { return earlier }
-                state.settings[topic.id] = settings
-                return settings
+            let known = state.withLock { state -> TopicSettings? in
+                // A change that was published meanwhile has found no settings to replace.
+                if state.settings[topic.id] == nil, metadata.image.offset == image.offset {
+                    state.settings[topic.id] = settings
+                }
+                return state.settings[topic.id]
             }
             if known === settings { report(settings, of: topic) }
-            // A change that was published meanwhile found no settings to replace.
-            if metadata.image.offset == image.offset || known !== settings { return known }
-            _ = state.withLock { $0.settings.removeValue(forKey: topic.id) }
+            if let known { return known }
         }
     }
 
