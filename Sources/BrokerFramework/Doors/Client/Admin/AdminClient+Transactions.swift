@@ -84,7 +84,7 @@ extension AdminClient {
         try await withCoordinator(of: id, .transaction) { connection, _ throws(ClientError) in
             let response = try await connection.send(
                 InitProducerIdRequest(
-                    transactionalID: id, transactionTimeoutMs: 60_000, producerID: -1, producerEpoch: -1))
+                    transactionalID: id, transactionTimeoutMs: 1, producerID: -1, producerEpoch: -1))
             try response.errorCode.check("transaction '\(id)'")
         }
     }
