@@ -28,7 +28,7 @@ package struct LogConfiguration: Hashable, Sendable {
     package var fileDeleteDelayMilliseconds: Int64 = 60_000
     /// `producer.id.expiration.ms`: when an idle producer's sequence numbers are forgotten.
     package var producerExpirationMilliseconds: Int64 = 86_400_000
-    /// `transaction.partition.verification.enable`: whether a client may begin a transaction in this partition only
+    /// Whether a client may begin a transaction in this partition only
     /// with a guard from `startVerification`.
     package var verifiesTransactions = false
 
