@@ -14,7 +14,8 @@ from broker import free_port, until
 from command_line import CommandLine
 from groups import commit, fresh
 from messages import (ALTER_CLIENT_QUOTAS, ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, DELETE_RECORDS, ELECT_LEADERS,
-                      DELETE_TOPICS, FETCH, FIND_COORDINATOR, LIST_PARTITION_REASSIGNMENTS, PRODUCE, WRITE_TXN_MARKERS)
+                      DELETE_TOPICS, FETCH, FIND_COORDINATOR, LIST_OFFSETS, LIST_PARTITION_REASSIGNMENTS, OFFSET_FETCH, PRODUCE,
+                      WRITE_TXN_MARKERS)
 from records import ZSTD, Record, batch
 from talk import OFFSET_OUT_OF_RANGE, epoch_end, fetch, list_offset, place, produce, values
 from test_cluster import PROPERTIES, Node, cluster, leader, nodes_of, start_together, until_known  # noqa: F401
@@ -472,6 +473,27 @@ def test_a_leader_that_was_given_up_while_it_stood_still_acknowledges_nothing_wh
         end({1: cluster[1], 3: cluster[3]}, topic, {1, 3})
         threading.Timer(0.2, cluster[2].process.send_signal, [signal.SIGCONT]).start()
         assert produce(wire, topic, batch([Record(b"lost")]), acks=1).error == 6, "NOT_LEADER_OR_FOLLOWER"
+
+
+def test_a_broker_that_was_given_up_while_it_stood_still_tells_no_old_offsets(cluster):
+    topic = create(cluster, [2, 1, 3], {})
+    with cluster[2].connect() as ends, cluster[2].connect() as reader, cluster[2].connect() as member:
+        def own_group():
+            group = fresh()
+            member.call(FIND_COORDINATOR, 3, key=group)
+            return commit(member, group, topic, 1) == 0 and group
+
+        group = until(own_group, 30, what="a group that it coordinates")
+        time.sleep(0.6)  # it knows of the others
+        cluster[2].process.send_signal(signal.SIGSTOP)
+        end({1: cluster[1], 3: cluster[3]}, topic, {1, 3})
+        ends.send(LIST_OFFSETS, 7, topics=[{"name": topic, "partitions": [{"index": 0, "timestamp": -1}]}])
+        reader.send(FETCH, 10, topics=[place(topic, 5)])
+        member.send(OFFSET_FETCH, 7, group=group, topics=[{"name": topic, "partitions": [0]}])
+        cluster[2].process.send_signal(signal.SIGCONT)
+        assert ends.receive(LIST_OFFSETS, 7)[1].topics[0].partitions[0].error
+        assert reader.receive(FETCH, 10)[1].topics[0].partitions[0].error == 6, "NOT_LEADER_OR_FOLLOWER"
+        assert member.receive(OFFSET_FETCH, 7)[1].error
 
 
 def test_a_producer_does_not_outrun_its_quota_while_followers_are_waited_for(cluster):

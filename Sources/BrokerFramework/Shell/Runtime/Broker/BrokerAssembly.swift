@@ -96,6 +96,9 @@ struct BrokerAssembly {
         shutdown.add { await clients.stop(data) }
         if isBroker {
             let watch = data.partitions.standstill.watch(threads.loops, threads.timers) {
+                [controller = quorum.controller] in
+                controller.leader >= 0
+            } while: {
                 [weak partitions = data.partitions] in
                 partitions?.hasSuccessors == true
             }

@@ -74,7 +74,7 @@ struct HandlerList {
             OffsetCommitHandler(
                 groups: groups, metadata: metadata, timers: threads.timers,
                 timeoutMilliseconds: config.long("offsets.commit.timeout.ms")))
-        table.add(OffsetFetchHandler(groups: groups, metadata: metadata))
+        table.add(OffsetFetchHandler(groups: groups, partitions: partitions))
         table.add(JoinGroupHandler(groups: groups, metadata: metadata, world: world))
         table.add(HeartbeatHandler(groups: groups))
         table.add(LeaveGroupHandler(groups: groups))

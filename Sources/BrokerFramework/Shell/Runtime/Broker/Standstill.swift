@@ -4,12 +4,16 @@ import Synchronization
 
 /// Notices when others may have given this broker up, or it could not hear of that, because one of its event loops stood still.
 ///
-/// Until it can have heard, `acks=1` counts as `acks=all`: what it acknowledged alone would be cut off by the next leader.
+/// Until it can have heard, `acks=1` counts as `acks=all`: what it acknowledged alone would be cut off by the next leader. And who
+/// asks where logs end, or what groups have committed, waits.
 final class Standstill: Sendable {
     /// From when on the lead is in doubt, in monotonic nanoseconds. Changed under the lock.
     private let doubtsFrom = Atomic(Int64.max)
     /// When all loops will have had to come round again, and when the broker has had time to catch up after they did not.
     private let times = Mutex((due: Int64.max, caughtUp: Int64.min))
+
+    /// When it was last seen to know the active controller, and until when it may not have heard all since, in nanoseconds.
+    private let contact = Mutex((at: Int64.min, missedUntil: Int64.min))
 
     /// How long it takes to catch up with the metadata, in milliseconds.
     private static let catchingUp: Int64 = 3000
@@ -18,6 +22,11 @@ final class Standstill: Sendable {
     func doubts(at time: @autoclosure () -> Int64) -> Bool {
         let from = doubtsFrom.load(ordering: .relaxed)
         return from < .max && time() >= from
+    }
+
+    /// Whether others may have gone on without this broker's knowing: it has stood still, or was cut off.
+    func mayBeOutdated(at now: Int64) -> Bool {
+        doubts(at: now) && times.withLock { $0.caughtUp < .max } || now < contact.withLock { $0.missedUntil }
     }
 
     /// From now on others may lead at any moment.
@@ -30,12 +39,22 @@ final class Standstill: Sendable {
 
     /// Watches until the timer is cancelled.
     ///
-    /// - Parameter matters: whether another broker could lead.
-    func watch(_ loops: [any EventLoop], _ timers: Timers, while matters: @escaping @Sendable () -> Bool)
-        -> Timers.Timer
-    {
+    /// - Parameters:
+    ///   - hasController: whether this node knows who leads the quorum.
+    ///   - matters: whether another broker could lead.
+    func watch(
+        _ loops: [any EventLoop], _ timers: Timers, hasController: @escaping @Sendable () -> Bool,
+        while matters: @escaping @Sendable () -> Bool
+    ) -> Timers.Timer {
         timers.every(milliseconds: AnswerPulse.intervalMilliseconds) { [self] in
             guard matters() else { return cameRound(timers, nextWithin: .max) }
+            contact.withLock { contact in
+                if hasController() { return contact.at = timers.now() }
+                // Not for long: there may be none at all. By then Kafka, too, has brokers that are cut off and do not know.
+                if timers.now() - 10_000_000_000 < contact.at {
+                    contact.missedUntil = timers.deadline(afterMilliseconds: 1000)
+                }
+            }
             let round = Gathering((), left: loops.count)
             for loop in loops {
                 loop.execute {
@@ -55,4 +74,8 @@ final class Standstill: Sendable {
             doubtsFrom.store(now < times.caughtUp ? .min : times.due, ordering: .relaxed)
         }
     }
+}
+
+extension ReplicaManager {
+    var mayBeOutdated: Bool { standstill.mayBeOutdated(at: timers.now()) }
 }

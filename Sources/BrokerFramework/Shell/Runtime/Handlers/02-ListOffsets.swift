@@ -8,6 +8,8 @@ import BrokerWorld
 struct ListOffsetsHandler: APIHandler {
     let partitions: ReplicaManager
 
+    var mayBeOutdated: Bool { partitions.mayBeOutdated }
+
     func actions(for request: ListOffsetsRequest) -> [AuthorizableAction] {
         request.topics.map { .topic(.describe, $0.name) }
     }

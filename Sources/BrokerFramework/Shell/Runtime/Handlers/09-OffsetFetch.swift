@@ -12,7 +12,10 @@ struct OffsetFetchHandler: APIHandler {
     private typealias Partition = OffsetFetchResponse.OffsetFetchResponsePartitions
 
     let groups: GroupCoordinator
-    let metadata: MetadataCache
+    let partitions: ReplicaManager
+    private var metadata: MetadataCache { partitions.metadata }
+
+    var mayBeOutdated: Bool { partitions.mayBeOutdated }
 
     static var waitsForShards: Bool { true }
 

@@ -89,6 +89,10 @@ extension Partition {
                 fetched.records = records
                 return fetched
             }
+            // Or the consumer would give up a position among the next leader's records.
+            if wanted.offset > limit, standstill.mayBeOutdated(at: world.monotonicNanoseconds()) {
+                throw PartitionError(.notLeaderOrFollower)
+            }
             let failure = PartitionError(error)
             if failure.code == .kafkaStorageError { state.withLock { $0.traffic.failedFetchRequests &+= 1 } }
             throw failure

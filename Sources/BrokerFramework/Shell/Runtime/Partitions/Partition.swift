@@ -53,7 +53,7 @@ package final class Partition: Sendable {
     let lane: SideLane
     /// Of what followers that are not in sync may have.
     let throttle: ReplicationThrottle
-    private let standstill: Standstill
+    let standstill: Standstill
     let flusher: Flusher
     let world: World
     /// Held while another leader's records are written.

@@ -29,6 +29,9 @@ package protocol APIHandler: Sendable {
     /// Whether it is one that nodes send each other, for which clients' quotas do not hold. No by default.
     func isFromNode(_ request: Request) -> Bool
 
+    /// Whether other brokers may know better just now: requests then wait a few seconds for that to pass. No by default.
+    var mayBeOutdated: Bool { get }
+
     /// Whether one that is not quick waits for steps of coordinators' shards, which take as long as their clients like: such have threads
     /// of their own. No by default.
     static var waitsForShards: Bool { get }
@@ -52,6 +55,8 @@ extension APIHandler {
     package func isQuick(_ request: Request) -> Bool { false }
 
     package func isLong(_ request: Request) -> Bool { false }
+
+    package var mayBeOutdated: Bool { false }
 
     package static var waitsForShards: Bool { false }
 

@@ -167,6 +167,9 @@ package final class Dispatcher: FrameHandler {
     func take<Handler: APIHandler>(
         _ arrival: consuming Arrival, _ body: ByteBuffer, to handler: Handler, _ metrics: RequestMetrics
     ) throws(WireError) {
+        if handler.mayBeOutdated, world.monotonicNanoseconds() - arrival.reply.receivedAt < 4_000_000_000 {
+            return takeLater(arrival, body, to: handler, metrics)
+        }
         metrics.received(version: arrival.version, from: arrival.peer)
         guard arrival.byteCount <= Handler.quickByteCount else { return takeLarge(arrival, body, to: handler, metrics) }
         let request: Handler.Request
@@ -183,6 +186,19 @@ package final class Dispatcher: FrameHandler {
         if handler.isLong(request) { return longRequests.inTurn(work) }
         // A heartbeat that waits behind thousands of clients gets its broker fenced. Who only claims to be a node waits as they do.
         if handler.isFromNode(request), mayBeNode(waiting) { threads.runFirst(work) } else { threads.run(work) }
+    }
+
+    /// An error would be simpler, but librdkafka hands those of offsets to its caller.
+    private func takeLater<Handler: APIHandler>(
+        _ arrival: Arrival, _ body: ByteBuffer, to handler: Handler, _ metrics: RequestMetrics
+    ) {
+        arrival.reply.holdNext()
+        arrival.reply.eventLoop.scheduleTask(in: .milliseconds(100)) { [self] in
+            if arrival.peer.hasLeft.load(ordering: .relaxed) { return arrival.reply.sendNothing() }
+            do throws(WireError) { try take(arrival, body, to: handler, metrics) } catch {
+                refuse(error, arrival.peer, arrival.reply)
+            }
+        }
     }
 
     private func takeLarge<Handler: APIHandler>(
