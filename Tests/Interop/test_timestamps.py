@@ -110,5 +110,20 @@ def test_a_log_without_timestamps_is_not_read_whole_for_its_first_fetch(start_br
     with broker.restart().connect() as wire:
         assert fetch(wire, name, isolation=1).records
         assert list_offset(wire, name, 0).offset == timestamp
+    assert bytes_read(broker) < 8 << 20
+
+
+def test_a_lookup_by_time_reads_no_records_that_are_too_old(start_broker):
+    broker = start_broker()
+    name = create_topic(broker, retention_ms=-1)
+    with broker.connect() as wire:
+        for timestamp in [2000] + [1000] * 30 + [4000]:
+            assert produce(wire, name, batch([Record(bytes(1_000_000), timestamp=timestamp)])).error == 0
+        before = bytes_read(broker)
+        assert list_offset(wire, name, 3000).offset == 31
+        assert bytes_read(broker) - before < 12 << 20
+
+
+def bytes_read(broker):
     with open(f"/proc/{broker.process.pid}/io") as counts:
-        assert int(counts.readline().split()[1]) < 8 << 20
+        return int(counts.readline().split()[1])

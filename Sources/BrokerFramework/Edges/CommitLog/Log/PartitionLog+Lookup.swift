@@ -77,8 +77,8 @@ extension PartitionLog {
             else { continue }
             let relative = Offset(segment.timeIndex?.relativeOffset(for: timestamp) ?? 0)
             let from = segment.offsetIndex?.position(for: max(relative, segment.relative(start))) ?? 0
-            let found = try scan(segment, from: from) { batch in
-                guard batch.header.maxTimestamp >= timestamp, batch.header.lastOffset >= start else { return nil }
+            let found = try scan(segment, from: from, reaching: timestamp) { batch in
+                guard batch.header.lastOffset >= start else { return nil }
                 return Self.first(in: batch, from: start, decompressing) { $0 >= timestamp }
             }
             if let found { return found }
@@ -95,7 +95,7 @@ extension PartitionLog {
             }
             let largest = best.largestTimestamp
             let from = best.offsetIndex?.position(for: best.relative(best.offsetOfLargestTimestamp)) ?? 0
-            return try scan(best, from: from) { batch in
+            return try scan(best, from: from, reaching: largest ?? .min) { batch in
                 batch.header.maxTimestamp == largest
                     ? Self.first(in: batch, from: 0, decompressing) { $0 == largest } : nil
             }
@@ -137,11 +137,13 @@ extension PartitionLog {
     }
 
     private func scan(
-        _ segment: Segment, from position: Int, _ visit: (RecordBatch) -> TimestampedOffset?
+        _ segment: Segment, from position: Int, reaching timestamp: Timestamp,
+        _ visit: (RecordBatch) -> TimestampedOffset?
     ) throws(LogError) -> TimestampedOffset? {
         guard segment.size > 0 else { return nil }
         var scanner = BatchScanner(files.log(of: segment), from: position, limit: segment.size)
         while let (header, position) = try nextBatch(&scanner, past: segment.damage, for: segment.baseOffset) {
+            guard header.maxTimestamp >= timestamp else { continue }
             let bytes: ByteBuffer
             do throws(StorageError) { bytes = try scanner.bytes(of: header, at: position) } catch {
                 throw readFailure(error, at: segment.baseOffset)
