@@ -12,6 +12,10 @@ struct APIVersionsTests {
             #expect(client.versions[.fetch] == 4...12)
             #expect(client.versions[.apiVersions]?.upperBound == 3)
             #expect(client.versions[.describeTopicPartitions] == nil, "added by 3.8")
+            let features = try await client.send(
+                ApiVersionsRequest(clientSoftwareName: "a", clientSoftwareVersion: "1")
+            ).finalizedFeatures
+            #expect(!features.isEmpty && !features.contains { $0.name == "transaction.version" })
             let producer = try broker.producer()
             #expect(try await producer.send(ProducerRecord(topic: "t", value: "1")).offset == 0)
             let consumer = try await broker.consumer(of: "t")

@@ -39,6 +39,8 @@ struct ApiVersionsHandler: APIHandler {
         response.finalizedFeaturesEpoch = image.offset
         var levels = image.features
         levels["kraft.version"] = controller.kraftVersion > 0 ? controller.kraftVersion : nil
+        // A broker that plays an older one in a test: Java goes by this level, and would not name a transaction's partitions.
+        if served[.endTxn]?.contains(5) == false { levels["transaction.version"] = nil }
         response.finalizedFeatures = BrokerFeatures.supported.compactMap { feature in
             levels[feature.name].map { level in
                 ApiVersionsResponse.FinalizedFeatureKey(
