@@ -15,8 +15,8 @@ public struct ConsumerRecords: AsyncSequence, Sendable {
 
         public mutating func next(isolation: isolated (any Actor)?) async throws(ClientError) -> ConsumerRecord? {
             while true {
-                if let record = handout.take() { return record }
                 if Task.isCancelled { return nil }
+                if let record = handout.take() { return record }
                 handout = try await consumer.nextHandout(timeoutMilliseconds: 1_000)
             }
         }
