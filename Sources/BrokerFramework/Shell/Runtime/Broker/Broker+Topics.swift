@@ -25,6 +25,7 @@ extension Broker {
                 name: name, numPartitions: partitions ?? -1, replicationFactor: -1,
                 configs: configs.sorted { $0.key < $1.key }.map { .init(name: $0.key, value: $0.value) })
         ])
+        guard controller.standing != .stopped else { throw KafkaError(.brokerNotAvailable, "The broker has stopped.") }
         let answer = try await controller.submit(request).topics.first
         guard let answer, answer.errorCode != .none else { return }
         throw KafkaError(answer.errorCode, answer.errorMessage ?? "")
