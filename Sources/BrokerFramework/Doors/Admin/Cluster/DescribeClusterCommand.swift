@@ -22,7 +22,10 @@ struct DescribeClusterCommand: AsyncParsableCommand {
 
     @Flag(name: [.short, .long], help: "Also show the versions of each API.")
     var verbose = false
-    @Flag(help: "Wait until all replicas are in sync and all voters are there, as long as --timeout says.")
+    @Flag(
+        help:
+            "Wait until all replicas of the topics that you may describe are in sync and all voters are there, as long as --timeout says."
+    )
     var untilInSync = false
     @Option(help: "How to answer: text or json.")
     var output: OutputFormat = .text
