@@ -103,4 +103,11 @@ struct ClientQuotasTests {
     private func containment() -> PluginContainment {
         PluginContainment(world: TestWorld().world, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
     }
+
+    @Test func `a fetch may have what its client has left unused`() throws {
+        let quotas = try quotas([(.consumerByteRate, 1000, ClientQuotaEntity(clientID: .anyOther))])
+        #expect(quotas.fetchByteCount(for: client("a")) == 250)
+        _ = quotas.record(250, of: .consumerByteRate, for: client("a"))
+        #expect(quotas.fetchByteCount(for: client("a")) == 750)
+    }
 }

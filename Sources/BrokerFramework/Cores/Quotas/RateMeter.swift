@@ -28,11 +28,16 @@ package struct RateMeter: QuotaSensor {
     ///
     /// That is (rate − limit) ÷ limit × the time measured.
     package mutating func debtMilliseconds(limit: Double, at now: Int64, in window: QuotaWindow) -> Int64 {
+        waitMilliseconds(millisecondsAhead(limit: limit, at: now, in: window))
+    }
+
+    /// The same, negative for as long as the limit has gone unused.
+    package mutating func millisecondsAhead(limit: Double, at now: Int64, in window: QuotaWindow) -> Double {
         forget(before: now, window)
         guard let first = samples.first else { return 0 }
         let used = samples.reduce(0) { $0 + $1.amount }
         let measured = max(now - first.start, window.sampleMilliseconds)
-        return waitMilliseconds(used / limit * 1000 - Double(measured))
+        return used / limit * 1000 - Double(measured)
     }
 
     package func isFresh(at now: Int64, in window: QuotaWindow) -> Bool {

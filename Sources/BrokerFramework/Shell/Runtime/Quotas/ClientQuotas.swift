@@ -121,7 +121,14 @@ package final class ClientQuotas: Sendable {
     package func fetchByteCount(for context: RequestContext) -> Int? {
         guard isActive(.consumerByteRate), let limit = limit(.consumerByteRate, context) else { return nil }
         guard debt(.consumerByteRate, of: context) == 0 else { return 0 }
-        return Int(min(max(1, limit.value * Double(window.sampleMilliseconds) / 4000), Double(Int32.max)))
+        // Who asks only once a second has more to come.
+        let unused = rate(.consumerByteRate, limit, of: context.principal) { [window] meter, now in
+            -meter.millisecondsAhead(limit: limit.value, at: now, in: window)
+        }
+        // Not all of it: many that share it may wait together.
+        let sample = Double(window.sampleMilliseconds)
+        let milliseconds = min(max(unused, sample / 4), sample)
+        return Int(min(max(1, limit.value * milliseconds / 1000), Double(Int32.max)))
     }
 
     /// Counts a connection from an address; answers nil to serve it, or for how many milliseconds to refuse it.
