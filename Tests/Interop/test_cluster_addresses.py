@@ -19,9 +19,9 @@ import pytest
 
 from broker import Broker, free_port, until
 from command_line import CommandLine
-from messages import CREATE_TOPICS, METADATA
+from messages import CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS, METADATA
 from records import Record, batch
-from talk import produce
+from talk import produce, producer_id
 from test_cluster import PROPERTIES, Node, assert_needs_its_file, leader, start_together, until_known
 from test_operations import Door
 from wire import Closed
@@ -324,3 +324,18 @@ def test_a_follower_leaves_the_wrong_node_that_an_old_address_of_its_leader_has_
         assert produce(wire, "t", acks=-1, timeout=500).error
         hosts.write_text("127.0.0.1 leader\n")
         assert produce(wire, "t", acks=-1, timeout=25_000).error == 0
+
+
+def test_no_batch_is_routed_before_its_producer_s_last_is_committed(node):
+    nodes = [each.start() for each in one_voter_and_a_broker(node, "broker.session.timeout.ms=120000\n")]
+    copied(nodes)
+    with nodes[0].connect(timeout=30) as wire:
+        producer, epoch = producer_id(wire)
+        first, second = (batch(producer_id=producer, epoch=epoch, sequence=number) for number in (0, 1))
+        nodes[1].process.send_signal(signal.SIGSTOP)
+        assert produce(wire, "t", first, acks=1).error == 0
+        wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=[
+            {"type": 2, "name": "t", "configs": [{"name": "partitioner.mode", "value": "route"}]}])
+        assert produce(wire, "t", second, acks=-1, timeout=500).error == 19, "NOT_ENOUGH_REPLICAS"
+        nodes[1].process.send_signal(signal.SIGCONT)
+        until(lambda: produce(wire, "t", second, acks=-1).error == 0, 20, what="the second, once the first is committed")

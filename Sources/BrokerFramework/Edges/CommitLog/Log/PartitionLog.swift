@@ -269,6 +269,11 @@ package final class PartitionLog: Sendable {
         state.withLock { $0.producers[header.producerID]?.isFollowed(by: header) ?? false }
     }
 
+    /// Whether a producer's last batch may still be cut off by another leader.
+    package func hasUncommitted(of producer: ProducerID) -> Bool {
+        state.withLock { $0.producers[producer]?.lastOffset ?? -1 } >= highWatermark
+    }
+
     /// Lets a producer go on with any sequence number. Its last batches are still known when they are repeated.
     package func letSkipAhead(_ producer: ProducerID) { state.withLock { $0.producers.letSkipAhead(producer) } }
 

@@ -9,7 +9,7 @@ extension Partition {
     /// Hands over what a client sent to whom it may concern: the topic's partitioner.
     func route(_ admitted: BatchAdmission.Admitted) throws(PartitionError) -> AppendedBatch {
         let router = try router()
-        if let answer = carryOver(admitted.header, in: router.intake.log, after: log) { return answer }
+        if let answer = try carryOver(admitted.header, in: router.intake.log, after: log) { return answer }
         let batch = admitted.bytes
         let taken = try router.intake.append(batch, from: .client)
         // A new batch has got its offset in place; a repeated one has not.
@@ -47,12 +47,17 @@ extension Partition {
     /// Answers if that other log has the batch.
     func carryOver(
         _ header: RecordBatchHeader, in log: PartitionLog, after other: PartitionLog
-    ) -> AppendedBatch? {
+    ) throws(PartitionError) -> AppendedBatch? {
         guard header.hasProducerID else { return nil }
         if let known = other.answer(toRepeated: header) {
             return AppendedBatch(
                 partition: self, baseOffset: other === self.log ? known.baseOffset : -1, end: known.lastOffset + 1,
                 logAppendTime: known.logAppendTime, logStartOffset: self.log.logStartOffset, isAcknowledged: false)
+        }
+        // Clients take the answer to a batch for one to all before it, which holds only within one log.
+        if other.hasUncommitted(of: header.producerID) {
+            throw PartitionError(
+                .notEnoughReplicas, "Records sent before partitioner.mode changed are not committed yet; try again.")
         }
         if other.expects(header), !log.expects(header), log.answer(toRepeated: header) == nil {
             log.letSkipAhead(header.producerID)
