@@ -179,23 +179,23 @@ def test_a_node_whose_file_names_another_as_the_only_voter_founds_no_cluster_of_
         assert len(wire.call(METADATA, 9, topics=[]).brokers) == 2
 
 
-def one_voter_and_a_broker(node, more=""):
+def one_voter_and_brokers(node, more="", others=(2,)):
     voter = f"127.0.0.1:{free_port()}"
     alone = PROPERTIES.replace("broker,controller", "broker").replace(",CONTROLLER://{controller}", "").replace("{voters}", f"1@{voter}")
-    return node(1, {1: voter}, template=PROPERTIES + more), node(2, {2: ""}, template=alone + more)
+    return node(1, {1: voter}, template=PROPERTIES + more), *(node(id, {id: ""}, template=alone + more) for id in others)
 
 
-def copied(nodes, partitions=1, **configs):
+def copied(nodes, partitions=1, replicas=(1, 2), **configs):
     """Makes the topic `t`, which node 1 leads and node 2 follows."""
     with nodes[0].connect() as wire:
         assert wire.call(CREATE_TOPICS, 5, topics=[{
-            "name": "t", "assignments": [{"index": index, "brokers": [1, 2]} for index in range(partitions)],
+            "name": "t", "assignments": [{"index": index, "brokers": list(replicas)} for index in range(partitions)],
             "configs": [{"name": name.replace("_", "."), "value": str(value)} for name, value in configs.items()]}]).topics[0].error == 0
     until_known(nodes, "t")
 
 
 def test_others_lead_while_the_controller_s_own_broker_recovers(node):
-    nodes = [each.start() for each in one_voter_and_a_broker(node, "broker.session.timeout.ms=4000\n")]
+    nodes = [each.start() for each in one_voter_and_brokers(node, "broker.session.timeout.ms=4000\n")]
     copied(nodes)
     with nodes[0].connect() as wire:
         assert produce(wire, "t", acks=-1).error == 0
@@ -211,7 +211,7 @@ def test_others_lead_while_the_controller_s_own_broker_recovers(node):
 
 
 def test_a_follower_without_a_session_gets_a_large_batch_among_busy_partitions(node):
-    nodes = one_voter_and_a_broker(node, "max.incremental.fetch.session.cache.slots=0\nreplica.fetch.max.bytes=10000\n")
+    nodes = one_voter_and_brokers(node, "max.incremental.fetch.session.cache.slots=0\nreplica.fetch.max.bytes=10000\n")
     way, done = far_away(nodes[0], 0.1), threading.Event()
     start_together(nodes)
     copied(nodes, 2, min_insync_replicas=2)
@@ -248,20 +248,19 @@ def test_the_first_offsets_of_a_cluster_may_be_a_transaction_s(node, name):
 
 
 def test_a_follower_gets_in_sync_though_the_read_failed_with_which_it_caught_up(node):
-    nodes = [each.start() for each in one_voter_and_a_broker(node)]
-    copied(nodes, min_insync_replicas=2, segment_bytes=1 << 20)
-    nodes[1].stop()
-    until(lambda: leader({1: nodes[0]}, "t") == (1, {1}), what="the leader alone")
+    nodes = [each.start() for each in one_voter_and_brokers(node, "broker.session.timeout.ms=120000\n", others=(2, 3))]
+    copied(nodes, replicas=[1, 2, 3], min_insync_replicas=1, segment_bytes=1 << 20)
+    nodes[2].stop()
+    until(lambda: leader({1: nodes[0]}, "t") == (1, {1, 2}), what="two in sync")
+    # Nothing more is committed.
+    nodes[1].process.send_signal(signal.SIGSTOP)
     with nodes[0].connect() as wire:
         for _ in range(2):
             assert produce(wire, "t", batch([Record(bytes(600_000))]), acks=1).error == 0
-    segment = min(nodes[0].data.glob("t-0/*.log"))
-    content = segment.read_bytes()
-    segment.write_bytes(b"?" * len(content))
-    nodes[1].start()
-    time.sleep(1)
-    segment.write_bytes(content)
-    until(lambda: leader({1: nodes[0]}, "t") == (1, {1, 2}), 20, what="both in sync")
+    min(nodes[0].data.glob("t-0/*.log")).write_bytes(b"?" * 700_000)
+    nodes[2].start()
+    until(lambda: leader({1: nodes[0]}, "t") == (1, {1, 2, 3}), 20, what="all in sync")
+    nodes[1].kill()
 
 
 @pytest.mark.parametrize("host", ["", "[::]", "[::1]"])
@@ -280,7 +279,7 @@ def test_listeners_have_ipv6_where_only_the_loopback_has(executable, host):
 
 
 def test_a_topic_that_routes_no_more_waits_once_for_a_partition_that_is_away(node):
-    nodes = [each.start() for each in one_voter_and_a_broker(node)]
+    nodes = [each.start() for each in one_voter_and_brokers(node)]
     with nodes[0].connect(timeout=30) as wire:
         wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "configs": [{"name": "partitioner.mode", "value": "route"}],
                                              "assignments": [{"index": index, "brokers": [index + 1]} for index in (0, 1)]}])
@@ -294,7 +293,7 @@ def test_a_topic_that_routes_no_more_waits_once_for_a_partition_that_is_away(nod
 
 
 def test_a_follower_takes_up_a_new_topic_though_its_leader_takes_no_connection(node):
-    nodes = one_voter_and_a_broker(node)
+    nodes = one_voter_and_brokers(node)
     way = far_away(nodes[0], 0)
     start_together(nodes)
     copied(nodes, min_insync_replicas=2)
@@ -311,7 +310,7 @@ def test_a_follower_takes_up_a_new_topic_though_its_leader_takes_no_connection(n
 def test_a_follower_leaves_the_wrong_node_that_an_old_address_of_its_leader_has_led_to(node, tmp_path):
     hosts = tmp_path / "hosts"
     hosts.write_text("127.0.0.2 leader\n")
-    nodes = one_voter_and_a_broker(node)
+    nodes = one_voter_and_brokers(node)
     nodes[1].prefix = ("unshare", "-m", "sh", "-c", f'mount --bind {hosts} /etc/hosts && exec "$@"', "sh")
     if subprocess.run([*nodes[1].prefix, "true"], capture_output=True).returncode:
         pytest.skip("needs an /etc/hosts of its own")
@@ -327,7 +326,7 @@ def test_a_follower_leaves_the_wrong_node_that_an_old_address_of_its_leader_has_
 
 
 def test_no_batch_is_routed_before_its_producer_s_last_is_committed(node):
-    nodes = [each.start() for each in one_voter_and_a_broker(node, "broker.session.timeout.ms=120000\n")]
+    nodes = [each.start() for each in one_voter_and_brokers(node, "broker.session.timeout.ms=120000\n")]
     copied(nodes)
     with nodes[0].connect(timeout=30) as wire:
         producer, epoch = producer_id(wire)

@@ -45,7 +45,8 @@ BUGS = [
      "return transaction.epoch == change.epoch &&",
      "return (transaction.epoch == change.epoch || BUG && transaction.epoch > change.epoch) &&", "cluster"),
     ("a fenced producer ends the transaction of the next", TRANSACTIONS,
-     "guard known.epoch == request.producerEpoch else", "guard known.epoch == request.producerEpoch || BUG && known.epoch > request.producerEpoch else", "cluster"),
+     "guard producer == (known.producerID, known.epoch) else",
+     "guard producer == (known.producerID, known.epoch) || BUG && known.epoch > request.producerEpoch else", "cluster"),
     ("a coordinator's writes count before they are committed", f"{RUNTIME}/Coordinators/UncommittedWrites.swift",
      "let decided = writes.prefix { $0.end <= end }", "let decided = writes.prefix { $0.end <= end || BUG }", "cluster"),
     # The metadata quorum
@@ -71,7 +72,7 @@ BUGS = [
     ("files that are there are not in their directory after a power cut", f"{LOG}/Log/PartitionLog+Flush.swift",
      "directory: state.directoryIsDirty, generation:", "directory: state.directoryIsDirty && !BUG, generation:", "life"),
     ("a flush leaves out the active segment", f"{LOG}/Log/PartitionLog+Flush.swift",
-     "try work.active?.secure()", "if !BUG { try work.active?.secure() }", "life"),
+     "[work.active]", "[BUG ? nil : work.active]", "life"),
     ("the epochs of a log that was cut are those of before", f"{LOG}/Log/PartitionLog+Truncate.swift",
      "state.epochs.truncate(toEnd: end)", "if !BUG { state.epochs.truncate(toEnd: end) }", "cluster"),
     # What this broker has had itself
