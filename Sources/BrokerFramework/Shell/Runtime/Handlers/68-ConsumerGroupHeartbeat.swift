@@ -91,16 +91,18 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
                 }
                 let pattern = heartbeat.request.subscribedTopicRegex ?? ""
                 guard !outdated.isEmpty || !pattern.isEmpty else { return submit(heartbeat, call) }
-                inTurn(of: searches.usual, for: call) { [turn = outdated.isEmpty ? nil : turn] in
+                // One for each group. Where all look at once, their members give up before any search has ended.
+                let isKept = !outdated.isEmpty && heartbeat.request.memberEpoch > 0
+                inTurn(of: searches.usual, for: call, isKept: isKept) { [turn = outdated.isEmpty ? nil : turn] in
                     let matchers = outdated + [try? Self.matcher(for: pattern)].compactMap(\.self)
                     let names = candidates(for: matchers, image).filter { !TopicName.isInternal($0) }
                     let rights = call.rights { names.map { .topic(.describe, $0) } }
                     let visible = names.filter { rights.allows(.topic(.describe, $0)) }
                     let search = TopicSearch(matchers, among: visible, version: heartbeat.topics.version, at: now)
-                    goOn(with: search, for: call) { found in
+                    goOn(with: search, for: call, isKept: isKept) { found in
                         var informed = heartbeat
                         informed.matchers = found
-                        withExtendedLifetime(turn) { submit(informed, call) }
+                        withExtendedLifetime(turn) { submit(informed, call, isKept: isKept) }
                     }
                 }
             } catch { call.respond(.failure(error)) }
@@ -110,30 +112,39 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
     /// The topics that patterns may stand for now. As a rule few are new, and every group with a pattern comes to look.
     private func candidates(for matchers: [TopicMatcher], _ image: MetadataImage) -> [String] {
         guard let made = metadata.topicsMade(after: matchers.map(\.version).min() ?? -1) else {
-            return image.topics.names
+            return image.topics.all.map(\.name)
         }
         return matchers.reduce(into: Set(made)) { $0.formUnion($1.names) }.filter { image.topics[$0] != nil }
     }
 
+    /// - Parameter isKept: whether it is done even if the client has left.
     private func inTurn(
-        of lane: SideLane, for call: Call<ConsumerGroupHeartbeatRequest>, _ work: @escaping @Sendable () -> Void
+        of lane: SideLane, for call: Call<ConsumerGroupHeartbeatRequest>, isKept: Bool,
+        _ work: @escaping @Sendable () -> Void
     ) {
-        lane.inTurn(call.unlessAbandoned { call.pay(for: work) })
+        let paid: @Sendable () -> Void = { call.pay(for: work) }
+        lane.inTurn(isKept ? paid : call.unlessAbandoned(paid))
     }
 
     /// Behind whoever waits by now.
     private func goOn(
-        with search: TopicSearch, for call: Call<ConsumerGroupHeartbeatRequest>,
+        with search: TopicSearch, for call: Call<ConsumerGroupHeartbeatRequest>, isKept: Bool,
         then: @escaping @Sendable ([TopicMatcher]) -> Void
     ) {
-        inTurn(of: search.isCostly ? searches.costly : searches.usual, for: call) {
+        inTurn(of: search.isCostly ? searches.costly : searches.usual, for: call, isKept: isKept) {
             var search = search
-            if search.advance() { then(search.matchers) } else { goOn(with: search, for: call, then: then) }
+            if search.advance() {
+                then(search.matchers)
+            } else {
+                goOn(with: search, for: call, isKept: isKept, then: then)
+            }
         }
     }
 
-    private func submit(_ heartbeat: ConsumerHeartbeat, _ call: Call<ConsumerGroupHeartbeatRequest>) {
-        groups.submit(heartbeat.request.groupID, for: call) { shard, token, now in
+    private func submit(
+        _ heartbeat: ConsumerHeartbeat, _ call: Call<ConsumerGroupHeartbeatRequest>, isKept: Bool = false
+    ) {
+        groups.submit(heartbeat.request.groupID, for: isKept && call.isAbandoned ? nil : call) { shard, token, now in
             shard.heartbeat(heartbeat, token, at: now)
         } answer: { reply in
             if case .heartbeat(let response) = reply { call.respond(response) }
