@@ -251,7 +251,7 @@ extension GroupShard {
     }
 
     private func expiredOffsets(of group: ClassicGroup) -> [GroupCoordinatorRecord] {
-        guard let known = offsets[group.id] else { return [] }
+        guard let known = offsets[group.id], group.pendingCount == 0 else { return [] }
         return known.topicNames.flatMap { topic in
             known.partitions(of: topic).filter { isExpired($0.offset, of: topic, in: group) }
                 .map { Self.tombstone(group.id, topic, $0.partition) }
