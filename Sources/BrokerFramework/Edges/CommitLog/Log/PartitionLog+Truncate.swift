@@ -28,6 +28,14 @@ extension PartitionLog {
         }
     }
 
+    /// Waits for the disk beforehand, without any lock, so that the fsync of a cut has little to write.
+    package func prepareCut() throws(LogError) {
+        do { try state.withLock { $0.failure == nil ? $0.active.file : nil }?.secure() } catch {
+            // Another cut may have removed it.
+            if error.code != .notFound { throw fail(error) }
+        }
+    }
+
     /// Removes everything; the log begins and ends at `offset`. May block. The rule about the recovery point is that
     /// of `truncate(to:now:)`.
     package func truncateFullyAndStart(at offset: Offset, now: Timestamp) throws(LogError) {

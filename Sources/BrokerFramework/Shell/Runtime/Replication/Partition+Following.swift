@@ -121,6 +121,8 @@ extension Partition {
 
     /// Cuts what the leader does not have: its log has the last epoch of this one only up to `end`. May block.
     func cut(epoch: LeaderEpoch, end: Offset, askedAt asked: FollowedEnd) throws(LogError) {
+        // The controller's thread waits for the rest, should the leader change again.
+        try log.prepareCut()
         _ = try whileFollowing(from: asked) { () throws(LogError) in
             let own = log.endOffset(for: epoch)
             let cut = tell { $0.diverged(leaders: (epoch, end), own: (own.epoch, own.endOffset)) }
