@@ -158,6 +158,11 @@ class Broker(External):
         self.process.kill()
         self.process.wait()
 
+    def freeze(self):
+        """Returns when all its threads stand still: on a busy machine some go on for a while after the signal."""
+        self.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+
     def restart(self):
         self.stop()
         return self.start()

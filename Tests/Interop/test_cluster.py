@@ -341,7 +341,7 @@ def test_a_producer_that_waits_for_followers_does_not_get_far_ahead_of_them(exec
                                                  "assignments": [{"index": 0, "brokers": [1, 2]}]}])
             until_known(nodes.values(), "t")
             topics = [{"name": "t", "partitions": [{"index": 0, "records": batch([Record(bytes(900_000))])}]}]
-            nodes[2].process.send_signal(signal.SIGSTOP)
+            nodes[2].freeze()
             wire.socket.settimeout(4)
             with pytest.raises(TimeoutError):
                 for _ in range(100):

@@ -253,7 +253,7 @@ def test_a_follower_gets_in_sync_though_the_read_failed_with_which_it_caught_up(
     nodes[2].stop()
     until(lambda: leader({1: nodes[0]}, "t") == (1, {1, 2}), what="two in sync")
     # Nothing more is committed.
-    nodes[1].process.send_signal(signal.SIGSTOP)
+    nodes[1].freeze()
     with nodes[0].connect() as wire:
         for _ in range(2):
             assert produce(wire, "t", batch([Record(bytes(600_000))]), acks=1).error == 0
@@ -331,7 +331,7 @@ def test_no_batch_is_routed_before_its_producer_s_last_is_committed(node):
     with nodes[0].connect(timeout=30) as wire:
         producer, epoch = producer_id(wire)
         first, second = (batch(producer_id=producer, epoch=epoch, sequence=number) for number in (0, 1))
-        nodes[1].process.send_signal(signal.SIGSTOP)
+        nodes[1].freeze()
         assert produce(wire, "t", first, acks=1).error == 0
         wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=[
             {"type": 2, "name": "t", "configs": [{"name": "partitioner.mode", "value": "route"}]}])

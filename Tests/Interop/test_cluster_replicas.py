@@ -202,7 +202,7 @@ def test_a_batch_that_is_still_judged_when_the_lead_moves_is_not_appended_by_the
 def test_a_marker_does_not_keep_its_connection_waiting_for_replicas_that_are_no_longer_in_sync(cluster):
     topic = create(cluster, [1, 2], {"min.insync.replicas": 2})
     put(cluster[1], topic, b"1")
-    cluster[2].process.send_signal(signal.SIGSTOP)
+    cluster[2].freeze()
     os.waitpid(cluster[2].process.pid, os.WUNTRACED)
     try:
         with cluster[1].connect(timeout=25) as wire:
@@ -291,7 +291,7 @@ def test_a_compacted_replica_that_is_moved_off_a_stopped_broker_and_back_is_copi
 def test_a_compacted_replica_that_is_moved_off_a_broker_that_stands_still_and_back_is_copied_anew(cluster):
     topic = create(cluster, [1, 2], {"cleanup.policy": "compact", "min.insync.replicas": 1})
     put(cluster[1], topic, b"value", b"key")
-    cluster[2].process.send_signal(signal.SIGSTOP)
+    cluster[2].freeze()
     end(cluster, topic, {1})
     lead(cluster, topic, [1])
     put(cluster[1], topic, None, b"key")
@@ -369,7 +369,7 @@ def test_an_answer_that_is_under_way_while_its_sender_copies_another_leader_does
         topic = create(nodes, [1, 2, 3], {})
         for number in range(9):
             if number == 7:
-                nodes[3].process.send_signal(signal.SIGSTOP)
+                nodes[3].freeze()
             put(nodes[1], topic, b"old" + bytes(100_000), acks=1)
         until(lambda: leader(nodes, topic)[1] == {1, 2}, 30, what="the third out of sync")
         lead({3: nodes[2]}, topic, [2, 1, 3])
@@ -408,7 +408,7 @@ def test_a_consumer_in_a_followers_rack_hears_from_the_leader_that_its_records_a
 
 def test_a_waiting_consumer_is_woken_by_each_step_of_the_high_watermark(cluster):
     topic = create(cluster, [1, 2], {})
-    cluster[2].process.send_signal(signal.SIGSTOP)
+    cluster[2].freeze()
     os.waitpid(cluster[2].process.pid, os.WUNTRACED)
     try:
         for value in (b"1", b"2"):
@@ -469,7 +469,7 @@ def test_a_leader_that_was_given_up_while_it_stood_still_acknowledges_nothing_wh
     time.sleep(0.6)  # it knows of the others
     with cluster[2].connect() as wire:
         assert produce(wire, topic, batch([Record(b"kept")]), acks=-1).error == 0
-        cluster[2].process.send_signal(signal.SIGSTOP)
+        cluster[2].freeze()
         end({1: cluster[1], 3: cluster[3]}, topic, {1, 3})
         threading.Timer(0.2, cluster[2].process.send_signal, [signal.SIGCONT]).start()
         assert produce(wire, topic, batch([Record(b"lost")]), acks=1).error == 6, "NOT_LEADER_OR_FOLLOWER"
@@ -485,7 +485,7 @@ def test_a_broker_that_was_given_up_while_it_stood_still_tells_no_old_offsets(cl
 
         group = until(own_group, 30, what="a group that it coordinates")
         time.sleep(0.6)  # it knows of the others
-        cluster[2].process.send_signal(signal.SIGSTOP)
+        cluster[2].freeze()
         end({1: cluster[1], 3: cluster[3]}, topic, {1, 3})
         ends.send(LIST_OFFSETS, 7, topics=[{"name": topic, "partitions": [{"index": 0, "timestamp": -1}]}])
         reader.send(FETCH, 10, topics=[place(topic, 5)])
@@ -502,7 +502,7 @@ def test_a_producer_does_not_outrun_its_quota_while_followers_are_waited_for(clu
             "entity": [{"type": "client-id", "name": None}], "ops": [{"key": "producer_byte_rate", "value": 100, "remove": False}]}])
         topic = create(cluster, [1, 2, 3], {})
         topics = [{"name": topic, "partitions": [{"index": 0, "records": batch([Record(bytes(1000))])}]}]
-        cluster[2].process.send_signal(signal.SIGSTOP)
+        cluster[2].freeze()
         for _ in range(20):
             wire.send(PRODUCE, 9, acks=-1, timeout=20_000, topics=topics)
         cluster[2].process.send_signal(signal.SIGCONT)
@@ -588,7 +588,7 @@ def test_a_commit_is_given_up_while_a_follower_stands_still(executable):
         with nodes[1].connect() as wire:
             wire.call(FIND_COORDINATOR, 3, key="any")
             group = until(lambda: next((group for group in "abcd" if commit(wire, group, topic, 1) == 0), None), what="a commit")
-            nodes[2].process.send_signal(signal.SIGSTOP)
+            nodes[2].freeze()
             assert commit(wire, group, topic, 2) == 15  # COORDINATOR_NOT_AVAILABLE
             nodes[2].process.send_signal(signal.SIGCONT)
             until(lambda: commit(wire, group, topic, 3) == 0, what="the next commit")
@@ -631,7 +631,7 @@ def test_a_leader_with_too_few_in_sync_goes_on_taking_acks_1_after_a_pause(execu
         nodes[3].stop()
         end(nodes, topic, {2})
         time.sleep(0.6)  # it knows of the other one
-        nodes[2].process.send_signal(signal.SIGSTOP)
+        nodes[2].freeze()
         time.sleep(2)
         nodes[2].process.send_signal(signal.SIGCONT)
         with nodes[2].connect() as wire:
