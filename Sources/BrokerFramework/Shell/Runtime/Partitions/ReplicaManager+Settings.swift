@@ -69,18 +69,25 @@ extension ReplicaManager {
     /// A topic's configuration and plug-ins, made when they are first asked for.
     func settings(of topic: TopicImage) -> TopicSettings {
         if let settings = state.withLock({ $0.settings[topic.id] }) { return settings }
+        func sources(in image: MetadataImage) -> ([[String: String]], Bool) {
+            let owner = TopicName.owner(ofIntake: topic.name).flatMap { image.topics[$0] } ?? topic
+            let resources = [ConfigResource(.topic, owner.name), .init(.broker, ""), .init(.broker, "\(nodeID)")]
+            return (resources.map(image.config), image.topics.intake(of: topic.id) != nil)
+        }
+        var outdated: TopicSettings?
         while true {
             let image = metadata.image
-            let settings = makeSettings(topic, image)
+            let settings = makeSettings(topic, image, previous: outdated)
             let known = state.withLock { state -> TopicSettings? in
                 // A change that was published meanwhile has found no settings to replace.
-                if state.settings[topic.id] == nil, metadata.image.offset == image.offset {
+                if state.settings[topic.id] == nil, sources(in: metadata.image) == sources(in: image) {
                     state.settings[topic.id] = settings
                 }
                 return state.settings[topic.id]
             }
             if known === settings { report(settings, of: topic) }
             if let known { return known }
+            outdated = settings
         }
     }
 
