@@ -31,7 +31,7 @@ package struct RateMeter: QuotaSensor {
         waitMilliseconds(millisecondsAhead(limit: limit, at: now, in: window))
     }
 
-    /// The same, negative for as long as the limit has gone unused.
+    /// The same, not rounded, and negative by as long as the limit has gone unused.
     package mutating func millisecondsAhead(limit: Double, at now: Int64, in window: QuotaWindow) -> Double {
         forget(before: now, window)
         guard let first = samples.first else { return 0 }

@@ -238,7 +238,7 @@ extension PartitionLog {
         }
     }
 
-    /// The caller holds `writer`, and nobody flushes or exchanges segments.
+    /// The caller holds `writer`, and no flush or exchange of segments changes a file any more.
     func closeFiles() {
         state.withLock { state in
             state.failure = .closed
