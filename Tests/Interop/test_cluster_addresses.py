@@ -21,7 +21,7 @@ from broker import Broker, free_port, until
 from command_line import CommandLine
 from messages import CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS, METADATA
 from records import Record, batch
-from talk import produce, producer_id
+from talk import end_offset, produce, producer_id
 from test_cluster import PROPERTIES, Node, assert_needs_its_file, leader, start_together, until_known
 from test_operations import Door
 from wire import Closed
@@ -338,3 +338,18 @@ def test_no_batch_is_routed_before_its_producer_s_last_is_committed(node):
         assert produce(wire, "t", second, acks=-1, timeout=500).error == 19, "NOT_ENOUGH_REPLICAS"
         nodes[1].process.send_signal(signal.SIGCONT)
         until(lambda: produce(wire, "t", second, acks=-1).error == 0, 20, what="the second, once the first is committed")
+
+
+def test_nobody_waits_for_offsets_where_no_quorum_is_left_to_elect_another(node):
+    nodes = [each.start() for each in one_voter_and_brokers(node, others=(2, 3))]
+    copied(nodes, replicas=[2, 3])
+    with nodes[1].connect(timeout=30) as wire:
+        until(lambda: produce(wire, "t", acks=-1).error == 0, what="a record")
+        time.sleep(0.6)  # it knows of the others
+        nodes[0].kill()
+        time.sleep(2)
+        begun = time.monotonic()
+        assert all(end_offset(wire, "t") > 0 for _ in range(2))
+        assert time.monotonic() - begun < 6
+    for each in nodes[1:]:
+        each.kill()

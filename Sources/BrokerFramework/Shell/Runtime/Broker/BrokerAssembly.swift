@@ -97,7 +97,7 @@ struct BrokerAssembly {
         if isBroker {
             let watch = data.partitions.standstill.watch(threads.loops, threads.timers) {
                 [controller = quorum.controller] in
-                controller.leader >= 0
+                controller.isCutOff
             } while: {
                 [weak partitions = data.partitions] in
                 partitions?.hasSuccessors == true

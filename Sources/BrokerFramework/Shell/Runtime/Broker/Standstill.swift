@@ -12,7 +12,7 @@ final class Standstill: Sendable {
     /// When all loops will have had to come round again, and when the broker has had time to catch up after they did not.
     private let times = Mutex((due: Int64.max, caughtUp: Int64.min))
 
-    /// When it was last seen to know the active controller, and until when it may not have heard all since, in nanoseconds.
+    /// When it was last seen not to be cut off, and until when it may not have heard all since, in nanoseconds.
     private let contact = Mutex((at: Int64.min, missedUntil: Int64.min))
 
     /// How long it takes to catch up with the metadata, in milliseconds.
@@ -40,16 +40,16 @@ final class Standstill: Sendable {
     /// Watches until the timer is cancelled.
     ///
     /// - Parameters:
-    ///   - hasController: whether this node knows who leads the quorum.
+    ///   - isCutOff: whether a quorum may be at work of which this node hears nothing.
     ///   - matters: whether another broker could lead.
     func watch(
-        _ loops: [any EventLoop], _ timers: Timers, hasController: @escaping @Sendable () -> Bool,
+        _ loops: [any EventLoop], _ timers: Timers, isCutOff: @escaping @Sendable () -> Bool,
         while matters: @escaping @Sendable () -> Bool
     ) -> Timers.Timer {
         timers.every(milliseconds: AnswerPulse.intervalMilliseconds) { [self] in
             guard matters() else { return cameRound(timers, nextWithin: .max) }
             contact.withLock { contact in
-                if hasController() { return contact.at = timers.now() }
+                guard isCutOff() else { return contact.at = timers.now() }
                 // Not for long: there may be none at all. By then Kafka, too, has brokers that are cut off and do not know.
                 if timers.now() - 10_000_000_000 < contact.at {
                     contact.missedUntil = timers.deadline(afterMilliseconds: 1000)

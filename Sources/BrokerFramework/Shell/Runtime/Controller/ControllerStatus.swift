@@ -14,6 +14,8 @@ package final class ControllerStatus: Sendable {
     private let value = Atomic<UInt8>(Standing.inactive.rawValue)
     /// Who leads the quorum, as far as this node knows; −1 if nobody.
     let leader = Atomic<Int32>(-1)
+    /// Whether a quorum may be at work of which this node hears nothing.
+    let isCutOff = Atomic(true)
     /// Whether other voters went on when this node failed.
     let hasSurvivors = Atomic(false)
     /// Whether this process has registered as a broker.

@@ -131,6 +131,7 @@ final class QuorumController {
             try learnNews()
         } catch { return fail(error) }
         let leader = quorum.leader.flatMap { quorum.silent.contains($0.id) ? nil : $0 }
+        status.isCutOff.store(leader == nil && quorum.mayHaveMajority, ordering: .relaxed)
         if status.leader.exchange(leader?.id ?? -1, ordering: .relaxed) != leader?.id, let leader {
             channel?.turn(to: leader, timers)
         }

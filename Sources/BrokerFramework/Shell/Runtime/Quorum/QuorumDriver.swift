@@ -52,6 +52,8 @@ package final class QuorumDriver {
     private var strangers: Set<Int32> = []
     /// Those who have not answered when they were last asked. The core goes on believing in a leader until there is another.
     private(set) var silent: Set<Int32> = []
+    /// Those of them whose process has ended.
+    private var gone: Set<Int32> = []
     /// Whether the log was written with other voters, which only a configuration named.
     let hadConfiguredOthers: Bool
     private var lastToken: UInt64 = 0
@@ -105,6 +107,8 @@ package final class QuorumDriver {
     package private(set) var isDone = false
     /// Whether most voters have said that they belong to another cluster. One that says so may be the stranger itself.
     var isForeign: Bool { strangers.count > voters.ids.count { $0 != replica.local.id } / 2 }
+    /// Whether enough voters may be running to decide anything.
+    var mayHaveMajority: Bool { voters.ids.count { !gone.contains($0) } > voters.ids.count / 2 }
     /// Whether something waits for `flush`.
     package var awaitsFlush: Bool { unflushed != nil }
 
@@ -226,9 +230,12 @@ package final class QuorumDriver {
         switch answer {
         case .success(let answer):
             silent.remove(node)
+            // Who has a leader asks nobody else, and would not hear that they are back.
+            if node == leader?.id { gone = [] } else { gone.remove(node) }
             reply = answer
         case .failure(let failure):
             silent.insert(node)
+            if failure == .isGone { gone.insert(node) } else { gone.remove(node) }
             return try step(.requestFailed(correlation, isGone: failure == .isGone))
         }
         guard let response = RaftResponse(reply) else { return try step(.requestFailed(correlation)) }
