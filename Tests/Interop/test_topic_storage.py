@@ -45,6 +45,16 @@ def test_a_topic_in_memory_leaves_no_file_and_is_empty_after_a_restart(start_bro
         assert values(broker, "fleeting") == ["record 0", "record 1"]
 
 
+def test_a_group_of_ours_reads_what_has_taken_the_place_of_what_it_had_read(start_broker):
+    broker = start_broker({"group.initial.rebalance.delay.ms": "0"})
+    create_topic(broker, "fleeting", storage="memory")
+    for count in (10, 15):
+        write(broker, "fleeting", count)
+        assert len(CommandLine(broker.executable, broker).rows("consume", "fleeting", "-g", "g", "-e")) == count
+        broker.stop()
+        broker.start()
+
+
 def test_a_consumer_of_records_that_are_gone_begins_anew(start_broker):
     broker = start_broker({"group.initial.rebalance.delay.ms": "0"})
     create_topic(broker, "fleeting", storage="memory")

@@ -108,7 +108,7 @@ private final class GroupReader: Sendable {
             let end = ContinuousClock.now + .seconds(1)
             for record in records.prefix(limit - written) {
                 writer.write(record)
-                offsets[record.topicPartition] = CommittedOffset(record.offset + 1)
+                offsets[record.topicPartition] = CommittedOffset(record.offset + 1, leaderEpoch: record.leaderEpoch)
                 count += 1
                 guard count.isMultiple(of: 32) else { continue }
                 // Behind a slow reader the group would give this member up before it commits, again and again.

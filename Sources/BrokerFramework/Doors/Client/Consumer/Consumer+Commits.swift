@@ -51,7 +51,10 @@ extension Consumer {
 
     /// The positions the group does not know yet.
     func uncommitted(_ asked: some Sequence<TopicPartition>) -> [TopicPartition: CommittedOffset] {
-        positions(asked).filter { partitions[$0.key]?.committed != $0.value }.mapValues { CommittedOffset($0) }
+        positions(asked).reduce(into: [:]) { offsets, position in
+            guard let reading = partitions[position.key], reading.committed != position.value else { return }
+            offsets[position.key] = CommittedOffset(position.value, leaderEpoch: reading.lastEpoch)
+        }
     }
 
     /// Commits after all commits that were begun before. Its time counts from now on, so that a row of commits that
@@ -171,6 +174,7 @@ extension Consumer {
                     partitions[partition]?.position = .offset(isCommitted ? range.upperBound : range.lowerBound)
                 } else if let offset {
                     partitions[partition]?.position = .offset(offset)
+                    partitions[partition]?.lastEpoch = found[partition]?.leaderEpoch ?? -1
                 } else {
                     partitions[partition]?.position = resetPosition.map { .unresolved($0) } ?? .missing
                 }

@@ -278,8 +278,8 @@ extension Consumer {
                 ? AbortedTransactions((answer.abortedTransactions ?? []).map { ($0.producerID, $0.firstOffset) }) : nil
             partitions[partition]?.fetched = FetchedRecords(
                 partition: partition, position: item.offset, bytes: bytes, aborted: aborted)
-        case .none where resetPosition != nil:
-            // Other records have taken the place of some that were read.
+        case .none where resetPosition != nil || answer.divergingEpoch.endOffset >= item.offset:
+            // Other records have taken the place of some that were read, or the cleaner has left none of that epoch.
             let offset = min(item.offset, answer.divergingEpoch.endOffset)
             partitions[partition]?.seek(.offset(offset), generation: nextGeneration())
         case .offsetOutOfRange where item.lastEpoch >= 0:

@@ -59,7 +59,7 @@ extension Consumer {
                     partitions: ranges.map {
                         .init(
                             partitionIndex: $0.key.partition, committedOffset: $0.value.upperBound,
-                            committedMetadata: progress.mark)
+                            committedLeaderEpoch: partitions[$0.key]?.lastEpoch ?? -1, committedMetadata: progress.mark)
                     })
             })
         try await cluster.retrying { () async throws(ClientError) in

@@ -12,8 +12,11 @@ public struct ConsumerRecord: Sendable, Hashable {
     /// Nil for a tombstone.
     public var value: ByteBuffer?
     public var headers: [Record.Header]
+    /// Of the leader that took it; −1 if unknown. Committed with the offset behind it, it shows whether the log was cut since (KIP-320).
+    public var leaderEpoch: LeaderEpoch
 
-    init(_ record: Record, of partition: TopicPartition, timestampType: TimestampType) {
+    init(_ record: Record, of partition: TopicPartition, timestampType: TimestampType, leaderEpoch: LeaderEpoch = -1) {
+        self.leaderEpoch = leaderEpoch
         topic = partition.topic
         self.partition = partition.partition
         offset = record.offset

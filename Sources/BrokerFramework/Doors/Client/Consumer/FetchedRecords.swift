@@ -41,7 +41,8 @@ struct FetchedRecords: Sendable {
                         guard record.offset >= position else { continue }
                         position = record.offset &+ 1
                         return ConsumerRecord(
-                            record, of: partition, timestampType: header.attributes.timestampType)
+                            record, of: partition, timestampType: header.attributes.timestampType,
+                            leaderEpoch: lastEpoch)
                     }
                     finish(header)
                 }
