@@ -332,7 +332,10 @@ import Testing
             bench.reconcile(&consumers, topics)
         }
         #expect(consumers[0].epoch == epoch + 2)
-        #expect(commit() == ErrorCode.none)
+        consumers[0].topics = ["t", "more"]
+        consumers[0].hasToldAll = false
+        bench.reconcile(&consumers, BenchTopics(["t": 6, "more": 1]))
+        #expect(consumers[0].owned.count == 7 && commit() == ErrorCode.none)
         for name in ["other", "t"] {
             consumers[0].topics = [name]
             consumers[0].hasToldAll = false
@@ -354,8 +357,11 @@ import Testing
         // The partition goes to another member and comes back: what was sent before that is late.
         for _ in 0..<2 {
             consumers.append(BenchConsumer(id: "b\(consumers.count)"))
+            (consumers[0].topics, consumers[0].hasToldAll) = (["other"], false)
             bench.reconcile(&consumers, topics)
+            #expect(consumers[1].owned == topics.partitions)
             bench.leave(consumers.removeLast())
+            (consumers[0].topics, consumers[0].hasToldAll) = (["t"], false)
             bench.reconcile(&consumers, topics)
         }
         let late = bench.commit("g", 0, member: "a", generation: epoch, topicID: BenchTopics.id(of: "t"), version: 9)

@@ -40,8 +40,8 @@ package struct ConsumerMember: Equatable, Sendable {
     package var revoked: Set<AssignablePartition> = []
     /// What nobody else may have: a partition is the member's until it has let go of it.
     package var held: Set<AssignablePartition> { partitions.union(revoked) }
-    /// The epoch from which on it has had all that it holds. Not written down.
-    private(set) var heldSince: Int32 = 0
+    /// The epoch from which on it has had each of them. Not written down.
+    private(set) var heldSince: [AssignablePartition: Int32] = [:]
 
     init(id: String) { self.id = id }
 
@@ -120,15 +120,14 @@ extension ConsumerMember {
     }
 
     mutating func take(_ value: ConsumerGroupCurrentMemberAssignmentValue) {
-        let before = (epoch: epoch, held: held)
+        // Compaction may have taken the records between.
+        let known = epoch == value.memberEpoch || epoch == value.previousMemberEpoch ? heldSince : [:]
         epoch = value.memberEpoch
         previousEpoch = value.previousMemberEpoch
         state = State(rawValue: value.state) ?? .stable
         partitions = Set(byTopic: value.assignedPartitions.map { ($0.topicID, $0.partitions) })
         revoked = Set(byTopic: value.partitionsPendingRevocation.map { ($0.topicID, $0.partitions) })
-        // Compaction may have taken the records between.
-        let follows = before.epoch == epoch || before.epoch == previousEpoch
-        if !follows || !held.isSubset(of: before.held) { heldSince = isAway ? previousEpoch : epoch }
+        heldSince = Dictionary(uniqueKeysWithValues: held.map { ($0, known[$0] ?? (isAway ? previousEpoch : epoch)) })
     }
 
     /// Where `AssignmentEpochs` or `ClassicMemberMetadata` is left out, Kafka 4.3 reads an empty one, and goes wrong with it.

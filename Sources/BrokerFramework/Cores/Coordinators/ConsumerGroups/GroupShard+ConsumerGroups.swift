@@ -257,13 +257,16 @@ extension GroupShard {
         guard epoch != member.epoch else { return }
         guard member.classic == nil else { throw KafkaError(.illegalGeneration) }
         // What it still has may be committed by who has not heard of newer epochs yet (KIP-1251). Not from before it last got
-        // partitions: they may have been with others since.
-        let isRecent = epoch == member.previousEpoch || epoch >= member.heldSince && epoch < member.epoch
-        let held = member.held
+        // the partition: that may have been with others since.
         let isHeld = zip(request.topics, topics).allSatisfy { wanted, topic in
-            wanted.partitions.allSatisfy { held.contains(.init(topicID: topic.id, partition: $0.partitionIndex)) }
+            wanted.partitions.allSatisfy {
+                guard let since = member.heldSince[.init(topicID: topic.id, partition: $0.partitionIndex)] else {
+                    return false
+                }
+                return epoch == member.previousEpoch || epoch >= since && epoch < member.epoch
+            }
         }
-        guard isRecent, epoch >= 0, isHeld else {
+        guard epoch >= 0, isHeld else {
             // Transactional producers do not know the newer error.
             throw KafkaError(isTransactional ? .illegalGeneration : .staleMemberEpoch)
         }
