@@ -45,4 +45,13 @@ struct UntrustedTests {
         #expect(try isTaken(Array(repeating: name, count: 33)))
         #expect(try !isTaken(Array(repeating: name, count: 34)))
     }
+
+    @Test(arguments: [(100, true), (1_000, false)])
+    func `a header has some hundred tagged fields at most`(count: UInt32, isTaken: Bool) throws {
+        var header = RequestHeader(requestApiKey: APIKey.apiVersions.rawValue, requestApiVersion: 3)
+        header.unknownTaggedFields = (0..<count).map { UnknownTaggedField(tag: $0, bytes: ByteBuffer()) }
+        var bytes = try header.encode(version: 2)
+        let preamble = try? RequestPreamble.decode(consuming: &bytes)
+        #expect((preamble != nil) == isTaken)
+    }
 }

@@ -36,6 +36,7 @@ extension WireReader {
     @inline(never)
     package mutating func unknownTag(_ tag: UInt32) throws(WireError) -> UnknownTaggedField {
         try charge(1, MemoryLayout<UnknownTaggedField>.stride, "tagged fields")
+        try charge(slow: 64, "tagged fields")
         return UnknownTaggedField(tag: tag, bytes: try slice(remaining, "tagged fields"))
     }
 

@@ -327,7 +327,7 @@ public struct WireReader: ~Copyable {
     }
 
     @inline(never)
-    private mutating func charge(slow byteCount: Int, _ field: StaticString) throws(WireError) {
+    mutating func charge(slow byteCount: Int, _ field: StaticString) throws(WireError) {
         slowBudget &-= byteCount
         guard slowBudget >= 0 else { throw failure(.excessiveMemory, field) }
     }
