@@ -11,9 +11,10 @@ import java_client as java
 from broker import partition_directory, until
 from conftest import REPORT, create_topic
 from groups import fresh, serving
-from messages import FETCH
+from messages import FETCH, INCREMENTAL_ALTER_CONFIGS
 from processor import Processor
-from talk import fetch, place, values
+from records import batch
+from talk import fetch, place, produce, values
 from test_restart import Flow
 
 
@@ -307,3 +308,16 @@ def test_a_transaction_in_hundreds_of_partitions_ends_in_all(start_broker):
     producer.commit_transaction(60)
     assert len(committed(broker, topic, 510, partitions=510)) == 510
     broker.kill()
+
+
+def test_the_verification_of_partitions_is_turned_off_while_the_broker_runs(start_broker):
+    broker = start_broker()
+    topic = create_topic(broker)
+    with broker.connect() as wire:
+        def unannounced():
+            return produce(wire, topic, batch(attributes=16, producer_id=7, epoch=0, sequence=0), transactional_id="x").error
+
+        assert unannounced()
+        wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=[
+            {"type": 4, "name": "", "configs": [{"name": "transaction.partition.verification.enable", "value": "false"}]}])
+        assert unannounced() == 0

@@ -26,7 +26,7 @@ extension ReplicaManager {
         _ topic: TopicImage, _ image: MetadataImage, previous: TopicSettings? = nil
     ) -> TopicSettings {
         TopicSettings(
-            topic: topic.name, image: image, config: config.file, codecs: codecs, containment: containment,
+            topic: topic.name, image: image, config: config, codecs: codecs, containment: containment,
             routers: routers, previous: previous
         ) {
             [metadata, id = topic.id] in
@@ -150,7 +150,8 @@ extension ReplicaManager {
         func defaults(_ image: MetadataImage) -> [String?] {
             let lookup = config.file.topicLookup("", image: image)
             return config.file.schemas.topic.definitions.map { lookup($0.name) }
-                + ["", "\(nodeID)"].map { image.config(of: ConfigResource(.broker, $0))["producer.id.expiration.ms"] }
+                + ["producer.id.expiration.ms", "transaction.partition.verification.enable"].map(
+                    config.file.changed(by: image).text)
         }
         let before = state.withLock { $0.image }
         return before.offset < 0 || defaults(before) != defaults(image)

@@ -25,20 +25,20 @@ package final class TopicSettings: Sendable {
     ///   - previous: what these take the place of.
     ///   - partitionCount: how many partitions the topic has at the time of the call.
     package init(
-        topic: String, image: MetadataImage, config: BrokerConfig, codecs: CodecRegistry,
+        topic: String, image: MetadataImage, config: LiveBrokerConfig, codecs: CodecRegistry,
         containment: PluginContainment, routers: any WorkThreads, previous: TopicSettings? = nil,
         partitionCount: @escaping @Sendable () -> PartitionIndex
     ) {
-        let lookup = config.topicLookup(topic, image: image)
+        let lookup = config.file.topicLookup(topic, image: image)
         let topicConfig = TopicConfig(lookup)
         self.config = topicConfig
-        verifiesTransactions = config.flag("transaction.partition.verification.enable")
+        verifiesTransactions = config.current.flag("transaction.partition.verification.enable")
         self.containment = containment
         codecLanes = previous?.codecLanes ?? (0..<3).map { _ in SideLane(containment.codecThreads) }
         routerLanes = previous?.routerLanes ?? (0..<3).map { _ in SideLane(routers) }
         hasIntake = image.topics[topic].map { image.topics.intake(of: $0.id) != nil } ?? false
         plugins = TopicPlugins(
-            config.schemas, topic: topic, codecs: codecs, mode: topicConfig.partitionerMode,
+            config.file.schemas, topic: topic, codecs: codecs, mode: topicConfig.partitionerMode,
             previous: previous?.plugins, partitionCount: partitionCount, containment: containment, lookup: lookup)
         admission = BatchAdmission(
             codecs: plugins.codecs, requiresKeys: plugins.cleanupPolicies.contains(where: \.policy.requiresKeys))
