@@ -122,6 +122,20 @@ import Testing
         #expect(crowd.owned == [6])
     }
 
+    @Test func `the others keep their partitions when it does that with other topics`() {
+        let bench = GroupBench()
+        var crowd = Crowd()
+        crowd.new = [BenchConsumer(id: "new", instance: "one")]
+        crowd.new[0].topics = ["other"]
+        settle(&crowd, bench)
+        crowd.old = [ClassicConsumer(isCooperative: true)]
+        settle(&crowd, bench)
+        var back = ClassicConsumer(isCooperative: true, instance: "one")
+        back.act(in: bench, topics)
+        crowd.old[0].act(in: bench, topics)
+        #expect(bench.shard.consumerGroups["g"] == nil && crowd.old[0].owned.count == 6)
+    }
+
     @Test func `a static member that is not heard of any more comes back with the newer protocol at once`() {
         let bench = GroupBench()
         var crowd = Crowd()

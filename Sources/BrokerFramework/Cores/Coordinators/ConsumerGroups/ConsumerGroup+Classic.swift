@@ -84,14 +84,15 @@ extension ConsumerGroup {
     var isAllClassic: Bool { !members.isEmpty && members.values.allSatisfy { $0.classic != nil } }
 
     /// The group as one of the older protocol. It has no leader: whoever takes it over lets it rebalance.
-    var downgraded: GroupMetadataValue {
+    ///
+    /// - Parameter generation: the members that are in it are led on without losing what they have.
+    func downgraded(in generation: Int32) -> GroupMetadataValue {
         let members = members.values.sorted { $0.id < $1.id }
         let common = members.first?.classic?.supportedProtocols.first { candidate in
             members.allSatisfy { $0.knows(candidate.name) }
         }
-        // The generation of the members which have come as far as the group: they are led on without losing what they have.
         var value = GroupMetadataValue(
-            protocolType: ConsumerProtocol.protocolType, generation: assignmentEpoch, protocol: common?.name,
+            protocolType: ConsumerProtocol.protocolType, generation: generation, protocol: common?.name,
             leader: nil)
         value.members = members.map { member in
             GroupMetadataValue.MemberMetadata(

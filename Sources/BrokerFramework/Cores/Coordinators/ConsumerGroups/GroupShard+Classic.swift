@@ -19,11 +19,13 @@ extension GroupShard {
                 heartbeat, assignors: assignors, maximumSize: context.settings.maximumConsumerGroupSize)
             try reserve(decision.byteCount, for: id)
             consumerGroups[id]?.checkedVersion = heartbeat.topics.version
+            let records = turnedBack(group, by: decision.records)
+            let isTurnedBack = records.count > decision.records.count
             let response = JoinGroupResponse(
-                generationID: decision.response.memberEpoch, protocolType: request.protocolType,
+                generationID: isTurnedBack ? group.assignmentEpoch : decision.response.memberEpoch,
+                protocolType: request.protocolType,
                 protocolName: request.protocols.first?.name, memberID: decision.response.memberID ?? heartbeat.memberID)
             context.set(.consumer(response.memberID), of: id, in: heartbeat.sessionTimeout)
-            let records = turnedBack(group, by: decision.records)
             guard !records.isEmpty else { return context.reply(join.call, .join(response)) }
             context.change(
                 id, by: [.init(records: records, heartbeat: heartbeat, answer: (.join(response), join.call))])

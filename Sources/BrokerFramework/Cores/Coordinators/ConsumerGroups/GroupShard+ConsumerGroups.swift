@@ -127,7 +127,7 @@ extension GroupShard {
         for record in records { rest.apply(record) }
         guard rest.isAllClassic, rest.members.count <= context.settings.maximumSize else { return records }
         // The older protocol has all members in one record, and one that the log refuses would keep the last from leaving.
-        let classic = rest.downgraded
+        let classic = rest.downgraded(in: group.assignmentEpoch)
         let byteCount = classic.members.reduce(0) {
             $0 + 100 + $1.memberID.utf8.count + $1.clientID.utf8.count + $1.subscription.readableBytes
         }
