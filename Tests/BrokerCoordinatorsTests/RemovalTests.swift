@@ -123,4 +123,15 @@ struct RemovalTests {
         #expect(bench.shard.groups["g"]?.memberCount == 0)
         #expect(bench.state() == .empty)
     }
+
+    @Test func `after a load a member has the session that its group sets`() throws {
+        let bench = GroupBench { $0.ownSessionTimeout = { _ in 60_000 } }
+        var consumer = BenchConsumer(id: "a")
+        bench.heartbeat(&consumer, BenchTopics(["t": 1]))
+        try bench.crash()
+        for (time, count): (Int64, Int) in [(59_000, 1), (2_000, 0)] {
+            bench.advance(time)
+            #expect(bench.shard.consumerGroups["g"]?.members.count == count)
+        }
+    }
 }

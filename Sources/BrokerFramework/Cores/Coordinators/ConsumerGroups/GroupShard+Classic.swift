@@ -66,7 +66,8 @@ extension GroupShard {
     mutating func keepAlive(_ member: ConsumerMember, of group: String) {
         context.set(
             .consumer(member.id), of: group,
-            in: member.classic.map { Int64($0.sessionTimeoutMs) } ?? context.settings.consumerSessionTimeout)
+            in: member.classic.map { Int64($0.sessionTimeoutMs) } ?? context.settings.ownSessionTimeout(group)
+                ?? context.settings.consumerSessionTimeout)
     }
 
     // MARK: From one protocol to the other

@@ -1,5 +1,5 @@
 /// What the configuration says about groups. Times are in milliseconds.
-package struct GroupSettings: Hashable, Sendable {
+package struct GroupSettings: Sendable {
     /// `group.initial.rebalance.delay.ms`
     package var initialRebalanceDelay: Int64 = 3_000
     /// `group.min.session.timeout.ms` and `group.max.session.timeout.ms`
@@ -10,6 +10,8 @@ package struct GroupSettings: Hashable, Sendable {
     package var maximumConsumerGroupSize = Int(Int32.max)
     /// `group.consumer.session.timeout.ms`, for members that were there before the log was loaded.
     package var consumerSessionTimeout: Int64 = 45_000
+    /// The same for a group that has one of its own.
+    package var ownSessionTimeout: @Sendable (String) -> Int64? = { _ in nil }
     /// `group.consumer.regex.refresh.interval.ms`
     package var patternRefreshInterval: Int64 = 600_000
     /// Whether groups become ones of the newer protocol with the first member that speaks it, and whether they go back with the last:

@@ -64,7 +64,7 @@ struct BrokerData: Sendable {
             routers: threads.areShared ? threads.workers : containment.routerThreads, containment: containment,
             world: world,
             timers: threads.timers, logger: logger)
-        let groupSettings = GroupSettings(config)
+        let groupSettings = GroupSettings(config, metadata)
         groupMemory = CoordinatorMemory(of: "groups and their offsets", config, logger: logger)
         let assignors = GroupAssignors(
             plugins.policies.groupAssignors.map {

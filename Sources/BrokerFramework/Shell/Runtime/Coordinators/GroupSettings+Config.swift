@@ -2,8 +2,8 @@ package import BrokerCoordinators
 package import BrokerMetadata
 
 extension GroupSettings {
-    /// What the broker's configuration says about groups.
-    package init(_ config: BrokerConfig) {
+    /// What the broker's configuration, and their own, say about groups.
+    package init(_ config: BrokerConfig, _ metadata: MetadataCache) {
         self.init()
         func integer(_ key: String) -> Int32 { Int32(clamping: config.long(key)) }
         initialRebalanceDelay = config.long("group.initial.rebalance.delay.ms")
@@ -12,6 +12,11 @@ extension GroupSettings {
         maximumSize = config.int("group.max.size")
         maximumConsumerGroupSize = config.int("group.consumer.max.size")
         consumerSessionTimeout = config.long("group.consumer.session.timeout.ms")
+        ownSessionTimeout = { group in
+            metadata.image.config(of: ConfigResource(.group, group))["consumer.session.timeout.ms"].flatMap {
+                Int64($0)
+            }
+        }
         patternRefreshInterval = config.long("group.consumer.regex.refresh.interval.ms")
         let policy = config.text("group.consumer.migration.policy")?.lowercased() ?? ""
         upgradesGroups = ["bidirectional", "upgrade"].contains(policy)
