@@ -60,6 +60,14 @@ struct IntakesTests {
         #expect(try (partition.leader, intake.leader) == (2, 2))
     }
 
+    @Test mutating func `the balancer elects nobody who could lead only one of them`() throws {
+        try commit([change("t", isr: [2, 3], leader: 2)])
+        #expect(cluster.controller.balanceLeaders().isEmpty)
+        try commit([change("t", isr: [1, 2, 3], leader: 2)])
+        try commit(cluster.controller.balanceLeaders())
+        #expect(try (partition.leader, intake.leader) == (1, 1))
+    }
+
     @Test mutating func `an unclean election gives the intake a leader, too`() throws {
         let name = TopicName.intake(of: try cluster.topic("t").id)
         try commit([change("t", isr: [], leader: -1), change(name, isr: [], leader: -1)])

@@ -103,6 +103,11 @@ struct MetadataImageTests {
         #expect(gone.image.configs.isEmpty && gone.image.configByteCount == 0)
     }
 
+    @Test func `each item of a list counts as what a plug-in keeps of it`() throws {
+        let set = try MetadataImage().applying([.config(.setting("a", to: "1,2,3", of: ConfigResource(.broker, "")))])
+        #expect(set.image.configByteCount > 256)
+    }
+
     @Test func `a broker registers, is let in, is fenced and leaves`() throws {
         var (image, delta) = try MetadataImage().applying([.registerBroker(broker)])
         #expect(image.brokers[3]?.epoch == 77 && image.brokers[3]?.rack == "r")

@@ -263,12 +263,18 @@ def test_a_follower_gets_in_sync_though_the_read_failed_with_which_it_caught_up(
     nodes[1].kill()
 
 
-@pytest.mark.parametrize("host", ["", "[::]", "[::1]"])
-def test_listeners_have_ipv6_where_only_the_loopback_has(executable, host):
-    network = ("unshare", "-n", "sh", "-c",
-               'ip link set lo up && ip address add 10.9.9.9/24 dev lo && grep -q lo /proc/net/if_inet6 && exec "$@"', "sh")
-    if subprocess.run([*network, "true"], capture_output=True).returncode:
+@pytest.fixture
+def network():
+    """What runs a command in a network of its own."""
+    prefix = ("unshare", "-n", "sh", "-c",
+              'ip link set lo up && ip address add 10.9.9.9/24 dev lo && grep -q lo /proc/net/if_inet6 && exec "$@"', "sh")
+    if subprocess.run([*prefix, "true"], capture_output=True).returncode:
         pytest.skip("needs a network of its own, with IPv6")
+    return prefix
+
+
+@pytest.mark.parametrize("host", ["", "[::]", "[::1]"])
+def test_listeners_have_ipv6_where_only_the_loopback_has(executable, network, host):
     broker = Broker(executable, overrides={"listeners": f"PLAINTEXT://{host}:9092", "http.listener": "0.0.0.0:9644"})
     broker.prefix = network
     try:
@@ -353,3 +359,16 @@ def test_nobody_waits_for_offsets_where_no_quorum_is_left_to_elect_another(node)
         assert time.monotonic() - begun < 6
     for each in nodes[1:]:
         each.kill()
+
+
+def test_nothing_for_localhost_goes_to_whoever_listens_on_its_ipv6_address(executable, network, tmp_path):
+    stranger, hosts = Broker(executable, overrides={"listeners": "PLAINTEXT://[::1]:0"}), tmp_path / "hosts"
+    hosts.write_text("::1 localhost six\n127.0.0.1 localhost\n")
+    stranger.prefix = network
+    try:
+        ask = ["nsenter", "-n", "-t", str(stranger.start().process.pid), "unshare", "-m", "sh", "-c",
+               f'mount --bind {hosts} /etc/hosts && exec "$@"', "sh", executable, "topics", "list", "-b"]
+        assert subprocess.run([*ask, f"six:{stranger.port}"]).returncode == 0
+        assert subprocess.run([*ask, f"localhost:{stranger.port}"]).returncode != 0
+    finally:
+        stranger.discard()
