@@ -104,6 +104,9 @@ def acknowledged_by_all(laboratory, rounds):
             with Client(servers[1].port) as client:
                 client.create_topics({TOPIC: 1}, replicas=3)
                 leader = servers[wait_for_leaders(client, {TOPIC: 1})[0]]
+            # It may hear of the topic later than the node that was asked.
+            with Client(leader.port) as client:
+                client.wait_until_served({TOPIC: 1})
             latency = laboratory.blast(leader, "produce", TOPIC, acks=-1, **small)["microseconds"]
             before = cpu(servers)
             run = laboratory.blast(leader, "produce", TOPIC, acks=-1, **large)
