@@ -84,6 +84,13 @@ import Testing
         #expect(narrow.plan(now: 0).requests.count == 1)
     }
 
+    @Test func `a record that a refused login has kept back says so`() {
+        var core = ProducerCore<Int>(configuration: .immediate(), backoff: backoff)
+        core.add(1, leader: nil)
+        core.missed(ClientError(.notAuthenticated, "no such user"))
+        #expect("\(core.plan(now: 1 << 40).deliveries.map(\.outcome))".contains("no such user"))
+    }
+
     @Test func `what is missing is asked for`() {
         var core = ProducerCore<Int>(configuration: .immediate(), backoff: backoff)
         core.add(1, leader: nil)

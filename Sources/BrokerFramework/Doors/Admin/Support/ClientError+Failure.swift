@@ -46,6 +46,8 @@ extension CommandFailure {
                 + "BROKER_BOOTSTRAP, or let this command wait for it with --wait."
         // What the broker answered to the last try says more than the time that is over.
         case .timedOut where error.server != nil: break
+        case .timedOut where (error.underlying as? ClientError)?.code == .notAuthenticated:
+            return "The login was good at first: see whether the user, its password or its token is still there."
         case .connectionClosed:
             return
                 "The broker may want a login (--command-config), be overloaded, or be no Kafka broker: its log says more."

@@ -42,6 +42,8 @@ struct ProducerCore<Waiter: Sendable>: Sendable {
     /// Why the transaction that the records belong to can only be aborted; nothing more is sent then.
     private(set) var failure: ClientError?
     private var readyNodes: Set<NodeID> = []
+    /// Why brokers take no more connections, which says more than that they have closed the last.
+    private var refusedLogin: ClientError?
     private var inFlight: [NodeID: Int] = [:]
     private var requests: [Int: (node: NodeID, queues: [Int])] = [:]
     private var nextBatchID = 0
@@ -131,7 +133,11 @@ struct ProducerCore<Waiter: Sendable>: Sendable {
     /// Whether requests can be sent to a broker.
     mutating func setReady(_ node: NodeID, _ isReady: Bool) {
         if isReady { readyNodes.insert(node) } else { readyNodes.remove(node) }
+        if isReady { refusedLogin = nil }
     }
+
+    /// A connection or the metadata could not be had.
+    mutating func missed(_ error: ClientError) { refusedLogin = error.code == .notAuthenticated ? error : nil }
 
     // MARK: Planning
 
@@ -227,7 +233,7 @@ struct ProducerCore<Waiter: Sendable>: Sendable {
             let timeout = configuration.deliveryTimeoutMilliseconds
             for batch in queues[place].expire(now: now, timeout: timeout, sparesUntried: isReachable(place)) {
                 reservedByteCount -= batch.reservedByteCount
-                let trouble = queues[place].trouble
+                let trouble = refusedLogin ?? queues[place].trouble
                 let error = ClientError(
                     .timedOut,
                     "\(batch.partition): the record was not delivered within \(timeout) ms"

@@ -156,10 +156,11 @@ extension ProducerDriver {
             var isKnown = false
             let late = state.withLock { exchange(&$0.late, with: []) }
             for node in late { await cluster.suspect(node) }
-            if let found = try? await cluster.refreshed(topic) {
+            do throws(ClientError) {
+                let found = try await cluster.refreshed(topic)
                 learn(found)
                 isKnown = found.partitions.allSatisfy { $0.leader != nil }
-            }
+            } catch { state.withLock { $0.core.missed(error) } }
             await refreshPartitioner(of: topic)
             await pause(cluster.configuration.retryBackoff, after: isKnown, \.topicFailures[topic])
             state.withLock { _ = $0.refreshing.remove(topic) }
@@ -202,6 +203,7 @@ extension ProducerDriver {
                     state.connecting.remove(node)
                 }
             } catch {
+                state.withLock { $0.core.missed(error) }
                 // The broker may be gone for good, and its partitions with others by now.
                 let topics = state.withLock { Array($0.topics.keys) }
                 try? await cluster.refresh(topics)
