@@ -74,7 +74,8 @@ package final class ReplicaManager: Sendable {
     let hasCaughtUp = Atomic(false)
     /// With the offset of the metadata that it was found in.
     let lastHealth = Mutex<(offset: Offset, check: HealthCheck)?>(nil)
-    let elsewhere: TopicStorages
+    /// Of the partitions in storages that their topics have chosen.
+    private let lanes = Mutex<[TopicID: [PartitionIndex: SideLane]]>([:])
     /// Held by the router that works on one.
     let largeBatches = Mutex<Void>(())
     /// How much memory routers hold while they wait.
@@ -106,14 +107,12 @@ package final class ReplicaManager: Sendable {
         throttle = ReplicationThrottle("leader.replication.throttled.rate", config, world: world)
         self.workers = workers
         self.routers = routers
-        elsewhere = TopicStorages(storages)
     }
 
     // MARK: Where partitions may be touched
 
     /// The partition of that name, if this broker leads it, as requests find it.
     package func place(of topic: String, _ partition: PartitionIndex) throws(PartitionError) -> PartitionPlace {
-        guard elsewhere.areInUse else { return .here(try leading(topic, partition)) }
         if let known = known(topic, partition), known.logs.threads == nil { return .here(known) }
         guard let image = metadata.image.topics[topic] else { throw PartitionError(.unknownTopicOrPartition) }
         return try place(of: image, partition, ifGone: .unknownTopicOrPartition)
@@ -121,7 +120,6 @@ package final class ReplicaManager: Sendable {
 
     /// The partition of that topic id, if this broker leads it, as requests find it.
     package func place(of topic: TopicID, _ partition: PartitionIndex) throws(PartitionError) -> PartitionPlace {
-        guard elsewhere.areInUse else { return .here(try leading(topic, partition)) }
         if let known = known(topic, partition), known.logs.threads == nil { return .here(known) }
         guard let image = metadata.image.topics[topic] else { throw PartitionError(.unknownTopicId) }
         return try place(of: image, partition, ifGone: .unknownTopicId)
@@ -135,11 +133,20 @@ package final class ReplicaManager: Sendable {
         try check(topic, partition)
         return .elsewhere(
             TopicPartition(topic: topic.name, partition: partition),
-            lane: elsewhere.lane(of: topic.id, partition, threads)
+            lane: lane(of: topic.id, partition, threads)
         ) { () throws(PartitionError) in
             do throws(PartitionError) { return try self.leading(topic.id, partition) } catch {
                 throw error.code == .unknownTopicId ? PartitionError(missing) : error
             }
+        }
+    }
+
+    /// The one lane of such a partition, before it is made and after.
+    private func lane(of topic: TopicID, _ partition: PartitionIndex, _ threads: SideThreads) -> SideLane {
+        lanes.withLock { lanes in
+            let lane = lanes[topic]?[partition] ?? SideLane(threads, isWanted: true)
+            lanes[topic, default: [:]][partition] = lane
+            return lane
         }
     }
 
@@ -249,7 +256,7 @@ package final class ReplicaManager: Sendable {
         replica.appended(to: end, mustFlush: mustFlush)
         return Partition(
             topic: name, id: topic.id, log: log, logs: logs, replica: replica, settings: settings,
-            lane: logs.threads.map { elsewhere.lane(of: topic.id, key.partition, $0) }
+            lane: logs.threads.map { lane(of: topic.id, key.partition, $0) }
                 ?? SideLane(
                     containment.threads, isWanted: settings.plugins.seeRecords,
                     otherwise: settings.codecLanes[Int(key.partition) % settings.codecLanes.count]),
@@ -302,7 +309,6 @@ package final class ReplicaManager: Sendable {
     /// Follows the metadata: leader epochs, configurations, deletions.
     package func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         channels.metadataChanged(delta, image)
-        elsewhere.metadataChanged(delta, image)
         for topic in delta.removedTopics { remove(topic) }
         if !delta.removedTopics.isEmpty { storages.delete(delta.removedTopics) }
         configsChanged(of: delta.configsChanged, image)
@@ -314,6 +320,7 @@ package final class ReplicaManager: Sendable {
     }
 
     private func remove(_ topic: TopicImage) {
+        lanes.withLock { $0[topic.id] = nil }
         let gone = state.withLock { state -> [Partition] in
             state.settings[topic.id] = nil
             return topic.partitions.indices.compactMap { number in
