@@ -127,7 +127,7 @@ struct FetchSessionsTests {
     private func plan(
         _ sessionID: Int32, _ epoch: Int32, _ requests: [FetchSession.Request] = [],
         forgotten: [FetchSession.Key] = [], ids: Bool = true, peer: UInt64 = 1
-    ) throws(FetchSessionError) -> (isFull: Bool, id: Int32, requests: [FetchSession.Request]) {
+    ) throws(KafkaError) -> (isFull: Bool, id: Int32, requests: [FetchSession.Request]) {
         let plan = try sessions.plan(
             of: peer, sessionID: sessionID, epoch: epoch, usesTopicIDs: ids, requests: requests, forgotten: forgotten)
 
@@ -150,34 +150,31 @@ struct FetchSessionsTests {
         #expect(plain.isFull && plain.id == 0 && plain.requests == [request(0)])
         let begun = try plan(0, 0, [request(0)])
         #expect(try plan(begun.id, -1, [request(0)]).id == 0)
-        #expect(throws: FetchSessionError.notFound) { try plan(begun.id, 1) }
+        #expect(throws: KafkaError(.fetchSessionIdNotFound)) { try plan(begun.id, 1) }
     }
 
     @Test func `beginning anew ends the session that is named`() throws {
         let first = try plan(0, 0, [request(0)])
         _ = try plan(first.id, 0, [request(1)])
-        #expect(throws: FetchSessionError.notFound) { try plan(first.id, 1) }
+        #expect(throws: KafkaError(.fetchSessionIdNotFound)) { try plan(first.id, 1) }
     }
 
     @Test func `a wrong epoch or another way of naming topics is refused and does no harm`() throws {
         let begun = try plan(0, 0, [request(0)])
-        #expect(throws: FetchSessionError.notFound) { try plan(begun.id &+ 1, 1) }
-        #expect(throws: FetchSessionError.epoch) { try plan(begun.id, 2) }
-        #expect(throws: FetchSessionError.topicIDs) { try plan(begun.id, 1, ids: false) }
+        #expect(throws: KafkaError(.fetchSessionIdNotFound)) { try plan(begun.id &+ 1, 1) }
+        #expect(throws: KafkaError(.invalidFetchSessionEpoch)) { try plan(begun.id, 2) }
+        #expect(throws: KafkaError(.fetchSessionTopicIdError)) { try plan(begun.id, 1, ids: false) }
         #expect(try plan(begun.id, 1).requests == [request(0)])
-        #expect(throws: FetchSessionError.epoch) { try plan(begun.id, 1) }
-        #expect(FetchSessionError.epoch.code == .invalidFetchSessionEpoch)
-        #expect(FetchSessionError.notFound.code == .fetchSessionIdNotFound)
-        #expect(FetchSessionError.topicIDs.code == .fetchSessionTopicIdError)
+        #expect(throws: KafkaError(.invalidFetchSessionEpoch)) { try plan(begun.id, 1) }
     }
 
     @Test func `a session ends with its connection, and when that begins another`() throws {
         let first = try plan(0, 0, [request(0)], peer: 1)
         let other = try plan(0, 0, [request(0)], peer: 2)
         let second = try plan(0, 0, [request(1)], peer: 1)
-        #expect(throws: FetchSessionError.notFound) { try plan(first.id, 1) }
+        #expect(throws: KafkaError(.fetchSessionIdNotFound)) { try plan(first.id, 1) }
         sessions.disconnected(1)
-        #expect(throws: FetchSessionError.notFound) { try plan(second.id, 1) }
+        #expect(throws: KafkaError(.fetchSessionIdNotFound)) { try plan(second.id, 1) }
         #expect(try plan(other.id, 1, peer: 2).id == other.id && sessions.count == 1)
     }
 
@@ -186,7 +183,7 @@ struct FetchSessionsTests {
         #expect(try plan(0, 0, many + [request(-1)]).id == 0)
         let largest = try plan(0, 0, many)
         #expect(try plan(largest.id, 1).requests.count == many.count)
-        #expect(throws: FetchSessionError.notFound) { try plan(largest.id, 2, [request(-1)]) }
+        #expect(throws: KafkaError(.fetchSessionIdNotFound)) { try plan(largest.id, 2, [request(-1)]) }
         #expect(sessions.count == 0)
     }
 
@@ -194,7 +191,7 @@ struct FetchSessionsTests {
         let begun = try plan(0, 0, [request(0)])
         let last = try plan(begun.id, 1, forgotten: [request(0).key])
         #expect(last.isFull && last.id == 0 && last.requests.isEmpty)
-        #expect(throws: FetchSessionError.notFound) { try plan(begun.id, 2) }
+        #expect(throws: KafkaError(.fetchSessionIdNotFound)) { try plan(begun.id, 2) }
         #expect(try plan(0, 0).id == 0, "and none begins without partitions")
     }
 }

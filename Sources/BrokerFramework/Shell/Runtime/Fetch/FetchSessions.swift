@@ -64,7 +64,7 @@ package final class FetchSessions: Sendable {
     package func plan(
         of peer: UInt64, sessionID: Int32, epoch: Int32, usesTopicIDs: Bool, requests: [FetchSession.Request],
         forgotten: [FetchSession.Key], isPrivileged: Bool = false
-    ) throws(FetchSessionError) -> Plan {
+    ) throws(KafkaError) -> Plan {
         let now = world.monotonicMilliseconds
         // Sessions are bounded by their partitions, so they keep no names that are longer than any topic's, or slower to hash.
         var mayBeKept: Bool {
@@ -76,11 +76,12 @@ package final class FetchSessions: Sendable {
             guard epoch == 0, mayBeKept else { return Plan(requests: requests) }
             return begin(requests, of: peer, usesTopicIDs: usesTopicIDs, isPrivileged: isPrivileged, now: now)
         }
-        guard let entry = state.withLock({ $0.cache.use(sessionID, now: now) }) else { throw .notFound }
-        let result: Result<(requests: [FetchSession.Request], growth: Int), FetchSessionError> =
+        let notFound = KafkaError(.fetchSessionIdNotFound)
+        guard let entry = state.withLock({ $0.cache.use(sessionID, now: now) }) else { throw notFound }
+        let result: Result<(requests: [FetchSession.Request], growth: Int), KafkaError> =
             entry.withSession { session in
-                guard session.usesTopicIDs == usesTopicIDs else { return .failure(.topicIDs) }
-                guard session.nextEpoch == epoch else { return .failure(.epoch) }
+                guard session.usesTopicIDs == usesTopicIDs else { return .failure(.init(.fetchSessionTopicIdError)) }
+                guard session.nextEpoch == epoch else { return .failure(.init(.invalidFetchSessionEpoch)) }
                 let count = session.count
                 session.update(adding: requests, forgetting: forgotten)
                 session.advanceEpoch()
@@ -94,9 +95,9 @@ package final class FetchSessions: Sendable {
         }
         if all.count > Self.maximumPartitionCount || !mayBeKept {
             end(sessionID)
-            throw .notFound
+            throw notFound
         }
-        if growth != 0, !state.withLock({ $0.cache.resize(sessionID, to: all.count) }) { throw .notFound }
+        if growth != 0, !state.withLock({ $0.cache.resize(sessionID, to: all.count) }) { throw notFound }
         return Plan(sessionID: sessionID, session: entry, requests: all, isIncremental: true)
     }
 
@@ -136,20 +137,5 @@ package final class FetchSessions: Sendable {
             return id
         }
         return Plan(sessionID: id, session: made, requests: requests)
-    }
-}
-
-/// Why a fetch cannot continue its session.
-package enum FetchSessionError: Error, Hashable, Sendable {
-    case notFound
-    case epoch
-    case topicIDs
-
-    package var code: ErrorCode {
-        switch self {
-        case .notFound: .fetchSessionIdNotFound
-        case .epoch: .invalidFetchSessionEpoch
-        case .topicIDs: .fetchSessionTopicIdError
-        }
     }
 }

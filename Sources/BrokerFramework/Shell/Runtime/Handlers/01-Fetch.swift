@@ -63,7 +63,7 @@ final class FetchHandler: APIHandler {
             return call.respond(FetchResponse())
         }
         var plan: FetchSessions.Plan
-        do throws(FetchSessionError) {
+        do throws(KafkaError) {
             plan = try sessions.plan(
                 of: call.peer.id, sessionID: request.sessionID, epoch: request.sessionEpoch, usesTopicIDs: usesTopicIDs,
                 requests: request.sessionRequests, forgotten: request.forgottenKeys,
