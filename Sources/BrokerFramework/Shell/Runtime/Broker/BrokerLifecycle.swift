@@ -124,9 +124,7 @@ final class BrokerLifecycle: Sendable {
             answer = try await controller.submit(registration, within: timeoutMilliseconds)
         }
         switch answer.errorCode {
-        case .none:
-            metadata.brokerEpoch.store(answer.brokerEpoch, ordering: .releasing)
-            controller.brokerRegistered()
+        case .none: metadata.brokerEpoch.store(answer.brokerEpoch, ordering: .releasing)
         case .duplicateBrokerRegistration:
             throw KafkaError(
                 answer.errorCode,

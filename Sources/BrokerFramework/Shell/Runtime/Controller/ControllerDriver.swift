@@ -69,9 +69,6 @@ package final class ControllerDriver: Sendable {
 
     package var uncleanElectionCount: Int { status.uncleanElectionCount.load(ordering: .relaxed) }
 
-    /// This node's broker has registered: from now on it is known to be there.
-    func brokerRegistered() { status.hasBroker.store(true, ordering: .relaxed) }
-
     /// Has a change decided soon, here or wherever the active controller is, and calls `then` once, from any thread: with the
     /// reply when its records are committed, or with the error that kept them from it. What clients want of topics is judged by
     /// the topic policies first.

@@ -18,8 +18,6 @@ package final class ControllerStatus: Sendable {
     let isCutOff = Atomic(true)
     /// Whether other voters went on when this node failed.
     let hasSurvivors = Atomic(false)
-    /// Whether this process has registered as a broker.
-    let hasBroker = Atomic(false)
     let kraftVersion = Atomic<Int16>(0)
     /// How often a leader was elected that may lack records.
     let uncleanElectionCount = Atomic<Int>(0)

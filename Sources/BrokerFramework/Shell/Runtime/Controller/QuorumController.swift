@@ -38,6 +38,8 @@ final class QuorumController {
     private var isStopped = false
     /// Whether this node has had everything that was committed when it came.
     private var hasJoined = false
+    /// Whether this process has come to register as a broker: from then on that is known to be there.
+    private var hasBroker = false
     private var whenJoined: [(KafkaError?) -> Void] = []
     private var whenStopped: (() -> Void)?
     private let now: @Sendable () -> Int64
@@ -160,7 +162,7 @@ final class QuorumController {
     private func tick() {
         tell { try $0.tick() }
         guard !isStopped, let deadline = active?.nextDeadline, deadline <= now() else { return }
-        let own = status.hasBroker.load(ordering: .relaxed) ? settings.config.nodeID : nil
+        let own = hasBroker ? settings.config.nodeID : nil
         for broker in active?.sessions.silent(at: now()) ?? [] where broker != own { fence(broker, "it is silent") }
         guard let elections = active?.elections(at: now()), !elections.isEmpty else { return }
         decide(elections, "leaders could not be elected")
@@ -309,6 +311,7 @@ final class QuorumController {
         _ command: Command, _ context: ControllerRequestContext, _ verdicts: TopicPolicyReview.Verdicts,
         _ then: @escaping @Sendable (Result<Command.Response, KafkaError>) -> Void
     ) {
+        if context.isLocal, Command.apiKey == .brokerRegistration { hasBroker = true }
         guard !isStopped, let active else {
             return then(.failure(KafkaError(.notController, "This is not the correct controller.")))
         }
