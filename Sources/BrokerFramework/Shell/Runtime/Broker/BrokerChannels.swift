@@ -94,8 +94,7 @@ package final class BrokerChannels: Sendable {
             then(response)
         }
         connect(to: broker, line: number) { connection in
-            guard let connection, let version = try? connection.version(of: Request.self) else { return finish(nil) }
-            connection.submit(request, version: version) { finish(try? $0.get()) }
+            if let connection { connection.ask(request, then: finish) } else { finish(nil) }
         }
     }
 

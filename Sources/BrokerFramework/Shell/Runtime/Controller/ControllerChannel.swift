@@ -58,8 +58,7 @@ package final class ControllerChannel: Sendable {
         _ request: Request, of leader: KnownLeader?, then: @escaping @Sendable (Request.Response?) -> Void
     ) {
         connect(.clients, to: leader) { connection in
-            guard let connection, let version = try? connection.version(of: Request.self) else { return then(nil) }
-            connection.submit(request, version: version) { then(try? $0.get()) }
+            if let connection { connection.ask(request, then: then) } else { then(nil) }
         }
     }
 
@@ -116,17 +115,15 @@ package final class ControllerChannel: Sendable {
         _ then: @escaping @Sendable (Command.Response?) -> Void
     ) {
         guard let client = context.client else {
-            guard let version = try? connection.version(of: Command.self) else { return then(nil) }
-            return connection.submit(command, version: version) { result in
-                let answer = try? result.get()
+            return connection.ask(command) { answer in
                 then((answer as? any TopLevelErrorResponse)?.errorCode == .notController ? nil : answer)
             }
         }
-        guard let envelope = try? EnvelopeRequest(command, version: context.version, client: client),
-            let version = try? connection.version(of: EnvelopeRequest.self)
-        else { return then(nil) }
-        connection.submit(envelope, version: version) { result in
-            guard let envelope = try? result.get(), envelope.errorCode != .notController else { return then(nil) }
+        guard let envelope = try? EnvelopeRequest(command, version: context.version, client: client) else {
+            return then(nil)
+        }
+        connection.ask(envelope) { answer in
+            guard let envelope = answer, envelope.errorCode != .notController else { return then(nil) }
             // It may have been decided, and would be again and again.
             let failure = KafkaError(
                 .unknownServerError, "The active controller has no answer for this broker (\(envelope.errorCode)).")

@@ -144,11 +144,8 @@ package final class BrokerWatch: Sendable {
         }
         for life in silent { noteGone(life) }
         for (life, connection) in due {
-            guard let version = try? connection.version(of: ApiVersionsRequest.self) else { continue }
             let question = ApiVersionsRequest(clientSoftwareName: "watch", clientSoftwareVersion: "1")
-            connection.submit(question, version: version) { [weak self] result in
-                if case .success = result { self?.answered(life) }
-            }
+            connection.ask(question) { [weak self] answer in if answer != nil { self?.answered(life) } }
         }
     }
 

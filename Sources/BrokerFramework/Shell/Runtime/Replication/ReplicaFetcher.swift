@@ -413,11 +413,8 @@ final class ReplicaFetcher: Sendable {
                     name: partition.topic.topic,
                     partitions: [.init(partitionIndex: key.partition, currentLeaderEpoch: -1, timestamp: -2)])
             ])
-        guard let connection = state.withLock({ $0.connection }),
-            let version = try? connection.version(of: ListOffsetsRequest.self)
-        else { return }
-        connection.submit(request, version: version) { [self] result in
-            let start = (try? result.get())?.topics.first?.partitions.first
+        state.withLock { $0.connection }?.ask(request) { [self] answer in
+            let start = answer?.topics.first?.partitions.first
             guard let start, start.errorCode == .none else { return }
             cutAside(partition, key) { () throws(LogError) in try partition.restart(at: start.offset, askedAt: asked) }
         }
