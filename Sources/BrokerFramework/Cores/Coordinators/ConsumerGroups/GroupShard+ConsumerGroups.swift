@@ -69,7 +69,7 @@ extension GroupShard {
         var isConverted = false
         do throws(KafkaError) {
             let isLeaving = heartbeat.request.memberEpoch < 0
-            let conversion = try makeRoom(for: id, joins: heartbeat.request.memberEpoch == 0, heartbeat.topics)
+            let conversion = try upgrade(of: id, joins: heartbeat.request.memberEpoch == 0, heartbeat.topics)
             for record in conversion { group.apply(record) }
             group.take(heartbeat.matchers)
             let decision =
@@ -98,8 +98,8 @@ extension GroupShard {
     }
 
     /// Throws unless the group is one of the newer protocol, or may become one; answers the records by which it does.
-    private func makeRoom(
-        for id: String, joins: Bool, _ topics: SubscribableTopics
+    private func upgrade(
+        of id: String, joins: Bool, _ topics: SubscribableTopics
     ) throws(KafkaError) -> [GroupCoordinatorRecord] {
         if consumerGroups[id] != nil { return [] }
         guard joins else { throw KafkaError(.groupIdNotFound, "The group \(id.excerpt) is not there.") }

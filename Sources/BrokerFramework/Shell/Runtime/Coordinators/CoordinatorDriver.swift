@@ -165,7 +165,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     package var loadingCount: Int { slots.count { $0.isLoading && $0.log.partition.hasEnoughInSync } }
 
     /// How many shards are not there because their partition's log cannot be opened or read.
-    package var failedCount: Int { slots.count { $0.hasFailed } + state.withLock { $0.unopenable.count } }
+    package var failedCount: Int { slots.count { $0.hasEnded } + state.withLock { $0.unopenable.count } }
 
     /// - Parameter name: what the shards keep.
     func health(_ name: String) -> HealthCheck {
@@ -282,7 +282,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
             var (begun, unopenable): ([Slot], Set<PartitionIndex>) = ([], [])
             for (number, partition) in (image?.partitions ?? []).enumerated() where partition.leader == nodeID {
                 let number = PartitionIndex(number)
-                if let current = left[number], current.topicID == image?.id, !current.hasFailed {
+                if let current = left[number], current.topicID == image?.id, !current.hasEnded {
                     left[number] = nil
                 } else if let slot = makeSlot(number) {
                     begun.append(slot)

@@ -81,8 +81,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
 
     var isActive: Bool { phase == .active }
 
-    /// Whether the log could not be loaded.
-    var hasFailed: Bool { if case .ended = phase { true } else { false } }
+    var hasEnded: Bool { if case .ended = phase { true } else { false } }
 
     // MARK: Asking
 
