@@ -130,7 +130,7 @@ struct AlterClientQuotasTests {
         let deleted = try cluster.decide { controller, _ in
             controller.deleteTopics(
                 DeleteTopicsRequest(topics: [.init(name: "a")]), version: 6, charge: charge
-            ) { _ in .init(mayDescribe: true, mayDelete: true) }
+            ) { _ in (mayDescribe: true, mayDelete: true) }
         }
         #expect(deleted.responses.map(\.errorCode) == [.throttlingQuotaExceeded])
         let grown = try cluster.decide {

@@ -23,18 +23,15 @@ extension Controller {
         for (name, id) in wanted {
             if let id = try? find(name: name, id: id).id, repeated.contains(id), !told.insert(id).inserted { continue }
             var result = DeleteTopicsResponse.DeletableTopicResult(name: name, topicID: id)
+            let denial = KafkaError(.topicAuthorizationFailed, "Not authorized.")
             do throws(KafkaError) {
                 // Who may neither delete nor see a name must not learn from the answer whether there is such a topic.
-                if let name, !rights(name).mayDelete, !rights(name).mayDescribe {
-                    throw KafkaError(.topicAuthorizationFailed, "Not authorized.")
-                }
+                if let name, !rights(name).mayDelete, !rights(name).mayDescribe { throw denial }
                 let topic = try find(name: name, id: id)
                 let rights = rights(topic.name)
-                guard rights.mayDescribe || name != nil else {
-                    throw KafkaError(.topicAuthorizationFailed, "Not authorized.")
-                }
+                guard rights.mayDescribe || name != nil else { throw denial }
                 result.name = topic.name
-                guard rights.mayDelete else { throw KafkaError(.topicAuthorizationFailed, "Not authorized.") }
+                guard rights.mayDelete else { throw denial }
                 guard settings.allowsTopicDeletion else {
                     throw KafkaError(
                         version < 3 ? .invalidRequest : .topicDeletionDisabled, "Topic deletion is disabled.")
@@ -77,15 +74,7 @@ extension Controller {
     }
 
     /// What an asker may do with a topic.
-    package struct TopicRights: Sendable {
-        package var mayDescribe: Bool
-        package var mayDelete: Bool
-
-        package init(mayDescribe: Bool, mayDelete: Bool) {
-            self.mayDescribe = mayDescribe
-            self.mayDelete = mayDelete
-        }
-    }
+    package typealias TopicRights = (mayDescribe: Bool, mayDelete: Bool)
 }
 
 extension DeleteTopicsRequest: ControllerRequest {
@@ -104,9 +93,10 @@ extension DeleteTopicsRequest: ControllerRequest {
 
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
         input.controller.deleteTopics(self, version: input.context.version, charge: input.context.charge) { name in
-            Controller.TopicRights(
+            (
                 mayDescribe: input.context.rights.allows(.topic(.describe, name)),
-                mayDelete: input.context.rights.allows(.topic(.delete, name)))
+                mayDelete: input.context.rights.allows(.topic(.delete, name))
+            )
         }
     }
 
