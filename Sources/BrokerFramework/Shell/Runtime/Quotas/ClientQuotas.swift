@@ -120,11 +120,11 @@ package final class ClientQuotas: Sendable {
     /// rather than wait long for a large answer; nil for any number.
     package func fetchByteCount(for context: RequestContext) -> Int? {
         guard isActive(.consumerByteRate), let limit = limit(.consumerByteRate, context) else { return nil }
-        guard debt(.consumerByteRate, of: context) == 0 else { return 0 }
         // Who asks only once a second has more to come.
         let unused = rate(.consumerByteRate, limit, of: context.principal) { [window] meter, now in
             -meter.millisecondsAhead(limit: limit.value, at: now, in: window)
         }
+        guard unused.rounded() >= 0 else { return 0 }
         // Not all of it: many that share it may wait together.
         let sample = Double(window.sampleMilliseconds)
         let milliseconds = min(max(unused, sample / 4), sample)
