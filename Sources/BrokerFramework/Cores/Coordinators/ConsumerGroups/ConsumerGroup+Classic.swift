@@ -59,23 +59,14 @@ extension ConsumerGroup {
                 (assignment?.assignedPartitions ?? []).map { ($0.topic, $0.partitions) })
             members.append(upgraded)
         }
-        for member in members {
-            records.append(.consumerGroupMemberMetadata(.init(groupID: id, memberID: member.id), member.metadata))
-        }
+        let group = ConsumerGroup(id: id)
+        records += members.map(group.metadataRecord)
         let metadata = ConsumerGroupMetadataValue(epoch: classic.generation)
         records.append(.consumerGroupMetadata(.init(groupID: id), metadata))
-        for member in members {
-            let target = ConsumerGroupTargetAssignmentMemberValue(
-                topicPartitions: member.partitions.byTopic.map { .init(topicID: $0, partitions: $1) })
-            records.append(.consumerGroupTargetAssignmentMember(.init(groupID: id, memberID: member.id), target))
-        }
+        records += members.map { group.targetRecord($0.partitions, of: $0.id) }
         let targets = ConsumerGroupTargetAssignmentMetadataValue(assignmentEpoch: classic.generation)
         records.append(.consumerGroupTargetAssignmentMetadata(.init(groupID: id), targets))
-        for member in members {
-            records.append(
-                .consumerGroupCurrentMemberAssignment(.init(groupID: id, memberID: member.id), member.assignment))
-        }
-        return records
+        return records + members.map(group.assignmentRecord)
     }
 
     // MARK: And back

@@ -27,10 +27,7 @@ extension ConsumerGroup {
                 .invalidRegularExpression,
                 "The group subscribes to \(Self.maximumPatternCount) patterns already. Let its members share one.")
         }
-        if isNew || member.metadata != before.metadata {
-            work.note(
-                .consumerGroupMemberMetadata(.init(groupID: id, memberID: member.id), member.metadata))
-        }
+        if isNew || member.metadata != before.metadata { work.note(metadataRecord(of: member)) }
         let hasChanged =
             isNew && members.isEmpty || member.topics != before.topics || member.pattern != before.pattern
             || member.assignor != before.assignor
@@ -47,8 +44,7 @@ extension ConsumerGroup {
         if !work.records.isEmpty || !heartbeat.matchers.isEmpty { decision.byteCount = group.byteCount }
         if isNew || next.assignment != before.assignment {
             // Not applied to the group here: with a thousand members that costs a copy of it.
-            decision.records.append(
-                .consumerGroupCurrentMemberAssignment(.init(groupID: id, memberID: next.id), next.assignment))
+            decision.records.append(assignmentRecord(of: next))
         }
         decision.response.memberID = next.id
         decision.response.memberEpoch = next.epoch
@@ -93,9 +89,7 @@ extension ConsumerGroup {
         var away = member
         away.enter(ConsumerMember.awayEpoch)
         away.revoked = []
-        decision.records = [
-            .consumerGroupCurrentMemberAssignment(.init(groupID: id, memberID: away.id), away.assignment)
-        ]
+        decision.records = [assignmentRecord(of: away)]
         return decision
     }
 
@@ -229,16 +223,10 @@ extension ConsumerGroup {
             var member = known
             member.id = id
             (member.epoch, member.previousEpoch, member.state) = (0, 0, .stable)
-            note(.consumerGroupMemberMetadata(.init(groupID: group.id, memberID: id), member.metadata))
-            set(target, for: id)
-            note(.consumerGroupCurrentMemberAssignment(.init(groupID: group.id, memberID: id), member.assignment))
+            note(group.metadataRecord(of: member))
+            note(group.targetRecord(target, of: id))
+            note(group.assignmentRecord(of: member))
             return member
-        }
-
-        private mutating func set(_ target: Set<AssignablePartition>, for member: String) {
-            let value = ConsumerGroupTargetAssignmentMemberValue(
-                topicPartitions: target.byTopic.map { .init(topicID: $0, partitions: $1) })
-            note(.consumerGroupTargetAssignmentMember(.init(groupID: group.id, memberID: member), value))
         }
 
         /// Shares out the partitions among those who are there now.
@@ -263,7 +251,7 @@ extension ConsumerGroup {
             let targets = assignors.assign(
                 GroupAssignmentRequest(members: members, partitionCounts: counts), by: group.preferredAssignor)
             for member in members where targets[member.id] ?? [] != group.targets[member.id] ?? [] {
-                set(targets[member.id] ?? [], for: member.id)
+                note(group.targetRecord(targets[member.id] ?? [], of: member.id))
             }
             let value = ConsumerGroupTargetAssignmentMetadataValue(assignmentEpoch: group.epoch)
             note(.consumerGroupTargetAssignmentMetadata(.init(groupID: group.id), value))

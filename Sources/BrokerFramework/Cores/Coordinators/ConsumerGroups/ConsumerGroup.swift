@@ -92,6 +92,20 @@ package struct ConsumerGroup: Sendable {
 
     // MARK: Records
 
+    func metadataRecord(of member: ConsumerMember) -> GroupCoordinatorRecord {
+        .consumerGroupMemberMetadata(.init(groupID: id, memberID: member.id), member.metadata)
+    }
+
+    func assignmentRecord(of member: ConsumerMember) -> GroupCoordinatorRecord {
+        .consumerGroupCurrentMemberAssignment(.init(groupID: id, memberID: member.id), member.assignment)
+    }
+
+    func targetRecord(_ target: Set<AssignablePartition>, of member: String) -> GroupCoordinatorRecord {
+        let value = ConsumerGroupTargetAssignmentMemberValue(
+            topicPartitions: target.byTopic.map { .init(topicID: $0, partitions: $1) })
+        return .consumerGroupTargetAssignmentMember(.init(groupID: id, memberID: member), value)
+    }
+
     mutating func apply(_ record: GroupCoordinatorRecord) {
         defer {
             owners.trim()
