@@ -4,28 +4,18 @@ internal import NIOCore
 internal import OrderedCollections
 
 extension GroupShard {
-    /// The kind of group that is served here, as ListGroups names it.
-    package static let classicType = "classic"
-    /// The kind whose partitions the broker shares out.
-    package static let consumerType = "consumer"
-
     /// All groups in one of `states`, or in any if there are none; names are compared without regard to case.
     package func list(states: [String]) -> [ListGroupsResponse.ListedGroup] {
         let wanted = Set(states.map { $0.lowercased() })
-        let consumers = consumerGroups.sorted { $0.key.precedesByBytes($1.key) }.compactMap {
-            id, group -> ListGroupsResponse.ListedGroup? in
-            guard wanted.isEmpty || wanted.contains(group.state.rawValue.lowercased()) else { return nil }
-            return .init(
-                groupID: id, protocolType: "consumer", groupState: group.state.rawValue, groupType: Self.consumerType)
+        var all: [ListGroupsResponse.ListedGroup] = consumerGroups.values.sorted { $0.id.precedesByBytes($1.id) }.map {
+            .init(groupID: $0.id, protocolType: "consumer", groupState: $0.state.rawValue, groupType: "consumer")
         }
-        return consumers
-            + groups.keys.sorted { $0.precedesByBytes($1) }.compactMap { id in
-                guard let group = groups[id], !group.isTrivial || offsets[id] != nil else { return nil }
-                guard wanted.isEmpty || wanted.contains(group.state.rawValue.lowercased()) else { return nil }
-                return .init(
-                    groupID: id, protocolType: group.protocolType ?? "", groupState: group.state.rawValue,
-                    groupType: Self.classicType)
-            }
+        for id in groups.keys.sorted(by: { $0.precedesByBytes($1) }) {
+            guard let group = groups[id], !group.isTrivial || offsets[id] != nil else { continue }
+            let type = group.protocolType ?? ""
+            all.append(.init(groupID: id, protocolType: type, groupState: group.state.rawValue, groupType: "classic"))
+        }
+        return all.filter { wanted.isEmpty || wanted.contains($0.groupState.lowercased()) }
     }
 
     /// What DescribeGroups answers, the operations apart; nil if there is no such group.
@@ -51,7 +41,7 @@ extension GroupShard {
         for group in groups.values { census.groups[group.state, default: 0] += 1 }
         for group in consumerGroups.values { census.consumerGroups[group.state, default: 0] += 1 }
         for known in offsets.values { census.offsetCount += known.count }
-        census.rebalanceCount = rebalanceCount
+        census.rebalanceCount = context.rebalanceCount
         return census
     }
 }

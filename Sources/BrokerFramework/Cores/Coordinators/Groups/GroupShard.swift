@@ -38,8 +38,6 @@ package struct GroupShard: CoordinatorShard {
     }
 
     package var nextDeadline: Int64? { context.timers.nextDeadline }
-    /// How many rebalances were completed since the shard was loaded.
-    package var rebalanceCount: Int { context.rebalanceCount }
 
     package mutating func takeEffects() -> [CoordinatorEffect<GroupShard>] {
         exchange(&context.effects, with: [])
