@@ -37,9 +37,6 @@ struct Acknowledgements {
         take(nil) { replica.isAcknowledged(below: $0.end, byAll: $0.byAll) }
     }
 
-    /// Takes out those who wait for records below `end`, which are where they must be.
-    mutating func reached(_ end: Offset) -> Due { take(nil) { $0.end <= end } }
-
     /// Takes out those who have waited too long. Their records stay, and may still be acknowledged.
     ///
     /// - Parameter end: what this replica has as safe as it must be. Nobody is given up for its own disk.
@@ -49,8 +46,10 @@ struct Acknowledgements {
         take(error) { $0.deadline <= now && $0.end <= end }
     }
 
-    /// Takes out those who wait for records below `end`, which cannot be had.
-    mutating func failed(below end: Offset = .max, with error: PartitionError) -> Due { take(error) { $0.end <= end } }
+    /// Takes out those who wait for records below `end`, which are where they must be, or cannot be had.
+    mutating func settled(below end: Offset = .max, with error: PartitionError? = nil) -> Due {
+        take(error) { $0.end <= end }
+    }
 
     private mutating func take(_ error: PartitionError?, where isDue: (Waiting) -> Bool) -> Due {
         guard !waiting.isEmpty else { return Due() }

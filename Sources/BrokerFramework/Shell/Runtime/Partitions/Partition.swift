@@ -183,7 +183,7 @@ package final class Partition: Sendable {
         if succeeded { return tell { $0.flushed(to: end) } }
         let error = PartitionError(
             .kafkaStorageError, "The records were appended, but could not be brought to the disk.")
-        state.withLock { $0.acknowledgements.failed(below: end, with: error) }.give()
+        state.withLock { $0.acknowledgements.settled(below: end, with: error) }.give()
     }
 
     /// Time has passed: some have waited long enough, and followers may have fallen behind.
@@ -216,7 +216,7 @@ package final class Partition: Sendable {
                 state.isGone = true
                 return (
                     Array(state.waiters.values) + state.followers.values,
-                    state.acknowledgements.failed(with: PartitionError(.notLeaderOrFollower)),
+                    state.acknowledgements.settled(with: PartitionError(.notLeaderOrFollower)),
                     state.reader
                 )
             }

@@ -175,7 +175,7 @@ final class Router: Sendable {
     func end() {
         state.withLock { state in
             state.isOver = true
-            return state.waiting.reached(.max)
+            return state.waiting.settled()
         }.give()
     }
 
@@ -348,7 +348,7 @@ final class Router: Sendable {
             state.problem = nil
             state.isBehind = false
             state.position = written.next
-            return state.waiting.reached(written.decision.offsets.upperBound)
+            return state.waiting.settled(below: written.decision.offsets.upperBound)
         }.give()
     }
 
@@ -357,7 +357,7 @@ final class Router: Sendable {
         let (isNew, isOver, due) = state.withLock { state in
             defer { state.problem = problem }
             state.isBehind = true
-            return (state.problem?.code != problem.code, state.isOver, state.waiting.reached(.max))
+            return (state.problem?.code != problem.code, state.isOver, state.waiting.settled())
         }
         due.give()
         guard !isOver else { return }
