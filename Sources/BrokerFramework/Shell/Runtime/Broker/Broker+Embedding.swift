@@ -17,10 +17,7 @@ extension Broker {
 
     /// Cleans now as the topics' policies say, and lets go of producers' state that expired.
     package func applyRetention() async {
-        parts.threads.workers.run { [parts] in
-            parts.periodicTasks.touchForgotten()
-            parts.periodicTasks.clean()
-        }
+        parts.threads.workers.run { [parts] in parts.periodicTasks.clean() }
         await parts.threads.workers.idle()
     }
 

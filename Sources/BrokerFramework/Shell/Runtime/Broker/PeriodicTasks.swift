@@ -149,7 +149,10 @@ final class PeriodicTasks: Sendable {
     }
 
     /// Does what cleanup policies want done. May block, for long.
-    func clean() { clean(partitions.all) }
+    func clean() {
+        for logs in storages.open { touchForgotten(in: logs) }
+        clean(partitions.all)
+    }
 
     /// The same aside, the partitions of each policy apart: one that holds up its round holds up no other.
     ///
@@ -184,10 +187,6 @@ final class PeriodicTasks: Sendable {
     }
 
     /// Records grow old in partitions that nobody uses, too. One without records goes on costing nothing. May block.
-    func touchForgotten() {
-        for logs in storages.open { touchForgotten(in: logs) }
-    }
-
     private func touchForgotten(in logs: DirectoryLogs) {
         for partition in partitions.forgotten(in: logs) where !isStopped.load(ordering: .relaxed) {
             do {
