@@ -46,6 +46,11 @@ package final class ReplicaFetchers: Sendable {
         var fetchers: [NodeID: ReplicaFetcher] = [:]
         var sources: [ReplicaFetcher.Key: NodeID] = [:]
         var isStopped = false
+
+        mutating func forget(_ key: ReplicaFetcher.Key) {
+            guard let source = sources.removeValue(forKey: key), fetchers[source]?.remove(key) == false else { return }
+            fetchers.removeValue(forKey: source)?.stop()
+        }
     }
 
     private let surroundings: Surroundings
@@ -85,7 +90,7 @@ package final class ReplicaFetchers: Sendable {
     func follow(_ partition: Partition, _ key: ReplicaFetcher.Key, from leader: NodeID) {
         let fetcher = state.withLock { state -> ReplicaFetcher? in
             guard !state.isStopped else { return nil }
-            if let before = state.sources[key], before != leader { Self.forget(key, from: before, &state) }
+            if state.sources[key] != leader { state.forget(key) }
             state.sources[key] = leader
             let fetcher = state.fetchers[leader] ?? ReplicaFetcher(from: leader, surroundings)
             state.fetchers[leader] = fetcher
@@ -99,17 +104,7 @@ package final class ReplicaFetchers: Sendable {
         state.withLock { state in state.sources[key].flatMap { state.fetchers[$0] } }?.isInTouch ?? false
     }
 
-    func forget(_ key: ReplicaFetcher.Key) {
-        state.withLock { state in
-            if let source = state.sources.removeValue(forKey: key) { Self.forget(key, from: source, &state) }
-        }
-    }
-
-    private static func forget(_ key: ReplicaFetcher.Key, from source: NodeID, _ state: inout State) {
-        guard let fetcher = state.fetchers[source], !fetcher.remove(key) else { return }
-        fetcher.stop()
-        state.fetchers[source] = nil
-    }
+    func forget(_ key: ReplicaFetcher.Key) { state.withLock { $0.forget(key) } }
 
     package func stop() {
         let fetchers = state.withLock { state in
