@@ -56,9 +56,7 @@ extension GroupShard {
             keepAlive(member, of: group.id)
             guard group.mustRejoin(member) else { return .none }
             // Others may wait for what it has.
-            if !context.isSet(.revocation(member.id), of: group.id) {
-                context.set(.revocation(member.id), of: group.id, in: Int64(max(0, member.rebalanceTimeout)))
-            }
+            if !context.isSet(.revocation(member.id), of: group.id) { awaitRevocation(by: member, of: group.id) }
             return .rebalanceInProgress
         } catch { return error.code }
     }
@@ -68,6 +66,10 @@ extension GroupShard {
             .consumer(member.id), of: group,
             in: member.classic.map { Int64($0.sessionTimeoutMs) } ?? context.settings.ownSessionTimeout(group)
                 ?? context.settings.consumerSessionTimeout)
+    }
+
+    mutating func awaitRevocation(by member: ConsumerMember, of group: String) {
+        context.set(.revocation(member.id), of: group, in: Int64(member.rebalanceTimeout))
     }
 
     // MARK: From one protocol to the other

@@ -167,7 +167,7 @@ extension GroupShard {
                 context.set(.consumer(member.id), of: id, in: timeout)
             }
             if member.state == .unrevoked {
-                context.set(.revocation(member.id), of: id, in: Int64(max(0, member.rebalanceTimeout)))
+                awaitRevocation(by: member, of: id)
             } else {
                 context.cancel(.revocation(member.id), of: id)
             }

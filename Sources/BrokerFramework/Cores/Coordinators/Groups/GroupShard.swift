@@ -189,9 +189,7 @@ package struct GroupShard: CoordinatorShard {
             if group.members.isEmpty { consumerGroups[id]?.emptiedAt = now.monotonic }
             for member in group.members.values {
                 keepAlive(member, of: id)
-                if member.state == .unrevoked {
-                    context.set(.revocation(member.id), of: id, in: Int64(max(0, member.rebalanceTimeout)))
-                }
+                if member.state == .unrevoked { awaitRevocation(by: member, of: id) }
             }
         }
         memory.loaded()
@@ -226,7 +224,7 @@ package struct GroupShard: CoordinatorShard {
     package mutating func written(_ token: WriteToken, _ failure: ErrorCode?, at now: CoordinatorTime) {
         context.now = now
         switch context.finish(token) {
-        case .commit(_, let records, let reply, let call):
+        case .commit(_, let records, let reply, let call), .removal(let records, let reply?, let call?):
             if failure == nil { for record in records { replay(record) } }
             context.reply(call, failure.map { reply.failed($0) } ?? reply)
         case .change(let group, let changes):
@@ -245,10 +243,8 @@ package struct GroupShard: CoordinatorShard {
         case .end(let producer, let commits, let call):
             if failure == nil { replayEnd(ofTransactionBy: producer, commits: commits) }
             context.reply(call, .ended(failure ?? .none))
-        case .removal(let records, let reply, let call):
+        case .removal(let records, _, _):
             if failure == nil { for record in records { replay(record) } }
-            guard let reply, let call else { return }
-            context.reply(call, failure.map { reply.failed($0) } ?? reply)
         case .assignment(let group, let generation):
             with(group) { $0.assigned(generation: generation, failure: failure?.ofCoordinator(), &$1) }
         case .replacement(let group, let memberID, let previous, let call, let version):
