@@ -1,4 +1,6 @@
 """A compacted topic keeps the last record of each key, in its place, and loses the others."""
+import time
+
 import confluent_kafka
 import pytest
 
@@ -89,3 +91,16 @@ def test_a_retention_that_is_lifted_during_a_compaction_deletes_nothing_after_it
         commands.ask("configs", "set", "--broker", 1, f"log.cleaner.io.max.bytes.per.second={1000 * MIB}")
         until(lambda: broker.log(100).count("compacted a log") > 1, 60, what="its end, and the next")
         assert list_offset(wire, name, -2).offset == 0
+
+
+def test_a_long_compaction_holds_up_neither_flushes_nor_the_stop(start_broker):
+    broker = start_broker({**SOON, "background.threads": 1, "log.cleaner.io.max.bytes.per.second": 10_000})
+    slow = create_topic(broker, cleanup_policy="compact", segment_bytes=MIB)
+    flushed = create_topic(broker, flush_messages=1)
+    with broker.connect(timeout=20) as wire:
+        for key in range(30):
+            assert produce(wire, slow, batch([Record(bytes(100_000), key=b"%d" % key)])).error == 0
+        end = time.monotonic() + 2
+        while time.monotonic() < end:
+            assert produce(wire, flushed, timeout=15_000).error == 0
+    broker.stop()

@@ -122,7 +122,7 @@ struct HandlerList {
         }
         add(PlanCleanupRequest.self, threads.side, questions)
         add(ExplainCleanupRequest.self, threads.side, questions)
-        add(RunCleanupRequest.self, threads.workers, work)
+        add(RunCleanupRequest.self, threads.cleaning, work)
     }
 
     /// What operators ask for beside topics and configs.

@@ -5,7 +5,7 @@ import BrokerWorld
 import Logging
 import Synchronization
 
-/// What a broker does from time to time, on the workers: flushes that are due, checkpoints, retention, removals.
+/// What a broker does from time to time: flushes that are due, checkpoints, retention, removals.
 final class PeriodicTasks: Sendable {
     private let config: BrokerConfig
     private let live: LiveBrokerConfig
@@ -119,19 +119,23 @@ final class PeriodicTasks: Sendable {
 
     /// Runs `work` soon, unless what has that name still runs.
     ///
-    /// - Parameter logs: what it is about; nil if it is about none of them.
+    /// - Parameters:
+    ///   - logs: what it is about; nil if it is about none of them.
+    ///   - run: has it done in place of the workers, unless those logs have threads of their own.
     private func begin(
-        _ name: String, in logs: DirectoryLogs? = nil, _ work: @escaping @Sendable (PeriodicTasks) throws -> Void
+        _ name: String, in logs: DirectoryLogs? = nil, by run: ((@escaping @Sendable () -> Void) -> Void)? = nil,
+        _ work: @escaping @Sendable (PeriodicTasks) throws -> Void
     ) {
         let name = logs?.storage.map { "\(name) in \($0)" } ?? name
         guard running.withLock({ $0.insert(name).inserted }) else { return }
-        let threads: any WorkThreads = logs?.threads ?? threads.workers
-        threads.run {
+        let round: @Sendable () -> Void = {
             do { try work(self) } catch {
                 self.logger.error("a periodic task failed", metadata: ["task": "\(name)", "error": "\(error)"])
             }
             _ = self.running.withLock { $0.remove(name) }
         }
+        if let own = logs?.threads { return own.run(round) }
+        if let run { run(round) } else { threads.workers.run(round) }
     }
 
     private func flushWhatIsDue(in logs: DirectoryLogs) {
@@ -164,8 +168,12 @@ final class PeriodicTasks: Sendable {
         let rounds = Dictionary(grouping: wanted) { partition in
             partition.settings.plugins.cleanupPolicies.map(\.use.monitor.name).joined(separator: ",")
         }
+        // Retention makes room, and does not wait for rewrites.
+        func run(_ round: @escaping @Sendable () -> Void) {
+            if looksAtRecords { threads.cleaning.run(round) } else { threads.cleaning.runFirst(round) }
+        }
         for (policies, partitions) in rounds.sorted(by: { $0.key < $1.key }) {
-            begin("\(looksAtRecords ? "cleaning" : "retention") by \(policies)", in: logs) { tasks in
+            begin("\(looksAtRecords ? "cleaning" : "retention") by \(policies)", in: logs, by: run) { tasks in
                 tasks.clean(
                     looksAtRecords ? tasks.dirtiestFirst(partitions) : partitions, looksAtRecords: looksAtRecords)
             }

@@ -22,6 +22,8 @@ struct BrokerThreads: Sendable {
     let inquiries: any WorkThreads
     /// For leaders' answers that take long to copy. Producers wait for them, and must not wait for thousands of flushes.
     let copying: any WorkThreads
+    /// For cleanup policies, whose rounds may take hours.
+    let cleaning: any WorkThreads
 
     /// Whether the event loops go on without this broker.
     let areShared: Bool
@@ -44,12 +46,13 @@ struct BrokerThreads: Sendable {
         transactions = hooks.eventLoop == nil ? SideThreads() : workers
         inquiries = hooks.eventLoop == nil ? SideThreads() : workers
         copying = hooks.eventLoop == nil ? SideThreads() : workers
+        cleaning = hooks.eventLoop == nil ? SideThreads() : workers
         areShared = hooks.eventLoop != nil
         opened = hooks.opened
     }
 
     /// Those that serve requests beside the event loops.
-    var forRequests: [any WorkThreads] { [side, inquiries, transactions, groups, copying] }
+    var forRequests: [any WorkThreads] { [side, inquiries, transactions, groups, copying, cleaning] }
 
     /// How this broker speaks to other nodes, on its own threads.
     ///
@@ -98,7 +101,7 @@ struct BrokerThreads: Sendable {
         await workers.stop()
         guard !areShared else { return }
         // A step that is under way answers by an event loop.
-        for threads in [transactions, groups, copying] { await threads.idle() }
+        for threads in [transactions, groups, copying, cleaning] { await threads.idle() }
         end.come()
         try? await controller.shutdownGracefully()
         try? await network.shutdownGracefully()
