@@ -42,14 +42,21 @@ extension ConnectionHandler {
             endLogin("its login is larger than sasl.server.max.receive.size", context)
             return true
         }
-        // One at a time, and small: they count against nothing.
+        // The logins of all listeners share their threads, and those of the usual size must always get there.
+        let weight = frame.readableBytes > 20 << 10 ? 2 * frame.readableBytes : 0
+        guard weight == 0 || !strangerBudget.isExhausted else {
+            endLogin("too many large logins are under way", context)
+            return true
+        }
+        strangerBudget.take(weight)
         let number = replies.open(byteCount: 0)
         hold(until: number)
         let (facts, handler, progress) = (session.facts, login.handler, login.progress)
-        asynchronously { [channel = context.channel] in
+        asynchronously { [channel = context.channel, strangerBudget] in
             var progress = progress
             // No limit holds for connections that are gone.
             let step = channel.isActive ? await handler.answer(frame, from: facts, &progress) : .refusal(nil)
+            strangerBudget.release(weight)
             bound.eventLoop.execute { [progress] in bound.value.loginAnswered(number, step, progress) }
         }
         return true

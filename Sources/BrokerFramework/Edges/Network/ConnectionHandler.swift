@@ -23,6 +23,8 @@ final class ConnectionHandler: ChannelInboundHandler {
     var arrivalCheck: Timers.Timer?
     /// What half-read frames of clients count against that are served.
     private let halfReadBudget: InFlightBudget
+    /// The same for the others, and for large messages of logins.
+    let strangerBudget: InFlightBudget
     private let identify: (AuthenticationContext) -> String?
     /// Who is served; nil until the client has shown who it is.
     var peer: Peer?
@@ -89,7 +91,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         accumulator = FrameAccumulator(
             maximumFrameByteCount: login?.handler.maximumFrameByteCount ?? limits.maximumFrameByteCount)
         lastRead = timers.now()
-        self.halfReadBudget = halfReadBudget
+        (self.halfReadBudget, self.strangerBudget) = (halfReadBudget, strangerBudget)
         // Strangers have room of their own, so that they take none from others.
         halfRead = HalfReadFrame(budget: login == nil ? halfReadBudget : strangerBudget, now: lastRead)
     }

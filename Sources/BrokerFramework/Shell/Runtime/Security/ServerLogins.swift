@@ -65,12 +65,15 @@ struct ServerLogins: LoginHandler {
         let version = header.requestApiVersion
         switch key {
         case .saslHandshake:
-            guard let request = try? SaslHandshakeRequest.decode(consuming: &body, version: version, isUntrusted: true)
+            guard
+                let request = try? SaslHandshakeRequest.decode(
+                    consuming: &body, version: version, isUntrusted: true, isHurried: true)
             else { break }
             return handshake(request, header, connection, &progress)
         case .saslAuthenticate:
             guard
-                let request = try? SaslAuthenticateRequest.decode(consuming: &body, version: version, isUntrusted: true)
+                let request = try? SaslAuthenticateRequest.decode(
+                    consuming: &body, version: version, isUntrusted: true, isHurried: true)
             else { break }
             guard let exchange = progress.exchange else {
                 let answer = SaslAuthenticateResponse(
