@@ -118,6 +118,11 @@ final class ConnectionHandler: ChannelInboundHandler {
         guard let principal = identify(session.facts) else { return false }
         session.identified(as: principal)
         let peer = Peer(id: id, principal: principal, session.facts, loginEnd: session.end)
+        // What is known of a connection outlasts the renewal of its login.
+        if let known = self.peer, known.principal.utf8.elementsEqual(principal.utf8), known.hasProof == peer.hasProof {
+            known.loginEnd.store(session.end ?? .max, ordering: .relaxed)
+            return true
+        }
         if let guest = login?.guest { peer.software.withLock { $0 = guest.software.withLock { $0 } } }
         self.peer = peer
         writer.owner = "\(principal) \(peer.host)"

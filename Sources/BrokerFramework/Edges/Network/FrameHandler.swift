@@ -49,7 +49,7 @@ package final class Peer: Sendable {
     /// Whether it has proved that itself, and not by a delegation token: only then it may have such tokens made (KIP-48).
     package let hasProof: Bool
     /// When its login is over, in monotonic milliseconds; `.max` for never.
-    package let loginEnd: Int64
+    package let loginEnd: Atomic<Int64>
     /// The address and port by which the client reached this process.
     package let localHost: String
     package let localPort: Int
@@ -67,7 +67,7 @@ package final class Peer: Sendable {
     init(id: UInt64, principal: String, _ facts: AuthenticationContext, loginEnd: Int64? = nil) {
         self.id = id
         self.principal = principal
-        self.loginEnd = loginEnd ?? .max
+        self.loginEnd = Atomic(loginEnd ?? .max)
         hasProof = facts.login.map { !$0.isDelegated } ?? (facts.certificate != nil)
         listener = facts.listener
         host = facts.host

@@ -54,7 +54,7 @@ final class FetchOperation: Sendable {
         // What is written after a login is not for who had it.
         deadline = min(
             call.receivedAt + Int64(max(0, request.maxWaitMs)) * 1_000_000,
-            call.peer.loginEnd.multipliedCapped(by: 1_000_000))
+            call.peer.loginEnd.load(ordering: .relaxed).multipliedCapped(by: 1_000_000))
     }
 
     /// More partitions are not read on an event loop: that would take longer than a few milliseconds.
