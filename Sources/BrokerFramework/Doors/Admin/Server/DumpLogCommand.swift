@@ -6,6 +6,7 @@ import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerRuntime
 import BrokerWire
+import BrokerWorld
 import NIOCore
 
 /// `broker dump-log`: prints and verifies the files of a data directory.
@@ -80,7 +81,7 @@ struct DumpLogCommand: AsyncParsableCommand {
     }
 
     private static func isMetadata(_ path: String) -> Bool {
-        path.contains(TopicName.clusterMetadata) || path.hasSuffix(".checkpoint")
+        Machine.absolutePath(path).contains(TopicName.clusterMetadata) || path.hasSuffix(".checkpoint")
     }
 
     /// A record of the metadata log in words; nil for a control record.
