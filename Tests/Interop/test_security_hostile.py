@@ -514,3 +514,23 @@ def test_a_slip_in_the_protocol_of_the_controllers_does_not_make_it_plaintext(ex
             node.start()
     finally:
         node.discard()
+
+
+def test_large_logins_that_wait_for_their_refusal_have_bounded_room(secure):
+    broker = secure(connection_failed_authentication_delay_ms=60_000)
+    with contextlib.ExitStack() as stack:
+        for _ in range(100):
+            stranger = stack.enter_context(Connection("127.0.0.1", broker.ports["SASL_PLAINTEXT"], 15.0))
+            stranger.call(HANDSHAKE, 1, mechanism="PLAIN")
+            stranger.send(AUTHENTICATE, 1, auth=bytes(500_000))
+        with pytest.raises(Closed):
+            stranger.frame()
+        login(broker, "alice").close()
+
+
+def test_a_refused_batch_is_not_overtaken_across_a_renewed_login(secure):
+    alice = login(secure(super_users="User:ANONYMOUS;User:alice", connections_max_reauth_ms=600_000), "alice")
+    assert produce(alice, "t", batch(producer_id=1, epoch=0, sequence=0)).error
+    create(alice, "t")
+    assert alice.call(HANDSHAKE, 1, mechanism="PLAIN").error == alice.call(AUTHENTICATE, 1, auth=b"\0alice\0alice").error == 0
+    assert produce(alice, "t", batch(producer_id=1, epoch=0, sequence=1)).error
