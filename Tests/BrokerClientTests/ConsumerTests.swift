@@ -55,6 +55,8 @@ private final class LogBroker: Sendable {
                     partitionIndex: partition.partitionIndex, timestamp: -1,
                     offset: partition.timestamp == -2 ? start : partition.timestamp == -1 ? end : -1)
             }
+            // Records come as soon as a time has been looked up.
+            if answers.contains(where: { $0.offset == -1 }) { state.withLock { $0.end += 3 } }
             return .response(ListOffsetsResponse(topics: [.init(name: "t", partitions: answers)]), to: request)
         case .fetch: return fetch(request, start: start, end: end)
         default: return .versions([.metadata: 4...13, .listOffsets: 1...11, .fetch: 4...17], to: request)
@@ -191,14 +193,11 @@ private final class LogBroker: Sendable {
         }
     }
 
-    @Test func `a time after the last record means the end`() async throws {
+    @Test func `a time after the last record means the end of then`() async throws {
         try await with(LogBroker()) { consumer, _ in
             await consumer.assign([partition(0)])
             try await consumer.seek(partition(0), to: .timestamp(5))
-            while await consumer.position(partition(0)) == nil {
-                _ = try await consumer.poll(timeoutMilliseconds: 10)
-            }
-            #expect(await consumer.position(partition(0)) == 30)
+            #expect(try await consumer.poll(timeoutMilliseconds: 20_000).first?.offset == 30)
         }
     }
 

@@ -77,16 +77,21 @@ extension Consumer {
         mark(lost)
         Task { [specs, cluster, isolation = configuration.isolation] in
             let answers = await cluster.askLeadersOnce(of: Array(specs.keys), mayCreate: true) {
-                @Sendable leader, partitions async throws(ClientError) in
-                try await cluster.offsets(of: partitions, at: specs, isolation, from: leader)
+                @Sendable leader, partitions async throws(ClientError) -> PartitionAnswers<ListedOffset> in
+                // Where no record is that young it goes on at the end, and not at a later one.
+                let ends = specs.mapValues { $0 == .earliest ? $0 : OffsetSpec.latest }
+                let bounds = try await cluster.offsets(of: partitions, at: ends, isolation, from: leader)
+                let timed = partitions.filter { specs[$0] != ends[$0] }
+                if timed.isEmpty { return bounds }
+                let found = try await cluster.offsets(of: timed, at: specs, isolation, from: leader)
+                return bounds.merging(found) { end, young in
+                    young.flatMap { $0.offset == nil ? end : young }
+                }
             }
             for (partition, answer) in answers where partitions[partition]?.generation == lost[partition] {
                 switch answer {
                 case .success(let found):
-                    // No record is that young: go on at the end.
-                    let otherwise: PartitionReading.Position =
-                        specs[partition] == .latest ? .offset(0) : .unresolved(.end)
-                    partitions[partition]?.position = found.offset.map { .offset($0) } ?? otherwise
+                    partitions[partition]?.position = .offset(found.offset ?? 0)
                     partitions[partition]?.failures = nil
                 case .failure(let error): failed([partition], error)
                 }
