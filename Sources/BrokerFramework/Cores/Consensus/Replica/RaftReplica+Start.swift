@@ -14,7 +14,7 @@ extension RaftReplica {
     }
 
     private mutating func initialRole() -> Role {
-        let state = role.electionState(of: local)
+        let state = election
         if state.leaderID == local.id {
             return .resigned(
                 Resigned(

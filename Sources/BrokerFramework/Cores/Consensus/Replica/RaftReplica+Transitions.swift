@@ -25,10 +25,9 @@ extension RaftReplica {
     }
 
     private mutating func persistElectionState() {
-        let state = role.electionState(of: local)
-        guard state != persisted else { return }
-        persisted = state
-        emit(.persistElectionState(state))
+        guard election != persisted else { return }
+        persisted = election
+        emit(.persistElectionState(election))
     }
 
     private mutating func announceLeader() {
@@ -41,7 +40,7 @@ extension RaftReplica {
     // MARK: To each role
 
     mutating func becomeUnattached(epoch: Int32, leaderID: Int32? = nil) {
-        let vote = epoch == self.epoch ? role.electionState(of: local).votedFor : nil
+        let vote = epoch == self.epoch ? election.votedFor : nil
         // The time that is left runs on: a peer that keeps raising the epoch must not keep this replica from an election.
         let deadline: Int64 =
             switch role {
@@ -60,7 +59,7 @@ extension RaftReplica {
 
     mutating func becomeFollower(of leader: KnownLeader, epoch: Int32) {
         lostElections = 0
-        let votedFor = epoch == self.epoch ? role.electionState(of: local).votedFor : nil
+        let votedFor = epoch == self.epoch ? election.votedFor : nil
         become(
             .follower(
                 Follower(
@@ -69,13 +68,12 @@ extension RaftReplica {
     }
 
     mutating func becomeProspective() {
-        let state = role.electionState(of: local)
         // That it led must not be forgotten on disk, or it could be elected in the same epoch once more.
-        let leader = knownLeader ?? state.leaderID.map { KnownLeader(id: $0, endpoints: []) }
+        let leader = knownLeader ?? election.leaderID.map { KnownLeader(id: $0, endpoints: []) }
         become(
             .prospective(
                 Prospective(
-                    epoch: epoch, leader: leader, votedFor: state.votedFor,
+                    epoch: epoch, leader: leader, votedFor: election.votedFor,
                     ballots: Ballots(voters: voters, own: local.id), electionDeadline: drawElectionDeadline())))
     }
 
@@ -135,9 +133,7 @@ extension RaftReplica {
     /// Whether what another replica says of the present epoch's leader agrees with what is known here.
     func isConsistent(leaderID: Int32?, epoch: Int32) -> Bool {
         guard let leaderID, epoch == self.epoch else { return leaderID != local.id }
-        let known = role.electionState(of: local).leaderID
-        if leaderID == local.id { return known == leaderID }
-        return known == nil || known == leaderID
+        return election.leaderID.map { $0 == leaderID } ?? (leaderID != local.id)
     }
 
     /// Follows news of a newer epoch, or of the present epoch's leader if it was unknown.
@@ -164,7 +160,7 @@ extension RaftReplica {
         let before = epoch
         let hadLeader = knownLeader != nil
         if header.leaderEpoch >= epoch, header.error != .inconsistentClusterId {
-            if header.leaderEpoch == epoch, let known = role.electionState(of: local).leaderID, known != local.id,
+            if header.leaderEpoch == epoch, let known = election.leaderID, known != local.id,
                 header.leaderID ?? known != known
             {
                 halt(.secondLeader(epoch: epoch))

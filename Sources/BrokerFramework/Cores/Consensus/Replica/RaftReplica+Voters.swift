@@ -45,11 +45,10 @@ extension RaftReplica {
 
     /// Begins anew in this epoch: the voters have said no, or are others now.
     mutating func waitForElection() {
-        let state = role.electionState(of: local)
         become(
             .unattached(
                 Unattached(
-                    epoch: epoch, leaderID: state.leaderID, votedFor: state.votedFor,
+                    epoch: epoch, leaderID: election.leaderID, votedFor: election.votedFor,
                     electionDeadline: isVoter ? drawElectionDeadline() : nil)))
     }
 

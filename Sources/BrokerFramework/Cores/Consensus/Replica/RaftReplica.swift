@@ -142,6 +142,8 @@ package struct RaftReplica: Sendable {
 
 extension RaftReplica {
     var epoch: Int32 { role.epoch }
+    /// What the role must have on disk.
+    var election: ElectionState { role.electionState(of: local) }
     /// The members of the quorum, by the newest record that names them.
     package var voters: VoterSet { voterHistory.current }
     /// Also while its removal is not committed: it may be the only one that can lead then (Raft, 4.2.2).
