@@ -38,34 +38,29 @@ struct ContainedAuthorizer: Authorizer {
                 return authorize([action], for: context).first ?? .denied
             }
         }
-        if isQuick {
-            let results = try? use.watchLightly(fault: { "\($0)" }) { () throws(PluginError) in
-                try authorizer.authorize(actions, for: context)
-            }
-            return results ?? actions.map { _ in .denied }
-        }
-        let outcome = use.call(flaw: { results in
+        let results = ask { () throws(PluginError) in
+            try authorizer.authorize(actions, for: context)
+        } flaw: { results in
             results.count == actions.count ? nil : "gave \(results.count) answers to \(actions.count) questions"
-        }) { () throws(PluginError) in try authorizer.authorize(actions, for: context) }
-        guard case .answer(let results) = outcome else { return actions.map { _ in .denied } }
-        return results
+        }
+        return results ?? actions.map { _ in .denied }
     }
 
     func authorize(
         _ operation: AclOperation, onSome resource: ResourceType, for context: RequestContext
     ) -> AuthorizationResult {
         guard context.principal.isComposed else { return .denied }
-        if isQuick {
-            let result = try? use.watchLightly(fault: { "\($0)" }) { () throws(PluginError) in
-                try authorizer.authorize(operation, onSome: resource, for: context)
-            }
-            return result ?? .denied
-        }
-        let outcome = use.call { () throws(PluginError) in
+        return ask { () throws(PluginError) in
             try authorizer.authorize(operation, onSome: resource, for: context)
-        }
-        guard case .answer(let result) = outcome else { return .denied }
-        return result
+        } ?? .denied
+    }
+
+    /// Nil where it fails.
+    private func ask<Answer>(_ body: () throws(PluginError) -> Answer, flaw: (Answer) -> String? = { _ in nil })
+        -> Answer?
+    {
+        if isQuick { return try? use.watchLightly(fault: { "\($0)" }, body) }
+        return use.call(flaw: flaw, body).value
     }
 
     /// What a client may do.

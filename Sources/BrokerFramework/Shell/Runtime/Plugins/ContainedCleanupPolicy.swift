@@ -14,9 +14,7 @@ package struct ContainedCleanupPolicy: Sendable {
 
     /// What it wants done; nothing if that makes no sense.
     func plan(for log: CleanupLog) -> CleanupPlan {
-        let outcome = use.call(flaw: { Self.flaw(of: $0, for: log) }) { () throws(Never) in policy.plan(for: log) }
-        guard case .answer(let plan) = outcome else { return .nothing }
-        return plan
+        use.call(flaw: { Self.flaw(of: $0, for: log) }) { () throws(Never) in policy.plan(for: log) }.value ?? .nothing
     }
 
     /// Who wants to delete what is not there to be deleted has misunderstood the log: nothing of it is deleted then.
@@ -29,9 +27,7 @@ package struct ContainedCleanupPolicy: Sendable {
 
     /// What decides in one pass; nil if it does not look at records, or fails.
     func makeFilter(for log: CleanupLog) -> (any RecordFilter)? {
-        guard let policy = policy as? any RecordCleanupPolicy,
-            case .answer(let filter) = use.call({ () throws(Never) in policy.makeFilter(for: log) })
-        else { return nil }
-        return filter
+        guard let policy = policy as? any RecordCleanupPolicy else { return nil }
+        return use.call({ () throws(Never) in policy.makeFilter(for: log) }).value
     }
 }

@@ -39,7 +39,7 @@ struct ContainedPartitioner: Sendable {
         let outcome = use.call(for: ([record] as ArraySlice).weight) { () throws(Never) in
             partitioner.explain(PartitionerContext(record, in: place.topic, partitionCount: count))
         }
-        guard case .answer(let route) = outcome else { return nil }
+        guard let route = outcome.value else { return nil }
         let isHere = route.partitions.contains(place.partition)
         return "The partitioner \(use.monitor.name) says that \(PlacementVerifier.message(route))."
             + (isHere ? "" : " Whoever sent it chose another one, or the topic had other partitions or options then.")
@@ -65,8 +65,7 @@ struct ContainedPartitioner: Sendable {
             let outcome = use.call(for: records.weight, flaw: { Self.flaw($0, of: count) }) { () throws(Never) in
                 choose(for: records)
             }
-            if case .answer(let partitions) = outcome { return partitions }
-            return records.map { Self.hashed($0.key, among: count) ?? partition }
+            return outcome.value ?? records.map { Self.hashed($0.key, among: count) ?? partition }
         }
     }
 }

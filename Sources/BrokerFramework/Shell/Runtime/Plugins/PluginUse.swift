@@ -15,6 +15,9 @@ package final class PluginUse: Sendable {
         case failure(Failure)
         /// It was not called: the fallback is to act.
         case off
+
+        /// Nil unless it gave a sound answer.
+        var value: Answer? { if case .answer(let answer) = self { answer } else { nil } }
     }
 
     package let monitor: PluginMonitor
