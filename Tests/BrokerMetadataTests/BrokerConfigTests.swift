@@ -146,6 +146,9 @@ struct BrokerConfigTests {
         try set("listener.name.same.ssl.truststore.location", "/a ")
         try set("listener.name.other.ssl.truststore.location", "/b")
         #expect(config.protectionOverridden(in: image) == ["listener.name.other.ssl.truststore.location"])
+        try set("listeners", "SSL://:9093")
+        try set("principal.builder.class", "com.example.Builder")
+        #expect(config.protectionOverridden(in: image).dropFirst() == ["listeners", "principal.builder.class"])
     }
 
     @Test func `the old name of the node's id is understood`() throws {

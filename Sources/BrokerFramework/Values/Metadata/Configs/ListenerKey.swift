@@ -68,13 +68,14 @@ extension BrokerConfig {
             "\(name) does not hold for \(listener), whose clients log in: \(prefix)\(name) asks them for certificates."
     }
 
-    /// The keys that protect listeners, and that Kafka was told other values of than this has. None of them can be changed here, so
+    /// The keys that open or protect listeners, and that Kafka was told other values of than this has. None of them can be changed here, so
     /// no client of this broker adds to them.
     package func protectionOverridden(in image: MetadataImage) -> [String] {
         image.config(of: ConfigResource(.broker, "\(nodeID)")).filter { key, value in
             let name = ListenerKey(key)?.name ?? key
-            guard ["ssl.", "sasl.", "listener.security.protocol.map"].contains(where: name.hasPrefix),
-                let definition = schemas.broker[name], definition.isReadOnly, definition.hasEffect
+            let kinds = ["ssl.", "sasl.", "listeners", "listener.security.protocol.map"]
+            guard let definition = schemas.broker[name], definition.isReadOnly,
+                definition.hasEffect && kinds.contains(where: name.hasPrefix) || definition.type == .class
             else { return false }
             return definition.normalized(value) != values[key] ?? text(name)
         }.keys.sorted()
