@@ -108,6 +108,14 @@ struct MetadataImageTests {
         #expect(set.image.configByteCount > 256)
     }
 
+    @Test func `users whose names only look the same keep their own passwords`() throws {
+        let set = try MetadataImage().applying([
+            .userScramCredential(.init(name: "Kim", mechanism: 1, iterations: 4096)),
+            .userScramCredential(.init(name: "\u{212A}im", mechanism: 1, iterations: 8192)),
+        ])
+        #expect(set.image.scram.mechanisms(of: "Kim").map(\.iterations) == [4096])
+    }
+
     @Test func `a broker registers, is let in, is fenced and leaves`() throws {
         var (image, delta) = try MetadataImage().applying([.registerBroker(broker)])
         #expect(image.brokers[3]?.epoch == 77 && image.brokers[3]?.rack == "r")

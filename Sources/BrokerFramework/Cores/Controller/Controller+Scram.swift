@@ -39,7 +39,7 @@ extension Controller {
         guard !user.isEmpty else { throw KafkaError(.unacceptableCredential, "Username must not be empty.") }
         // It would be taken for another user, whose name is spelled in the other way. One that Kafka has made may go.
         guard upsertions.allSatisfy(\.name.isComposed),
-            deletions.allSatisfy({ $0.name.isComposed || image.scram.isSpelled($0.name) })
+            deletions.allSatisfy({ $0.name.isComposed || !image.scram.mechanisms(of: $0.name).isEmpty })
         else {
             throw KafkaError(.unacceptableCredential, "The name must be written in composed letters (NFC).")
         }

@@ -21,35 +21,33 @@ public enum ScramHash: Int8, Sendable, CaseIterable, Comparable {
 
 /// The users that log in by SCRAM, with what the cluster keeps of their passwords.
 public struct ScramImage: Equatable, Sendable {
-    private var users: TreeDictionary<String, [ScramHash: ScramCredential]> = [:]
+    /// By their names' bytes: Kafka may have made two that are one `String`.
+    private var users: TreeDictionary<[UInt8], [ScramHash: ScramCredential]> = [:]
 
     init() {}
 
-    public subscript(user: String, hash: ScramHash) -> ScramCredential? { users[user]?[hash] }
+    public subscript(user: String, hash: ScramHash) -> ScramCredential? { users[Array(user.utf8)]?[hash] }
 
     /// The mechanisms of a user, with the iterations of each.
     public func mechanisms(of user: String) -> [(hash: ScramHash, iterations: Int)] {
-        (users[user] ?? [:]).sorted { $0.key < $1.key }.map { ($0.key, $0.value.iterations) }
-    }
-
-    /// Whether there is a user of these very bytes.
-    package func isSpelled(_ name: String) -> Bool {
-        users.index(forKey: name).map { users[$0].key.utf8.elementsEqual(name.utf8) } ?? false
+        (users[Array(user.utf8)] ?? [:]).sorted { $0.key < $1.key }.map { ($0.key, $0.value.iterations) }
     }
 
     /// Sorted.
-    public var names: [String] { users.keys.sorted() }
+    public var names: [String] {
+        users.keys.sorted { $0.lexicographicallyPrecedes($1) }.map { String(decoding: $0, as: UTF8.self) }
+    }
 
     mutating func set(_ credential: ScramCredential?, of user: String, _ hash: ScramHash) {
-        var own = users[user] ?? [:]
+        var own = users[Array(user.utf8)] ?? [:]
         own[hash] = credential
-        users[user] = own.isEmpty ? nil : own
+        users[Array(user.utf8)] = own.isEmpty ? nil : own
     }
 
     /// The records that make it, always in the same order.
     var records: [UserScramCredentialRecord] {
         names.flatMap { name in
-            (users[name] ?? [:]).sorted { $0.key < $1.key }.map { hash, credential in
+            (users[Array(name.utf8)] ?? [:]).sorted { $0.key < $1.key }.map { hash, credential in
                 UserScramCredentialRecord(credential, of: name, hash)
             }
         }
