@@ -8,7 +8,7 @@ struct OffsetForLeaderEpochHandler: APIHandler {
     let partitions: ReplicaManager
 
     func actions(for request: OffsetForLeaderEpochRequest) -> [AuthorizableAction] {
-        request.topics.map { .topic(.describe, $0.topic) }
+        request.topics.map { .topic(.describe, $0.topic) } + (request.replicaID >= 0 ? [.cluster(.clusterAction)] : [])
     }
 
     /// A batch of each partition may have to be looked at.
@@ -17,11 +17,12 @@ struct OffsetForLeaderEpochHandler: APIHandler {
     }
 
     func handle(_ request: OffsetForLeaderEpochRequest, _ call: Call<OffsetForLeaderEpochRequest>) {
+        let isFollower = request.replicaID >= 0 && call.rights.allows(.cluster(.clusterAction))
         var round = PartitionRound(Answers(request))
         for (topicIndex, topic) in request.topics.enumerated() {
             for (index, wanted) in topic.partitions.enumerated() {
                 round.ask(for: .init(topic: topicIndex, partition: index)) { () throws(PartitionError) in
-                    try call.rights.checkTopic(.describe, topic.topic)
+                    if !isFollower { try call.rights.checkTopic(.describe, topic.topic) }
                     return (
                         EpochEndLookup(epoch: wanted.leaderEpoch, currentLeaderEpoch: wanted.currentLeaderEpoch),
                         try partitions.place(of: topic.topic, wanted.partition)
