@@ -8,7 +8,8 @@ struct DeleteRecordsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete-records", abstract: "Delete the oldest records of a topic, up to a place.",
         discussion: """
-            This cannot be undone. Everything before the place goes, in each partition; the topic and its configuration stay.
+            This cannot be undone. Everything before the place goes, in each partition; the topic and its configuration stay. \
+            A time stands for the first record that is as young: those without a timestamp count as older.
 
             EXAMPLES
               broker topics delete-records orders --before 42
