@@ -32,3 +32,11 @@ public struct TopicPartition: Hashable, Sendable, Comparable, CustomStringConver
         (left.topic, left.partition) < (right.topic, right.partition)
     }
 }
+
+extension Sequence<TopicPartition> {
+    /// As messages list them; topics and partitions ascend.
+    package var byTopic: [(topic: String, partitions: [PartitionIndex])] {
+        let topics = Dictionary(grouping: self, by: \.topic).sorted { $0.key < $1.key }
+        return topics.map { (topic: $0.key, partitions: $0.value.map(\.partition).sorted()) }
+    }
+}

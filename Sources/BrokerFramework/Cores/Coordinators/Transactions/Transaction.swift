@@ -184,10 +184,7 @@ extension Transaction {
         }
         // Kafka has none where there is no transaction.
         value.transactionPartitions =
-            state == .empty
-            ? nil
-            : Dictionary(grouping: partitions, by: \.topic).sorted { $0.key < $1.key }
-                .map { .init(topic: $0, partitionIDs: $1.map(\.partition).sorted()) }
+            state == .empty ? nil : partitions.byTopic.map { .init(topic: $0, partitionIDs: $1) }
         return .transactionLog(TransactionLogKey(transactionalID: id), value)
     }
 }

@@ -55,11 +55,10 @@ extension AdminClient {
     public func deleteGroupOffsets(
         _ group: String, of partitions: [TopicPartition]
     ) async throws(ClientError) -> [TopicPartition: Result<Void, ClientError>] {
-        let topics = Dictionary(grouping: partitions, by: \.topic).sorted { $0.key < $1.key }
         let request = OffsetDeleteRequest(
             groupID: group,
-            topics: topics.map { topic, partitions in
-                .init(name: topic, partitions: partitions.map { .init(partitionIndex: $0.partition) })
+            topics: partitions.byTopic.map { topic, partitions in
+                .init(name: topic, partitions: partitions.map { .init(partitionIndex: $0) })
             })
         let response = try await withCoordinator(of: group) { connection, _ throws(ClientError) in
             let response = try await connection.send(request)

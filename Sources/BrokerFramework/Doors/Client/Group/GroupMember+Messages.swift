@@ -87,11 +87,10 @@ extension GroupMember {
     }
 
     private func protocolEntry(_ assignor: any PartitionAssignor) -> JoinGroupRequest.JoinGroupRequestProtocol? {
-        let owned = Dictionary(grouping: owned, by: \.topic).sorted { $0.key < $1.key }
         let subscription = ConsumerProtocolSubscription(
             topics: topics,
             userData: assignor.userData(previous: previous.partitions, generation: previous.generation),
-            ownedPartitions: owned.map { .init(topic: $0.key, partitions: $0.value.map(\.partition).sorted()) },
+            ownedPartitions: owned.byTopic.map { .init(topic: $0, partitions: $1) },
             generationID: generation, rackID: settings.rack)
         // Names of topics that cannot be written do not exist; the coordinator would refuse them all the same.
         guard let metadata = try? ConsumerProtocol.encode(subscription, version: 3) else { return nil }
@@ -192,9 +191,8 @@ extension GroupMember {
         let request = number()
         awaitedRequest = request
         let assignments = members.compactMap { member -> SyncGroupRequest.SyncGroupRequestAssignment? in
-            let topics = Dictionary(grouping: plan[member.id] ?? [], by: \.topic).sorted { $0.key < $1.key }
             let assignment = ConsumerProtocolAssignment(
-                assignedPartitions: topics.map { .init(topic: $0.key, partitions: $0.value.map(\.partition).sorted()) })
+                assignedPartitions: plan[member.id, default: []].byTopic.map { .init(topic: $0, partitions: $1) })
             // All clients read the first version, and later ones say no more.
             guard let bytes = try? ConsumerProtocol.encode(assignment, version: 0) else { return nil }
             return .init(memberID: member.id, assignment: bytes)

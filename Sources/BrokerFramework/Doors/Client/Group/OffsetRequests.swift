@@ -43,17 +43,15 @@ enum OffsetRequests {
         let oldest: Int16 = isStable ? 7 : partitions == nil ? 2 : 1
         // Later versions name topics by ids only.
         let version = try connection.version(of: OffsetFetchRequest.self, within: oldest...9)
-        let topics = partitions.map { partitions in
-            Dictionary(grouping: partitions, by: \.topic).sorted { $0.key < $1.key }
-        }
+        let topics = partitions?.byTopic
         var request = OffsetFetchRequest(requireStable: isStable)
         if version >= 8 {
             var asked = OffsetFetchRequest.OffsetFetchRequestGroup(groupID: group)
-            asked.topics = topics?.map { .init(name: $0.key, partitionIndexes: $0.value.map(\.partition)) }
+            asked.topics = topics?.map { .init(name: $0, partitionIndexes: $1) }
             request.groups = [asked]
         } else {
             request.groupID = group
-            request.topics = topics?.map { .init(name: $0.key, partitionIndexes: $0.value.map(\.partition)) }
+            request.topics = topics?.map { .init(name: $0, partitionIndexes: $1) }
         }
         let response = try await connection.send(request, within: version...version)
         return try read(response, of: group, version: version)

@@ -56,11 +56,10 @@ package final class TransactionGate: Sendable {
         _ change: TransactionChange, adds: Bool, broker: NodeID, until deadline: Int64,
         _ then: @escaping @Sendable (Verdict) -> Void
     ) {
-        let topics = Dictionary(grouping: change.partitions, by: \.topic)
         let request = AddPartitionsToTxnRequest(transactions: [
             .init(
                 transactionalID: change.transactionalID, producerID: change.producerID, producerEpoch: change.epoch,
-                verifyOnly: !adds, topics: topics.map { .init(name: $0, partitions: $1.map(\.partition)) })
+                verifyOnly: !adds, topics: change.partitions.byTopic.map { .init(name: $0, partitions: $1) })
         ])
         channels.ask(request, of: broker, about: [TopicName.transactionState]) { [self] response in
             guard let response else { return then { _ in .networkException } }

@@ -78,14 +78,13 @@ package final class TransactionMarkerSender: Sendable {
         _ settle: @escaping @Sendable (TopicPartition, ErrorCode) -> Void
     ) {
         let markers = errand.wanted
-        let topics = Dictionary(grouping: partitions, by: \.topic)
         let request = WriteTxnMarkersRequest(markers: [
             .init(
                 producerID: markers.producerID, producerEpoch: markers.epoch, transactionResult: markers.commits,
-                topics: topics.map { .init(name: $0, partitionIndexes: $1.map(\.partition)) },
+                topics: partitions.byTopic.map { .init(name: $0, partitionIndexes: $1) },
                 coordinatorEpoch: errand.epoch, transactionVersion: Int8(clamping: markers.version))
         ])
-        channels.ask(request, of: broker, about: Set(topics.keys)) { response in
+        channels.ask(request, of: broker, about: Set(partitions.map(\.topic))) { response in
             var codes: [TopicPartition: ErrorCode] = [:]
             for topic in response?.markers.first?.topics ?? [] {
                 for partition in topic.partitions {

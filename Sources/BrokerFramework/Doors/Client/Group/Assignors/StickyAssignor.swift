@@ -75,13 +75,13 @@ struct StickyUserData: Hashable {
 
     var encoded: ByteBuffer {
         var buffer = ByteBuffer()
-        let topics = Dictionary(grouping: partitions, by: \.topic).sorted { $0.key < $1.key }
+        let topics = partitions.byTopic
         buffer.writeInteger(Int32(topics.count))
         for (topic, partitions) in topics {
             buffer.writeInteger(Int16(topic.utf8.count))
             buffer.writeString(topic)
             buffer.writeInteger(Int32(partitions.count))
-            for partition in partitions.sorted() { buffer.writeInteger(partition.partition) }
+            for partition in partitions { buffer.writeInteger(partition) }
         }
         buffer.writeInteger(generation)
         return buffer
