@@ -83,4 +83,11 @@ extension ErrorCode {
     func check(_ what: @autoclosure () -> String, _ message: String? = nil) throws(ClientError) {
         guard self == .none else { throw .server(self, what(), message: message) }
     }
+
+    /// The same for one of several answers.
+    func result<Value>(
+        _ value: Value, _ what: @autoclosure () -> String, _ message: String? = nil
+    ) -> Result<Value, ClientError> {
+        self == .none ? .success(value) : .failure(.server(self, what(), message: message))
+    }
 }

@@ -69,9 +69,7 @@ extension AdminClient {
         for topic in response.topics {
             for answer in topic.partitions {
                 let partition = TopicPartition(topic: topic.name, partition: answer.partitionIndex)
-                results[partition] =
-                    answer.errorCode == .none
-                    ? .success(()) : .failure(.server(answer.errorCode, "offset of \(partition) in group '\(group)'"))
+                results[partition] = answer.errorCode.result((), "offset of \(partition) in group '\(group)'")
             }
         }
         for partition in partitions where results[partition] == nil {

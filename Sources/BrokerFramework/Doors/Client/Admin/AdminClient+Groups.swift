@@ -197,8 +197,7 @@ extension AdminClient {
         return members.indices.map { index in
             // In the order of the request.
             guard response.members.indices.contains(index) else { return .failure(Self.unanswered(members[index].id)) }
-            let error = response.members[index].errorCode
-            return error == .none ? .success(()) : .failure(.server(error, "member '\(members[index].id)'"))
+            return response.members[index].errorCode.result((), "member '\(members[index].id)'")
         }
     }
 

@@ -65,10 +65,7 @@ extension AdminClient {
             for topic in try await leader.send(request).topics {
                 for answer in topic.partitions {
                     let partition = TopicPartition(topic: topic.name, partition: answer.partitionIndex)
-                    answers[partition] =
-                        answer.errorCode == .none
-                        ? .success(answer.lowWatermark)
-                        : .failure(.server(answer.errorCode, "delete records of \(partition)"))
+                    answers[partition] = answer.errorCode.result(answer.lowWatermark, "delete records of \(partition)")
                 }
             }
             return answers
@@ -102,9 +99,7 @@ extension Cluster {
                 let listed = ListedOffset(
                     offset: answer.offset >= 0 ? answer.offset : nil, timestamp: Timestamp(answer.timestamp),
                     leaderEpoch: answer.leaderEpoch)
-                answers[partition] =
-                    answer.errorCode == .none
-                    ? .success(listed) : .failure(.server(answer.errorCode, "offsets of \(partition)"))
+                answers[partition] = answer.errorCode.result(listed, "offsets of \(partition)")
             }
         }
         return answers

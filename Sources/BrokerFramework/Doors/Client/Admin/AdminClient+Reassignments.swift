@@ -37,9 +37,7 @@ extension AdminClient {
         for topic in response.responses {
             for answer in topic.partitions {
                 let partition = TopicPartition(topic: topic.name, partition: answer.partitionIndex)
-                answers[partition] =
-                    answer.errorCode == .none
-                    ? .success(()) : .failure(.server(answer.errorCode, "\(partition)", message: answer.errorMessage))
+                answers[partition] = answer.errorCode.result((), "\(partition)", answer.errorMessage)
             }
         }
         return targets.map { answers[$0.partition] ?? .failure(Self.unanswered("\($0.partition)")) }

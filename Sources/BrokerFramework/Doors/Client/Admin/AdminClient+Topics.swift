@@ -93,10 +93,7 @@ extension AdminClient {
             guard let answer = response.responses.first(where: { $0.name == name }) else {
                 return .failure(Self.unanswered(name))
             }
-            guard answer.errorCode == .none else {
-                return .failure(.server(answer.errorCode, "topic '\(name)'", message: answer.errorMessage))
-            }
-            return .success(())
+            return answer.errorCode.result((), "topic '\(name)'", answer.errorMessage)
         }
     }
 
