@@ -34,12 +34,12 @@ struct BrokerData: Sendable {
         let (containment, path) = (directory.containment, config.logDirectories[0])
         let standard = config.text(PluginKind.storage.prefix) ?? ""
         self.config = LiveBrokerConfig(config)
+        let session = config.long("broker.session.timeout.ms")
         watch = BrokerWatch(
             nodeID: config.nodeID, listener: config.interBrokerListener,
-            configuration: threads.outbound(config, requestTimeout: config.long("broker.heartbeat.interval.ms")),
-            timers: threads.timers,
-            longestSilence: config.isController
-                ? config.long("broker.session.timeout.ms") : nil)
+            configuration: threads.outbound(
+                config, requestTimeout: AnswerPulse.patience(session) + AnswerPulse.intervalMilliseconds),
+            timers: threads.timers, longestSilence: config.isController ? session : nil)
         storages = LogManager(
             main: DirectoryLogs(opened: directory.opened, world: world, logger: logger),
             choice: LogManager.Choice(
