@@ -224,6 +224,15 @@ def test_mapping_rules_mean_what_they_mean_in_java(secure, authority):
             assert produce(guest, "t").error == REFUSED
 
 
+def test_no_mapping_rule_makes_one_user_of_two_that_java_tells_apart(secure, authority):
+    broker = secure(super_users="User:ANONYMOUS;User:karl", ssl_principal_mapping_rules="RULE:CN=([^,]+).*?/$1/")
+    with certified(broker, authority, "/CN=karl") as karl, certified(broker, authority, "/OU=guests/CN=karl") as guest:
+        create(karl, "t")
+        assert produce(guest, "t").error == REFUSED
+    with pytest.raises(Exception, match="differ from Java's"):
+        secure(ssl_principal_mapping_rules=r"RULE:CN=(\w+)\b.*/$1/")
+
+
 def test_a_key_store_that_is_the_trust_store_does_not_trust_its_issuer(secure, authority, tmp_path):
     store = tmp_path / "own.p12"
     openssl("pkcs12", "-export", "-in", authority.issue("own", "/CN=localhost"), "-out", store, "-passout", "pass:secret")

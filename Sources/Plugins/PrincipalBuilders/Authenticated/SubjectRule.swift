@@ -34,6 +34,10 @@ struct SubjectRule: Sendable {
             throw Self.error(whole, "is not of the form RULE:pattern/replacement/ with L or U behind it, or nothing")
         }
         do { _ = try Regex(pattern) } catch { throw Self.error(whole, "has a pattern that cannot be read: \(error)") }
+        // Swift sees a word end before a digit: `admin2` would be `admin`.
+        guard !pattern.replacing(#"\\"#, with: "").lowercased().contains(#"\b"#) else {
+            throw Self.error(whole, #"has \b or \B, which differ from Java's here: write (?:^|,) or (?:,|$)"#)
+        }
         self.pattern = pattern
         self.replacement = replacement
         if let letter = text.first, "LU".contains(letter) { letterCase = text.removeFirst() }
@@ -74,8 +78,24 @@ struct SubjectRule: Sendable {
         // A regular expression cannot be shared between threads.
         guard let plain: Regex<AnyRegexOutput> = try? Regex(pattern) else { return nil }
         // As in Java, for which rules are written: no letter swallows the comma behind it, and `\w` is ASCII.
-        let regex = plain.matchingSemantics(.unicodeScalar).asciiOnlyCharacterClasses().wordBoundaryKind(.simple)
-        guard let match = try? regex.wholeMatch(in: subject) else { return nil }
+        let regex = plain.matchingSemantics(.unicodeScalar).asciiOnlyCharacterClasses()
+        guard (try? regex.wholeMatch(in: subject)) != nil else { return nil }
+        // Kafka then replaces each match, and keeps what a pattern that is content with less leaves over.
+        var (name, end) = ("", subject.startIndex)
+        for match in subject.matches(of: regex) where !match.range.isEmpty {
+            guard let text = replacement(for: match) else { return nil }
+            name += String(subject.unicodeScalars[end..<match.range.lowerBound]) + text
+            end = match.range.upperBound
+        }
+        name += String(subject.unicodeScalars[end...])
+        return switch letterCase {
+        case "L": name.lowercased()
+        case "U": name.uppercased()
+        default: name
+        }
+    }
+
+    private func replacement(for match: Regex<AnyRegexOutput>.Match) -> String? {
         var name = ""
         var rest = replacement[...]
         while let next = rest.popFirst() {
@@ -93,10 +113,6 @@ struct SubjectRule: Sendable {
                 name.append(next)
             }
         }
-        return switch letterCase {
-        case "L": name.lowercased()
-        case "U": name.uppercased()
-        default: name
-        }
+        return name
     }
 }
