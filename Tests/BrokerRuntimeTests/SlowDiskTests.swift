@@ -36,6 +36,23 @@ struct SlowDiskTests {
         await broker.stop()
     }
 
+    @Test(.timeLimit(.minutes(2))) func `a follower takes up a partition while all its workers wait`() async throws {
+        let cluster = try await TestCluster()
+        async let starting = cluster.start(2)
+        let brokers = try await [cluster.start(1), starting]
+        let hold = DispatchSemaphore(value: 0)
+        let client = try await TestClient(brokers[0])
+        while brokers[0].metadata.image.liveBrokers.count < 2 { await Task.yield() }
+        brokers[1].parts.threads.workers.run { hold.wait() }
+        let topic = CreateTopicsRequest.CreatableTopic(
+            name: "t", numPartitions: -1, replicationFactor: -1,
+            assignments: [.init(partitionIndex: 0, brokerIDs: [1, 2])])
+        _ = try await client.call(CreateTopicsRequest(topics: [topic]), version: 7)
+        while brokers[1].partitions.all.isEmpty, !Task.isCancelled { await Task.yield() }
+        hold.signal()
+        for broker in brokers { await broker.stop() }
+    }
+
     @Test func `a fetch that takes long is answered with what it has`() async throws {
         let clock = TestWorld()
         let isSlow = Atomic(false)

@@ -229,6 +229,7 @@ struct BrokerAssembly {
         data.storages.main.watch(metadataLog: quorum.log)
         let isBroker = config.isBroker
         shutdown.add {
+            data.partitions.isFollowing.store(false, ordering: .releasing)
             data.partitions.fetchers.stop()
             data.watch.stop()
             data.channels.stop()

@@ -60,7 +60,7 @@ struct BrokerData: Sendable {
             flusher: flusher,
             fetchers: ReplicaFetchers(
                 self.config, metadata: metadata, flusher: flusher, threads: threads, world: world, logger: logger),
-            channels: routes, workers: threads.workers,
+            channels: routes, workers: threads.replicas,
             routers: threads.areShared ? threads.workers : containment.routerThreads, containment: containment,
             world: world,
             timers: threads.timers, logger: logger)

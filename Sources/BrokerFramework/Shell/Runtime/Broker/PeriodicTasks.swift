@@ -50,7 +50,7 @@ final class PeriodicTasks: Sendable {
         if config.flag("log.cleaner.enable") {
             live.onChange { [weak self] config in self?.scheduleCleaning(every: config.long("log.cleaner.backoff.ms")) }
         }
-        every(1000, "replicas") { tasks in
+        every(1000, "replicas", on: threads.replicas) { tasks in
             for partition in tasks.partitions.all {
                 if let proposal = partition.passed() { tasks.inSync.propose(proposal, for: partition) }
             }
@@ -99,9 +99,12 @@ final class PeriodicTasks: Sendable {
 
     /// Does `work` from time to time.
     private func every(
-        _ milliseconds: Int64, _ name: String, _ work: @escaping @Sendable (PeriodicTasks) throws -> Void
+        _ milliseconds: Int64, _ name: String, on own: (any WorkThreads)? = nil,
+        _ work: @escaping @Sendable (PeriodicTasks) throws -> Void
     ) {
-        let task = threads.timers.every(milliseconds: milliseconds) { [weak self] in self?.begin(name, work) }
+        let task = threads.timers.every(milliseconds: milliseconds) { [weak self] in
+            self?.begin(name, by: own?.runFirst, work)
+        }
         tasks.withLock { $0.append(task) }
     }
 

@@ -50,7 +50,7 @@ struct DeleteRecordsHandler: APIHandler {
         }
         let checkpoint = Checkpoint(after: partitions.world.monotonicNanoseconds())
         // It waits for the disk.
-        partitions.workers.run {
+        partitions.workers.runLong {
             var answers = answers
             for (position, partition, logStart) in answers.deleted
             where !partition.followersHaveDeleted(below: logStart) {

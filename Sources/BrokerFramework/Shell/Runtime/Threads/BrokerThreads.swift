@@ -22,6 +22,8 @@ struct BrokerThreads: Sendable {
     let inquiries: any WorkThreads
     /// For leaders' answers that take long to copy. Producers wait for them, and must not wait for thousands of flushes.
     let copying: any WorkThreads
+    /// For replicas that take up their roles: a failover must not wait for flushes.
+    let replicas: any WorkThreads
     /// For cleanup policies, whose rounds may take hours.
     let cleaning: any WorkThreads
 
@@ -41,18 +43,17 @@ struct BrokerThreads: Sendable {
         workers =
             hooks.eventLoop.map { loops in Workers { work in hooks.beforeWork { loops.next().execute(work) } } }
             ?? Workers(count: config.int("background.threads"))
-        side = hooks.eventLoop == nil ? SideThreads() : workers
-        groups = hooks.eventLoop == nil ? SideThreads() : workers
-        transactions = hooks.eventLoop == nil ? SideThreads() : workers
-        inquiries = hooks.eventLoop == nil ? SideThreads() : workers
-        copying = hooks.eventLoop == nil ? SideThreads() : workers
-        cleaning = hooks.eventLoop == nil ? SideThreads() : workers
+        let make: () -> any WorkThreads = { [workers] in
+            hooks.eventLoop == nil ? SideThreads() as any WorkThreads : workers
+        }
+        (side, groups, transactions, inquiries) = (make(), make(), make(), make())
+        (copying, replicas, cleaning) = (make(), make(), make())
         areShared = hooks.eventLoop != nil
         opened = hooks.opened
     }
 
     /// Those that serve requests beside the event loops.
-    var forRequests: [any WorkThreads] { [side, inquiries, transactions, groups, copying, cleaning] }
+    var forRequests: [any WorkThreads] { [side, inquiries, transactions, groups, copying, replicas, cleaning] }
 
     /// How this broker speaks to other nodes, on its own threads.
     ///
@@ -101,7 +102,7 @@ struct BrokerThreads: Sendable {
         await workers.stop()
         guard !areShared else { return }
         // A step that is under way answers by an event loop.
-        for threads in [transactions, groups, copying, cleaning] { await threads.idle() }
+        for threads in [transactions, groups, copying, replicas, cleaning] { await threads.idle() }
         end.come()
         try? await controller.shutdownGracefully()
         try? await network.shutdownGracefully()
