@@ -10,7 +10,7 @@ import pytest
 
 from broker import PROMPT, free_port, until
 from command_line import COMMANDS, CommandLine
-from messages import FIND_COORDINATOR, OFFSET_COMMIT
+from messages import FIND_COORDINATOR, INCREMENTAL_ALTER_CONFIGS, OFFSET_COMMIT
 
 
 def configs(cli, *arguments):
@@ -27,6 +27,10 @@ def test_a_topics_configs_are_set_shown_and_unset(cli, topic):
     row = configs(cli, "--topic", name, "retention.ms")["retention.ms"]
     assert (row["value"], row["from"], row["overridden"], row["default"]) == ("5400000", "topic", True, "604800000")
     assert configs(cli, "--topic", name, "--overrides")["max.message.bytes"]["value"] == str(2 << 20)
+    assert "Did you mean 'retention.ms'" in cli.fails("configs", "unset", "--topic", name, "retention.m")
+    with cli.broker.connect() as mirror_maker:
+        assert mirror_maker.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=[{"type": 2, "name": name, "configs": [
+            {"name": "message.format.version", "operation": 1, "value": None}]}]).responses[0].error == 0
     cli.rows("configs", "unset", "--topic", name, "retention.ms")
     assert set(configs(cli, "--topic", name, "--overrides")) == {"max.message.bytes"}
 

@@ -90,14 +90,12 @@ extension Controller {
         var next = base
         for change in changes {
             let operation = ResourceAlteration.Operation(rawValue: change.operation)
-            if operation == .set {
-                next[change.name] = change.value
+            // Kafka's own tool sends a value along with a deletion; MirrorMaker deletes every key that its source knows.
+            if operation == .set || operation == .delete {
+                next[change.name] = operation == .set ? change.value : nil
                 continue
             }
-            // Kafka's own tool sends a value along, which says nothing.
-            if operation == .delete, next.removeValue(forKey: change.name) != nil { continue }
             guard let definition = schema(of: resource.kind)[change.name] else { throw unknown(change.name, resource) }
-            if operation == .delete { continue }
             guard definition.type == .list else {
                 throw KafkaError(
                     .invalidConfig, "Only a list can grow or shrink, and '\(change.name)' is none: set it instead.")

@@ -95,7 +95,9 @@ private func alter(
     try await connection.withCluster(topics: target.topics) { cluster in
         if let broker = target.broker { try await cluster.check([broker]) }
         do throws(ClientError) {
-            try await AdminClient(cluster: cluster).alterConfigs(target.resource, changes, validateOnly: dryRun)
+            let admin = AdminClient(cluster: cluster)
+            try await admin.checkSpelling(of: written.filter { $0.value == nil }.map(\.key), target.resource)
+            try await admin.alterConfigs(target.resource, changes, validateOnly: dryRun)
         } catch {
             guard error.server == .invalidConfig else { throw error }
             throw ConfigAdvice.failure(error, written, ofTopic: target.topic != nil, servers: connection.servers)

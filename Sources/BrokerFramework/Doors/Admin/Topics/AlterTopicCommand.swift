@@ -49,6 +49,7 @@ struct AlterTopicCommand: AsyncParsableCommand {
             var changes: [String: ConfigChange] = [:]
             for setting in config { changes[setting.key] = .set(setting.value) }
             for key in reset { changes[key] = .delete }
+            try await admin.checkSpelling(of: reset, .topic(name))
             // Or a count that is refused would leave the configs changed.
             if let partitions, !changes.isEmpty {
                 try await admin.createPartitions(topic: name, total: partitions, validateOnly: true)
