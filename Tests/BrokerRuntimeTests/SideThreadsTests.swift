@@ -1,3 +1,4 @@
+import BrokerWorld
 import BrokerRuntime
 import Dispatch
 import Synchronization
@@ -62,5 +63,20 @@ struct SideThreadsTests {
         for _ in 0..<8 { gate.signal() }
         await threads.idle()
         await threads.stop()
+    }
+
+    @Test(.timeLimit(.minutes(2))) func `tasks that fill their own threads hold up no others, and all get done`() async
+    {
+        let (threads, gate) = (TaskThreads(count: 2), DispatchSemaphore(value: 0))
+        let doneCount = Atomic(0)
+        @Sendable func block() { gate.wait() }
+        for _ in 0..<200 {
+            asynchronously(on: threads) {
+                block()
+                doneCount.add(1, ordering: .relaxed)
+            }
+        }
+        asynchronously { for _ in 0..<200 { gate.signal() } }
+        while doneCount.load(ordering: .relaxed) < 200 { await Task.yield() }
     }
 }

@@ -159,7 +159,8 @@ MARKS = ["\u0301" * 500 + "\u0316" * 500 + str(number) for number in range(7)]
     ("SCRAM-SHA-256", f"n,,n={''.join(MARKS)},r=nonce".encode(), b"n,,n=nobody,r=nonce"),
     ("OAUTHBEARER", token(b'{"alg":"RS256","kid":"one"}', json.dumps({"\u0344" * 950 + "\u0316" * 950: 1}).encode()),
      token(b'{"alg":"RS256","kid":"one"}', b"{}" + b" " * 10_000)),
-], ids=["a name of marks", "claims of marks"])
+    ("OAUTHBEARER", "\x01".join(["n,,", *(f"auth=bearer{marks}" for marks in MARKS), "", ""]).encode(), b"x" * 14_000),
+], ids=["a name of marks", "claims of marks", "fields of marks"])
 def test_a_stranger_cannot_make_a_login_much_dearer(secure, mechanism, costly, usual):
     def cost(message):
         before = ticks(secure)

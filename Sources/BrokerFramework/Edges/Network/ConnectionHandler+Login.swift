@@ -42,7 +42,7 @@ extension ConnectionHandler {
             endLogin("its login is larger than sasl.server.max.receive.size", context)
             return true
         }
-        // The logins of all listeners share their threads, and those of the usual size must always get there.
+        // Those of the usual size must always get through.
         let weight = frame.readableBytes > 20 << 10 ? 2 * frame.readableBytes : 0
         guard weight == 0 || !strangerBudget.isExhausted else {
             endLogin("too many large logins are under way", context)
@@ -52,7 +52,7 @@ extension ConnectionHandler {
         let number = replies.open(byteCount: 0)
         hold(until: number)
         let (facts, handler, progress) = (session.facts, login.handler, login.progress)
-        asynchronously { [channel = context.channel, strangerBudget] in
+        asynchronously(on: handler.threads) { [channel = context.channel, strangerBudget] in
             var progress = progress
             // No limit holds for connections that are gone.
             let step = channel.isActive ? await handler.answer(frame, from: facts, &progress) : .refusal(nil)

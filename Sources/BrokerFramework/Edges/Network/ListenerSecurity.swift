@@ -1,4 +1,5 @@
 package import BrokerPluginAPI
+package import BrokerWorld
 package import NIOCore
 
 /// How a listener protects its connections.
@@ -20,6 +21,9 @@ package struct ListenerSecurity: Sendable {
 package protocol LoginHandler: Sendable {
     /// The largest message of a client that has not logged in, in bytes.
     var maximumFrameByteCount: Int { get }
+
+    /// Where it is asked: strangers at one listener hold up no login at another.
+    var threads: TaskThreads { get }
 
     /// Takes a login one step further. The connection waits.
     func answer(

@@ -13,10 +13,8 @@ struct TokenServer: SASLServer {
 
     mutating func respond(to message: [UInt8]) async throws(PluginError) -> SASLReply {
         if let refusal { throw refusal }
-        guard message.count <= Self.maximumByteCount, let text = String(validating: message, as: UTF8.self),
-            let (header, token) = Self.parts(of: text)
-        else {
-            throw .reject("Authentication failed: invalid OAUTHBEARER message")
+        guard message.count <= Self.maximumByteCount, let (header, token) = Self.parts(of: message) else {
+            throw .reject("Authentication failed: invalid OAUTHBEARER message, or one of more than 16 KiB")
         }
         do throws(PluginError) {
             let reply = try await login(token)
@@ -32,12 +30,14 @@ struct TokenServer: SASLServer {
     }
 
     /// `n,,^Aauth=Bearer TOKEN^A^A`, with other fields behind, which extensions have. `n,a=USER,` names the token's user.
-    private static func parts(of text: String) -> (header: String, token: String)? {
-        let fields = text.split(separator: "\u{1}", omittingEmptySubsequences: false)
-        guard fields.count >= 3, fields[0].hasPrefix("n,"), text.hasSuffix("\u{1}\u{1}") else { return nil }
-        let tokens = fields.filter { $0.lowercased().hasPrefix("auth=bearer ") }
-        guard tokens.count == 1 else { return nil }
-        return (String(fields[0]), String(tokens[0].dropFirst("auth=bearer ".count)))
+    private static func parts(of message: [UInt8]) -> (header: String, token: String)? {
+        let fields = message.split(separator: 1, maxSplits: 100, omittingEmptySubsequences: false)
+        let key = "auth=bearer "
+        let tokens = fields.filter { String(decoding: $0.prefix(key.count), as: UTF8.self).lowercased() == key }
+        guard message.starts(with: "n,".utf8), message.suffix(2) == [1, 1], fields.count <= 100, tokens.count == 1,
+            tokens[0].allSatisfy({ $0 < 0x80 }), let header = String(validating: fields[0], as: UTF8.self)
+        else { return nil }
+        return (header, String(decoding: tokens[0].dropFirst(key.count), as: UTF8.self))
     }
 }
 

@@ -13,6 +13,7 @@ import NIOCore
 /// the login is over (KIP-368).
 struct ServerLogins: LoginHandler {
     let maximumFrameByteCount: Int
+    let threads = TaskThreads(count: max(2, System.coreCount / 2))
     private let config: BrokerConfig
     private let mechanisms: [String: (mechanism: any SASLMechanism, use: PluginUse)]
     /// Of each mechanism, read once: they may name thousands of users.
