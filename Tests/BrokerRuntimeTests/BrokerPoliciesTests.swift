@@ -33,7 +33,7 @@ import Testing
         let policies = try policies([:])
         #expect(policies.topicPolicies.isEmpty)
         #expect(policies.replicaPlacer is StripedPlacer)
-        #expect(policies.replicaSelector is RackAwareSelector, "which is for consumers that say where they are")
+        #expect(policies.replicaSelector is LeaderSelector, "some clients stand still at a follower")
         #expect(policies.quotaPolicy is EntityQuotas)
         #expect(policies.principalBuilder is AuthenticatedPrincipals)
     }

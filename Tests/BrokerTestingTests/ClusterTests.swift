@@ -43,7 +43,7 @@ struct ClusterTests {
     func `a consumer reads from the replica in its own rack, and from the leader when that is gone`(isCutOff: Bool)
         async throws
     {
-        try await withTestBroker(nodes: 3, topics: ["orders"]) { broker in
+        try await withTestBroker(nodes: 3, topics: ["orders"], config: ["replica.selector": "rack-aware"]) { broker in
             let leader = try #require(try await broker.admin.describeTopic("orders").partitions[0].leader)
             let near = try #require(broker.nodes.first { $0.nodeID != Int(leader) })
             let producer = try broker.producer()

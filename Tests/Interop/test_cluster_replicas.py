@@ -392,7 +392,8 @@ def test_a_batch_is_copied_however_large_it_has_become(cluster):  # noqa: F811
 
 def test_a_consumer_in_a_followers_rack_hears_from_the_leader_that_its_records_are_gone(executable):
     controllers = {node: f"127.0.0.1:{free_port()}" for node in (1, 2, 3)}
-    nodes = {node: Node(executable, node, controllers, template=PROPERTIES + "broker.rack=r{node}") for node in controllers}
+    racks = "broker.rack=r{node}\nreplica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector"
+    nodes = {node: Node(executable, node, controllers, template=PROPERTIES + racks) for node in controllers}
     try:
         start_together(nodes.values())
         topic = create(nodes, [1, 2], {})

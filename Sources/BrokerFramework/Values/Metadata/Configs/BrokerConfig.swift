@@ -44,11 +44,15 @@ public struct BrokerConfig: Sendable {
                 warnings.append(warning)
             }
         }
-        // An authorizer that is chosen in Kafka's way.
-        if values[PluginKind.authorizer.prefix] == nil, schemas.plugins[.authorizer, "acl"] != nil,
-            values["authorizer.class.name"] == "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-        {
-            values[PluginKind.authorizer.prefix] = "acl"
+        // Plug-ins that are chosen in Kafka's way.
+        for (kind, name, key, type): (PluginKind, String, String, String) in [
+            (.authorizer, "acl", "authorizer.class.name", "metadata.authorizer.StandardAuthorizer"),
+            (.replicaSelector, "rack-aware", "replica.selector.class", "common.replica.RackAwareReplicaSelector"),
+        ] where values[kind.prefix] == nil && schemas.plugins[kind, name] != nil {
+            if values[key] == "org.apache.kafka.\(type)" { values[kind.prefix] = name }
+        }
+        if values[PluginKind.replicaSelector.prefix] == nil, values["replica.selector.class"]?.isEmpty == false {
+            warnings.append("This broker does not have the replica.selector.class; choose one with replica.selector.")
         }
         self.values = values
         self.warnings = warnings

@@ -22,9 +22,9 @@ extension BrokerKeys {
             .notNegative),
         key("replica.socket.timeout.ms", .int, "30000", "How long a follower's request may take."),
         inert("replica.socket.receive.buffer.bytes", .int, "65536", "SO_RCVBUF of a follower's connections."),
-        inert(
+        key(
             "replica.selector.class", .string, nil,
-            "Kafka's own class that chooses the replica a consumer reads from; here that is 'replica.selector'."),
+            "Kafka's way to choose a replica selector: its RackAwareReplicaSelector is replica.selector=rack-aware."),
         inert(
             "num.replica.alter.log.dirs.threads", .int, nil,
             "How many threads move replicas between log directories; one per directory if not set."),
