@@ -127,4 +127,15 @@ import Testing
         #expect(bench.committed(call) == .notCoordinator)
         #expect(bench.shard.undecided(of: "g").isEmpty)
     }
+
+    @Test func `under KIP-848 only who holds a partition commits it in a transaction`() {
+        let bench = GroupBench()
+        var consumers = ["a", "b"].map { BenchConsumer(id: $0) }
+        bench.reconcile(&consumers, BenchTopics(["t": 1]))
+        for consumer in consumers {
+            let call = bench.commit(
+                "g", 1, member: consumer.id, generation: consumer.epoch, topicID: BenchTopics.id(of: "t"), by: 7)
+            #expect(bench.committed(call) == (consumer.owned.isEmpty ? .illegalGeneration : ErrorCode.none))
+        }
+    }
 }

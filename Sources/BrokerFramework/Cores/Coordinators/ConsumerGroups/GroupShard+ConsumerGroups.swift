@@ -254,6 +254,16 @@ extension GroupShard {
         if isTransactional, epoch < 0, request.memberID.isEmpty, request.groupInstanceID == nil { return }
         guard let member = group.members[request.memberID] else { throw KafkaError(.unknownMemberId) }
         guard isTransactional || version >= 9 || member.classic != nil else { throw KafkaError(.unsupportedVersion) }
+        // A client that is still taking a partition does not name it, and passes for having let go: two would process its records.
+        for (wanted, topic) in zip(request.topics, topics) where isTransactional && member.classic == nil {
+            let isSubscribed = member.topics.contains(topic.name)
+            for partition in wanted.partitions.map({
+                AssignablePartition(topicID: topic.id, partition: $0.partitionIndex)
+            })
+            where topic.refusal == nil && member.heldSince[partition] == nil {
+                if isSubscribed || !group.isFree(partition, for: member.id) { throw KafkaError(.illegalGeneration) }
+            }
+        }
         guard epoch != member.epoch else { return }
         guard member.classic == nil else { throw KafkaError(.illegalGeneration) }
         // What it still has may be committed by who has not heard of newer epochs yet (KIP-1251). Not from before it last got
