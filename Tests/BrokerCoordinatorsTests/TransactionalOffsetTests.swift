@@ -138,4 +138,13 @@ import Testing
             #expect(bench.committed(call) == (consumer.owned.isEmpty ? .illegalGeneration : ErrorCode.none))
         }
     }
+
+    @Test func `the offsets of a deleted topic do not come with a transaction`() {
+        let bench = GroupBench()
+        bench.commit("g", 5, by: 7)
+        bench.shard.removed(topics: ["t"], at: bench.now)
+        bench.settle()
+        bench.end(transactionOf: 7, commits: true)
+        #expect(bench.shard.committed("g", "t", 0) == nil)
+    }
 }

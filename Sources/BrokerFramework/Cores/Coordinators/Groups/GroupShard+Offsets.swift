@@ -206,6 +206,11 @@ extension GroupShard {
         }
         let gone = names.subtracting(renewed)
         records += context.offsetsUnderWay().filter { gone.contains($0.topic) }.map { .offsetCommit($0, nil) }
+        for id in Set(writers.keys).union(context.groupsWithTransactionalOffsetsUnderWay).sorted() {
+            records += undecided(of: id).filter { gone.contains($0.topic) }.sorted().map {
+                Self.tombstone(id, $0.topic, $0.partition)
+            }
+        }
         if !records.isEmpty { context.write(records, for: .removal(records, nil, nil)) }
     }
 

@@ -62,8 +62,9 @@ struct ConsumerGroupDescribeHandler: APIHandler {
         let image = metadata.image
         func assignment(_ partitions: Set<AssignablePartition>) -> Assignment {
             Assignment(
-                topicPartitions: partitions.byTopic.map {
-                    .init(topicID: $0, topicName: image.topics[$0]?.name ?? "", partitions: $1)
+                topicPartitions: partitions.byTopic.compactMap { id, numbers in
+                    guard let topic = image.topics[id] else { return nil }
+                    return .init(topicID: id, topicName: topic.name, partitions: numbers)
                 })
         }
         described.groupState = group.state.rawValue
