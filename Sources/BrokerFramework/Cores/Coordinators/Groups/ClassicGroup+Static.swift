@@ -34,7 +34,7 @@ extension ClassicGroup {
     private func isSubscriptionChanged(from previous: ClassicMember, to memberID: String) -> Bool {
         guard isOfConsumers, let member = members[memberID] else { return false }
         func topics(_ member: ClassicMember) -> Set<String>? {
-            (try? ConsumerProtocol.decodeSubscription(member.metadata(for: protocolName))).map { Set($0.topics) }
+            Self.topics(in: member.metadata(for: protocolName)).map { Set($0) }
         }
         return topics(previous) != topics(member)
     }

@@ -183,13 +183,20 @@ package struct ClassicGroup: Sendable {
         guard all.reduce(0, { $0 + $1.readableBytes }) <= 2 << 20 else { return subscribedTopics = nil }
         var topics: Set<String> = []
         for metadata in all {
-            guard let subscription = try? ConsumerProtocol.decodeSubscription(metadata) else {
+            guard let names = Self.topics(in: metadata) else {
                 return subscribedTopics = nil
             }
             // No topic has another name, and it would be slow to hash.
-            topics.formUnion(subscription.topics.lazy.filter(\.isASCII))
+            topics.formUnion(names.lazy.filter(\.isASCII))
         }
         subscribedTopics = topics
+    }
+
+    /// Of a subscription, read as version 0 whatever it says: kafka-go names version 1, and lacks its fields.
+    static func topics(in metadata: ByteBuffer) -> [String]? {
+        var body = metadata
+        guard body.readInteger(as: Int16.self) != nil else { return nil }
+        return try? ConsumerProtocolSubscription.decode(consuming: &body, version: 0, isUntrusted: true).topics
     }
 
     /// Whether a member wants the topic, as far as can be told.
