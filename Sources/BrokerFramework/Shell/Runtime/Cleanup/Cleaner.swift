@@ -64,7 +64,9 @@ package struct Cleaner: Sendable {
         guard let active = view.active else { return false }
         let age = partition.log.activeAge(at: view.now)
         // Records without timestamps begin to age when their segment is sealed.
-        if active.largestTimestamp < 0, age > partition.settings.config.segmentMilliseconds { return true }
+        let config = partition.settings.config
+        let retention = config.retentionMilliseconds >= 0 ? config.retentionMilliseconds : .max
+        if active.largestTimestamp < 0, age > min(config.segmentMilliseconds, retention) { return true }
         return plan.sealsActive || age > policy.policy.longestSegment?.wholeMilliseconds ?? .max
     }
 
