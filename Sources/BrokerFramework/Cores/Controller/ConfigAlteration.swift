@@ -19,7 +19,10 @@ extension ConfigAlteration {
         let most = Controller.maximumPartitionsPerRequest
         guard alterations.count > most else {
             let topics = alterations.filter { $0.type == ConfigResource.Kind.topic.rawValue }
-            return Controller.excess(ofTopicConfigs: topics.flatMap(\.changes).map(\.value))
+            let changes = topics.flatMap(\.changes).filter {
+                $0.operation != ResourceAlteration.Operation.delete.rawValue
+            }
+            return Controller.excess(ofTopicConfigs: changes.map(\.value))
         }
         return KafkaError(.policyViolation, "The configs of at most \(most) resources can be changed at once.")
     }
