@@ -22,6 +22,9 @@ struct CertificateFields {
         return (try? Bool(derEncoded: flag)) == true
     }
 
+    var issuer: ArraySlice<UInt8> { fields[2].encodedBytes }
+    var subject: ArraySlice<UInt8> { fields[4].encodedBytes }
+
     /// Whether it sets conditions for the policies of its chain (section 4.2.1.11).
     var constrainsPolicies: Bool { entry([2, 5, 29, 36]) != nil }
 

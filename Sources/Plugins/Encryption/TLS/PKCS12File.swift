@@ -23,7 +23,14 @@ struct PKCS12File {
 
     /// The key's certificate and its issuers.
     var chain: [NIOSSLCertificate] {
-        Array(certificates[own...]) + certificates[..<own].filter { !entries.contains($0) }
+        var chain: [NIOSSLCertificate] = []
+        for next in certificates[own...] + certificates[..<own].filter({ !entries.contains($0) })
+        where !chain.contains(next) {
+            // The file may be the trust store, too, and Java takes no more than ten.
+            let isIssuer = chain.last.map { CertificateFields($0)?.issuer == CertificateFields(next)?.subject } ?? true
+            if isIssuer || !entries.contains(next) { chain.append(next) }
+        }
+        return chain
     }
 
     /// Those that are not there only as the issuers of a key's certificate, whom Java does not trust either.
