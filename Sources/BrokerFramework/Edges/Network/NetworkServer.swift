@@ -49,7 +49,6 @@ package final class NetworkServer: Sendable {
     private let refused = Atomic<Int>(0)
     private let counts: ConnectionCounts
     private let turns: [ObjectIdentifier: LoopTurns]
-    private let handshakes = Handshakes()
     private let nextPeerID = Atomic<UInt64>(1)
     private let open = Mutex<[ObjectIdentifier: any Channel]>([:])
     private let securities = Mutex<[String: ListenerSecurity]>([:])
@@ -93,6 +92,7 @@ package final class NetworkServer: Sendable {
             known[name] = kept
             return kept
         }
+        let handshakes = Handshakes()
         let bootstrap = ServerBootstrap(group: group)
             // Kafka's 50 makes bursts of connections wait for seconds; more costs nothing.
             .serverChannelOption(.backlog, value: Int32(clamping: max(config.backlog, 1024)))
@@ -113,14 +113,14 @@ package final class NetworkServer: Sendable {
             .childChannelOption(
                 .writeBufferWaterMark, value: ChannelOptions.Types.WriteBufferWaterMark(low: 1 << 20, high: 4 << 20)
             )
-            .childChannelInitializer { channel in self.initialize(channel, listener: name, security) }
+            .childChannelInitializer { channel in self.initialize(channel, listener: name, security, handshakes) }
         let channel = try await SocketAddress.listen(at: host, port: port) { try await bootstrap.bind(to: $0).get() }
         listening.withLock { $0.append(channel) }
         return channel.localAddress?.port ?? port
     }
 
     private func initialize(
-        _ channel: any Channel, listener: String, _ security: ListenerSecurity
+        _ channel: any Channel, listener: String, _ security: ListenerSecurity, _ handshakes: Handshakes
     ) -> EventLoopFuture<Void> {
         // One that was reset before it was accepted has no address, but its requests can be read: no ACL of a host would hold.
         guard let remote = channel.remoteAddress else { return channel.close() }

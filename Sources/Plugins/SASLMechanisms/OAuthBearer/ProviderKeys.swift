@@ -89,14 +89,15 @@ actor ProviderKeys {
     }
 
     /// What a token says, if the provider has signed it. Its key may be so new that it has to be asked for.
-    func claims(of token: String, at time: Timestamp) async throws(PluginError) -> TokenClaims {
+    ///
+    /// Read outside of the actor, which all listeners share.
+    nonisolated func claims(of token: String, at time: Timestamp) async throws(PluginError) -> TokenClaims {
         guard let header = try? parser.parse(Array(token.utf8), as: Unread.self).header,
             let algorithm = header.alg.flatMap(JWK.Algorithm.init(rawValue:))
         else { throw TokenClaims.refusal("it cannot be read") }
-        if keys?.contains(where: { header.kid == nil || $0.keyIdentifier?.string == header.kid }) != true {
-            await search(at: time)
+        guard let keys = await keys(including: header.kid, at: time) else {
+            throw .retry("the identity provider's keys are not there yet")
         }
-        guard let keys else { throw .retry("the identity provider's keys are not there yet") }
         for var key in keys where header.kid == nil || header.kid == key.keyIdentifier?.string {
             // Who sends a token chooses only what the key leaves open, and an RSA key is never taken for a password.
             guard key.algorithm ?? algorithm == algorithm else { continue }
@@ -110,6 +111,11 @@ actor ProviderKeys {
             return claims
         }
         throw TokenClaims.refusal("nobody who is trusted has signed it")
+    }
+
+    private func keys(including id: String?, at time: Timestamp) async -> [JWK]? {
+        if keys?.contains(where: { id == nil || $0.keyIdentifier?.string == id }) != true { await search(at: time) }
+        return keys
     }
 
     /// Gets new keys, because somebody has shown a token of one that is not known.
