@@ -108,6 +108,8 @@ struct BrokerData: Sendable {
         let isFirst = Atomic(true)
         return [
             { [metadata] delta, image in metadata.publish(image, delta) },
+            // A right that was given on a new topic of that name must not reach the old one.
+            { [partitions] delta, _ in for topic in delta.removedTopics { partitions.remove(topic) } },
             { [acls] delta, _ in
                 guard let acls,
                     isFirst.exchange(false, ordering: .relaxed)

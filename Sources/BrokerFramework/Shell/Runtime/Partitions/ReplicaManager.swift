@@ -309,7 +309,6 @@ package final class ReplicaManager: Sendable {
     /// Follows the metadata: leader epochs, configurations, deletions.
     package func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         channels.metadataChanged(delta, image)
-        for topic in delta.removedTopics { remove(topic) }
         if !delta.removedTopics.isEmpty { storages.delete(delta.removedTopics) }
         configsChanged(of: delta.configsChanged, image)
         // By then they know how many replicas must have a record, which those who elect leaders go by.
@@ -319,7 +318,8 @@ package final class ReplicaManager: Sendable {
         if delta.brokersChanged { forgetLostFollowers(image) }
     }
 
-    private func remove(_ topic: TopicImage) {
+    /// Serves a deleted topic no more; before `metadataChanged`.
+    func remove(_ topic: TopicImage) {
         lanes.withLock { $0[topic.id] = nil }
         let gone = state.withLock { state -> [Partition] in
             state.settings[topic.id] = nil
