@@ -78,6 +78,7 @@ extension LogLoader {
 
     mutating func readMetadata() throws(StorageError) {
         foundMetadata = entries.contains { $0.name == LogFileName.partitionMetadata }
+        report.lacksTopicID = !foundMetadata
         guard foundMetadata else { return }
         let bytes = try files.storage.readWhole(files.directory + "/" + LogFileName.partitionMetadata, limit: 1 << 16)
         state.topicID = bytes.flatMap(PartitionMetadata.decode)

@@ -65,6 +65,8 @@ package struct LogRecoveryReport: Hashable, Sendable {
     package var bytesRead: Int64 = 0
     /// The bytes of unflushed tail that were cut.
     package var bytesCut: Int64 = 0
+    /// Whether there was no `partition.metadata` at all.
+    package var lacksTopicID = false
     package var damage: [DamagedRange] = []
     /// Where something may be missing, or wrong, that has other records behind it.
     package var firstGap: Offset?

@@ -94,9 +94,14 @@ extension DirectoryLogs {
                 // election must count on its records.
                 let isMoved = partition.addingReplicas.contains(broker) && !countedOn.contains(broker)
                 let isReplaceable = (!wasInOrder || isDamaged) && partition.leader != -1 && partition.leader != broker
+                let isNameless =
+                    log.recovery.rows.contains(.badMetadata) || log.recovery.lacksTopicID && log.logEndOffset > 0
+                let isLeftOut =
+                    !wasInOrder && !countedOn.isEmpty
+                    && !(countedOn + partition.lastKnownEligibleLeaderReplicas).contains(broker)
                 if (isMoved || isReplaceable && (opened.wasClean || opened.wasRestored || wasReplaced))
                     && isCompacted(topic)
-                    || isReplaceable && log.recovery.rows.contains(.badMetadata)
+                    || isNameless && (isReplaceable || isLeftOut)
                 {
                     log.openGapAtStart()
                     return RecoveredLog(
