@@ -30,7 +30,8 @@ def test_a_topics_configs_are_set_shown_and_unset(cli, topic):
     assert "Did you mean 'retention.ms'" in cli.fails("configs", "unset", "--topic", name, "retention.m")
     with cli.broker.connect() as mirror_maker:
         assert mirror_maker.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=[{"type": 2, "name": name, "configs": [
-            {"name": "message.format.version", "operation": 1, "value": None}]}]).responses[0].error == 0
+            {"name": f"message.format.version{number or ''}", "operation": 1, "value": "x" * 30_000}
+            for number in range(40)]}]).responses[0].error == 0
     cli.rows("configs", "unset", "--topic", name, "retention.ms")
     assert set(configs(cli, "--topic", name, "--overrides")) == {"max.message.bytes"}
 

@@ -5,7 +5,7 @@ from broker import until
 from conftest import create_topic
 from groups import (GROUP_ID_NOT_FOUND, GROUP_SUBSCRIBED_TO_TOPIC, ILLEGAL_GENERATION, INVALID_GROUP_ID, NON_EMPTY_GROUP,
                     OFFSET_METADATA_TOO_LARGE, REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID, all_committed, commit,
-                    committed, delete_offset, fresh, listed, serving, settle, state)
+                    committed, delete_offset, fresh, listed, serving, settle, state, subscription)
 from messages import DELETE_TOPICS, OFFSET_COMMIT, OFFSET_FETCH
 from talk import UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION, describe, topic_id
 
@@ -270,3 +270,10 @@ def test_an_offset_survives_the_end_of_its_group_of_members(connection, group, m
     assert committed(connection, group, name) == 11
     (again,) = settle(member(topics=[name]))
     assert again.generation > one.generation and committed(connection, group, name) == 11
+
+
+def test_the_topics_of_a_member_are_known_whatever_version_it_claims(connection, group, member, topic):
+    name, other = topic(), topic()
+    (one,) = settle(member(protocols=[("range", b"\0\1" + subscription(name, version=0)[2:])]))
+    assert one.commit(name, 1) == 0 and one.commit(other, 1) == 0
+    assert [delete_offset(connection, group, each)[1] for each in (name, other)] == [GROUP_SUBSCRIBED_TO_TOPIC, 0]

@@ -53,3 +53,11 @@ def test_a_shorter_retention_takes_effect_at_once(start_broker):
             future.result(10)
         until(lambda: list_offset(wire, name, -2).offset == 12, 20, 0.1, "everything gone, the active segment too")
         assert produce(wire, name).base_offset == 12
+
+
+def test_records_without_timestamps_go_from_a_topic_that_falls_quiet(start_broker):
+    broker = start_broker(SOON)
+    name = create_topic(broker, retention_ms=300)
+    with broker.connect() as wire:
+        assert produce(wire, name, batch([Record(timestamp=-1)])).error == 0
+        until(lambda: list_offset(wire, name, -2).offset == 1, 15, what="its deletion")
