@@ -110,4 +110,10 @@ struct ClientQuotasTests {
         _ = quotas.record(250, of: .consumerByteRate, for: client("a"))
         #expect(quotas.fetchByteCount(for: client("a")) == 750)
     }
+
+    @Test func `who takes little is served while others have overdrawn their common quota`() throws {
+        let quotas = try quotas([(.consumerByteRate, 1000, ClientQuotaEntity(clientID: .anyOther))])
+        _ = quotas.record(3000, of: .consumerByteRate, for: client("a"))
+        #expect([10, 250, .max].map { quotas.fetchByteCount(for: client("a"), after: $0) } == [250, 0, 0])
+    }
 }

@@ -205,6 +205,17 @@ def test_a_fetch_over_the_quota_is_empty_and_goes_on_afterwards(broker, topic):
             assert values(rows[0].partitions[0]) == [bytes(60_000)]
 
 
+def test_a_consumer_with_a_backlog_does_not_starve_a_quiet_one_of_its_quota(broker, topic):
+    much, little = filled(broker, topic(), 1), topic()
+    with limited(broker, entity(client_id="shared"), consumer_byte_rate=50_000), \
+            broker.connect() as greedy, broker.connect() as quiet:
+        greedy.client_id = quiet.client_id = "shared"
+        assert produce(quiet, little, batch([Record(b"a")])).error == NONE
+        assert values(fetch(quiet, little)) == [b"a"]
+        assert greedy.call(FETCH, 11, topics=[place(much)]).throttle > 5000
+        assert values(fetch(quiet, little)) == [b"a"]
+
+
 def test_a_quota_that_is_lifted_holds_nobody_any_longer(broker, topic):
     name = topic()
     with broker.connect() as wire:

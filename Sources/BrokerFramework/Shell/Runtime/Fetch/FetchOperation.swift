@@ -311,6 +311,7 @@ final class FetchOperation: Sendable {
         if results.maxBytes < askedBytes, told == nil, let key = firstPassedOver(in: results.answers) {
             call.peer.passedOver.store(key.hashValue, ordering: .relaxed)
         }
+        if maxBytes < askedBytes { call.peer.fetchedByteCount.store(results.byteCount, ordering: .relaxed) }
         if plan.rotation > 0 {
             told = Array(results.answers.suffix(plan.rotation) + results.answers.dropLast(plan.rotation))
         }
