@@ -114,13 +114,12 @@ extension GroupBench {
         consumer.hear(response)
     }
 
-    func leave(_ consumer: BenchConsumer, forGood: Bool = true) {
+    func leave(_ consumer: BenchConsumer, forGood: Bool = true, topics: BenchTopics = BenchTopics([:])) {
         var request = ConsumerGroupHeartbeatRequest()
         request.groupID = "g"
         request.memberID = consumer.id
         request.instanceID = consumer.instance
         request.memberEpoch = forGood ? -1 : -2
-        let topics = BenchTopics([:])
         let heartbeat = ConsumerHeartbeat(
             request: request, client: GroupClient(id: "c", address: "192.0.2.1"), topics: topics.now, newID: "",
             sessionTimeout: 45_000, interval: 5_000)

@@ -240,4 +240,16 @@ import Testing
         bench.heartbeat(&newcomer, topics)
         #expect(newcomer.refusal == .coordinatorLoadInProgress)
     }
+
+    @Test func `the last member of the newer protocol comes back without waiting for a silent one of the older`() {
+        let bench = GroupBench()
+        var crowd = Crowd(old: [ClassicConsumer(isCooperative: true)], new: [BenchConsumer(id: "a")])
+        settle(&crowd, bench)
+        bench.leave(crowd.new[0], topics: topics)
+        #expect(bench.shard.consumerGroups["g"] == nil)
+        crowd.new = [BenchConsumer(id: "b")]
+        for _ in 0..<3 { bench.heartbeat(&crowd.new[0], topics) }
+        crowd.check(bench)
+        #expect(crowd.owned == [3, 3])
+    }
 }

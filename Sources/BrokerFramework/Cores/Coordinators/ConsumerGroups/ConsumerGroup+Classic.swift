@@ -77,7 +77,7 @@ extension ConsumerGroup {
     /// The group as one of the older protocol. It has no leader: whoever takes it over lets it rebalance.
     ///
     /// - Parameter generation: the members that are in it are led on without losing what they have.
-    func downgraded(in generation: Int32) -> GroupMetadataValue {
+    func downgraded(in generation: Int32, _ topics: SubscribableTopics) -> GroupMetadataValue {
         let members = members.values.sorted { $0.id < $1.id }
         let common = members.first?.classic?.supportedProtocols.first { candidate in
             members.allSatisfy { $0.knows(candidate.name) }
@@ -86,13 +86,16 @@ extension ConsumerGroup {
             protocolType: ConsumerProtocol.protocolType, generation: generation, protocol: common?.name,
             leader: nil)
         value.members = members.map { member in
-            GroupMetadataValue.MemberMetadata(
+            // An upgrade goes by it, and waits for the rebalance where there is none.
+            let assignment = member.assignment(topics)
+            let isAll = member.revoked.isEmpty && assignment.count == member.partitions.count
+            return GroupMetadataValue.MemberMetadata(
                 memberID: member.id, groupInstanceID: member.instanceID, clientID: member.clientID,
                 clientHost: member.clientHost, rebalanceTimeout: member.rebalanceTimeout,
                 sessionTimeout: member.classic?.sessionTimeoutMs ?? 0,
                 subscription: member.classic?.supportedProtocols.first { $0.name == common?.name }?.metadata
                     ?? ByteBuffer(),
-                assignment: ByteBuffer())
+                assignment: isAll ? assignment.bytes : ByteBuffer())
         }
         return value
     }
@@ -155,24 +158,28 @@ extension ConsumerGroup {
     func share(of member: ConsumerMember, _ topics: SubscribableTopics) throws(KafkaError) -> SyncGroupResponse {
         // Who has to let go of partitions must hear of that first.
         if member.epoch < assignmentEpoch, member.state != .unrevoked { throw KafkaError(.rebalanceInProgress) }
-        var assignment = ConsumerProtocolAssignment()
-        let held = Dictionary(grouping: member.partitions, by: \.topicID)
-        for name in member.topics {
-            guard let topic = topics.find(name), let partitions = held[topic.id] else { continue }
-            assignment.assignedPartitions.append(.init(topic: name, partitions: partitions.map(\.partition).sorted()))
-        }
-        let support = member.classic?.supportedProtocols.first
-        let version = support?.metadata.getInteger(at: support?.metadata.readerIndex ?? 0, as: Int16.self) ?? 0
-        var response = SyncGroupResponse(protocolType: ConsumerProtocol.protocolType, protocolName: support?.name)
-        let known = ConsumerProtocolAssignment.validVersions
-        response.assignment =
-            (try? ConsumerProtocol.encode(assignment, version: min(max(version, known.lowerBound), known.upperBound)))
-            ?? ByteBuffer()
-        return response
+        return SyncGroupResponse(
+            protocolType: ConsumerProtocol.protocolType, protocolName: member.classic?.supportedProtocols.first?.name,
+            assignment: member.assignment(topics).bytes)
     }
 }
 
 extension ConsumerMember {
+    /// Its partitions of the topics that are there, as the older protocol tells them, and how many those are.
+    fileprivate func assignment(_ present: SubscribableTopics) -> (bytes: ByteBuffer, count: Int) {
+        var (assignment, count) = (ConsumerProtocolAssignment(), 0)
+        let held = Dictionary(grouping: partitions, by: \.topicID)
+        for name in topics {
+            guard let topic = present.find(name), let partitions = held[topic.id] else { continue }
+            assignment.assignedPartitions.append(.init(topic: name, partitions: partitions.map(\.partition).sorted()))
+            count += partitions.count
+        }
+        let spoken = classic?.supportedProtocols.first?.metadata.peekInteger(as: Int16.self) ?? 0
+        let known = ConsumerProtocolAssignment.validVersions
+        let version = min(max(spoken, known.lowerBound), known.upperBound)
+        return ((try? ConsumerProtocol.encode(assignment, version: version)) ?? ByteBuffer(), count)
+    }
+
     fileprivate func knows(_ name: String) -> Bool {
         classic?.supportedProtocols.contains { $0.name == name } ?? false
     }

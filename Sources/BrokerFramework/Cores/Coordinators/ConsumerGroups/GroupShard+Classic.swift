@@ -19,7 +19,7 @@ extension GroupShard {
                 heartbeat, assignors: assignors, maximumSize: context.settings.maximumConsumerGroupSize)
             try reserve(decision.byteCount, for: id)
             consumerGroups[id]?.checkedVersion = heartbeat.topics.version
-            let records = turnedBack(group, by: decision.records)
+            let records = turnedBack(group, by: decision.records, heartbeat.topics)
             let isTurnedBack = records.count > decision.records.count
             let response = JoinGroupResponse(
                 generationID: isTurnedBack ? group.assignmentEpoch : decision.response.memberEpoch,

@@ -79,7 +79,7 @@ extension GroupShard {
                     heartbeat, assignors: assignors, maximumSize: context.settings.maximumConsumerGroupSize,
                     pause: group.pause(of: heartbeat.assignmentInterval, at: now.monotonic))
             try reserve(decision.byteCount, for: id)
-            change.records = conversion + turnedBack(group, by: decision.records)
+            change.records = conversion + turnedBack(group, by: decision.records, heartbeat.topics)
             change.answer = (.heartbeat(decision.response), call)
             isConverted = consumerGroups[id] == nil || change.records.count > decision.records.count
             if !isLeaving {
@@ -119,7 +119,7 @@ extension GroupShard {
 
     /// The records, and those by which the group becomes one of the older protocol if they leave nobody in it who speaks the newer.
     func turnedBack(
-        _ group: ConsumerGroup, by records: [GroupCoordinatorRecord]
+        _ group: ConsumerGroup, by records: [GroupCoordinatorRecord], _ topics: SubscribableTopics = .none
     ) -> [GroupCoordinatorRecord] {
         let isAboutMembers = records.contains { if case .consumerGroupMemberMetadata = $0 { true } else { false } }
         guard isAboutMembers, context.settings.downgradesGroups else { return records }
@@ -127,9 +127,10 @@ extension GroupShard {
         for record in records { rest.apply(record) }
         guard rest.isAllClassic, rest.members.count <= context.settings.maximumSize else { return records }
         // The older protocol has all members in one record, and one that the log refuses would keep the last from leaving.
-        let classic = rest.downgraded(in: group.assignmentEpoch)
+        let classic = rest.downgraded(in: group.assignmentEpoch, topics)
         let byteCount = classic.members.reduce(0) {
             $0 + 100 + $1.memberID.utf8.count + $1.clientID.utf8.count + $1.subscription.readableBytes
+                + $1.assignment.readableBytes
         }
         guard byteCount < 512 << 10 else { return records }
         return records + rest.tombstones + [.groupMetadata(GroupMetadataKey(group: rest.id), classic)]
