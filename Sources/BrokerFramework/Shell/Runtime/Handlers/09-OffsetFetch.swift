@@ -129,10 +129,8 @@ struct OffsetFetchHandler: APIHandler {
     /// Every offset of the group, of topics that the client may know of.
     private func all(_ stored: GroupOffsets?, _ image: MetadataImage, _ call: Call<OffsetFetchRequest>) -> [Topic] {
         (stored?.topicNames ?? []).compactMap { name in
-            guard call.rights.allows(.topic(.describe, name)) else { return nil }
-            let id = image.topics[name]?.id ?? .zero
-            // Since version 10 a topic that has no id any more cannot be named.
-            if call.version >= 10, id == .zero { return nil }
+            // One that was deleted while the group had no coordinator has left its offsets.
+            guard let id = image.topics[name]?.id, call.rights.allows(.topic(.describe, name)) else { return nil }
             return Topic(
                 name: name, topicID: id,
                 partitions: (stored?.partitions(of: name) ?? []).compactMap { number, _ in
