@@ -37,8 +37,7 @@ struct BrokerData: Sendable {
         let session = config.long("broker.session.timeout.ms")
         watch = BrokerWatch(
             nodeID: config.nodeID, listener: config.interBrokerListener,
-            configuration: threads.outbound(
-                config, requestTimeout: AnswerPulse.patience(session) + AnswerPulse.intervalMilliseconds),
+            configuration: threads.outbound(config, requestTimeout: session),
             timers: threads.timers, longestSilence: config.isController ? session : nil)
         storages = LogManager(
             main: DirectoryLogs(opened: directory.opened, world: world, logger: logger),

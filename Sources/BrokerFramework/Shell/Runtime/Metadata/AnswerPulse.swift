@@ -12,9 +12,6 @@ struct AnswerPulse {
     static let intervalMilliseconds: Int64 = 500
     static let shortestSilence: Int64 = 1500
 
-    /// How long one may be silent that usually answers at once.
-    static func patience(_ longestSilence: Int64) -> Int64 { max(shortestSilence, longestSilence / 6) }
-
     private var askedAt: Int64?
     private var lastBeat: Int64?
     private var isMissed = false
@@ -32,7 +29,7 @@ struct AnswerPulse {
         let slept = now - (lastBeat ?? now) - 2 * Self.intervalMilliseconds
         if slept > 0 { self.askedAt = askedAt + slept }
         let silence = now - (self.askedAt ?? now)
-        guard !isMissed, silence >= min(longestSilence, max(Self.patience(longestSilence), 4 * usual)) else {
+        guard !isMissed, silence >= min(longestSilence, max(Self.shortestSilence, longestSilence / 6, 4 * usual)) else {
             return .wait
         }
         isMissed = true
