@@ -130,6 +130,12 @@ struct AdministrationTests {
         #expect(ConnectionMaximum(config).byHost == ["127.0.0.1": 1, "::1": 1, "fd00::2": 2])
     }
 
+    @Test func `clients leave a quarter of the connections to the listener of brokers`() throws {
+        let listeners = "SSL://:9092,PLAINTEXT://:9094,CONTROLLER://:9093"
+        let config = try BrokerConfig(layers: [["listeners": listeners, "inter.broker.listener.name": "PLAINTEXT"]])
+        #expect(ConnectionMaximum(config, openFileLimit: 1024).total == 336)
+    }
+
     @Test func `connections leave half of the files that may be open to the logs`() throws {
         let config = try BrokerConfig(layers: [[:]])
         #expect(ConnectionMaximum(config, openFileLimit: 1024).total == 448)

@@ -37,7 +37,8 @@ extension ConnectionMaximum {
             byHost: byHost)
         // As in Kafka, clients do not keep followers out.
         if let listener = config.interBrokerListener, config.list("listeners").count > (config.isController ? 2 : 1) {
-            reserved = (listener, max(room, total &+ 32))
+            total = min(total, room - room / 4)
+            reserved = (listener, max(room, total + 32))
         }
     }
 
