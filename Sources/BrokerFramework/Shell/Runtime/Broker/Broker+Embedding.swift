@@ -36,7 +36,7 @@ extension Broker {
 
     private var workThreads: [any WorkThreads] {
         let others: [any WorkThreads] = [parts.threads.workers] + parts.containment.allThreads
-        return others + parts.threads.forRequests
+        return others + parts.threads.pools
     }
 
     /// How much work was ever handed to threads.

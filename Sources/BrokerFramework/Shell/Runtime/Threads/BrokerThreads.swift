@@ -52,8 +52,8 @@ struct BrokerThreads: Sendable {
         opened = hooks.opened
     }
 
-    /// Those that serve requests beside the event loops.
-    var forRequests: [any WorkThreads] { [side, inquiries, transactions, groups, copying, replicas, cleaning] }
+    /// All but the event loops and the workers.
+    var pools: [any WorkThreads] { [side, inquiries, transactions, groups, copying, replicas, cleaning] }
 
     /// How this broker speaks to other nodes, on its own threads.
     ///
@@ -94,11 +94,11 @@ struct BrokerThreads: Sendable {
     /// Runs work on every thread that serves requests.
     func runOnEach(_ work: @escaping @Sendable () -> Void) {
         for eventLoop in [controller.next()] + network.makeIterator() { eventLoop.execute(work) }
-        for case let threads as SideThreads in forRequests { threads.runOnEach(work) }
+        for case let threads as SideThreads in pools { threads.runOnEach(work) }
     }
 
     func stop() async {
-        for threads in forRequests { await threads.stop() }
+        for threads in pools { await threads.stop() }
         await workers.stop()
         guard !areShared else { return }
         // A step that is under way answers by an event loop.
