@@ -233,6 +233,13 @@ def test_no_mapping_rule_makes_one_user_of_two_that_java_tells_apart(secure, aut
         secure(ssl_principal_mapping_rules=r"RULE:CN=(\w+)\b.*/$1/")
 
 
+def test_a_rule_that_ignores_case_takes_no_sign_for_a_letter(secure, authority):
+    broker = secure(ssl_principal_mapping_rules="RULE:(?i)^CN=karl$/karl/")
+    assert certified(broker, authority, "/CN=KARL").call(API_VERSIONS, 0).error == 0
+    with pytest.raises((Closed, OSError)):
+        certified(broker, authority, "/CN=\u212aarl").call(API_VERSIONS, 0)
+
+
 def test_a_key_store_that_is_the_trust_store_does_not_trust_its_issuer(secure, authority, tmp_path):
     store = tmp_path / "own.p12"
     openssl("pkcs12", "-export", "-in", authority.issue("own", "/CN=localhost"), "-out", store, "-passout", "pass:secret")

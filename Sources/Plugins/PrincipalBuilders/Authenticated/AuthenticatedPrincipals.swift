@@ -31,6 +31,7 @@ public struct AuthenticatedPrincipals: PrincipalBuilder, Plugin {
         guard let subject = connection.certificate?.subject else { return PrincipalName.anonymous }
         guard SubjectRule.canJudge(subject) else { throw .reject("The certificate's name is too long.") }
         for rule in rules {
+            if rule.mayMistake(subject) { throw .reject("The certificate's name has the sign for Kelvin.") }
             if let name = rule.name(of: subject) { return "User:\(name)" }
         }
         throw .reject(

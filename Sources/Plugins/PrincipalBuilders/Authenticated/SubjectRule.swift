@@ -72,6 +72,11 @@ struct SubjectRule: Sendable {
         subject.utf8.count <= maximumByteCount && subject.utf8.count { $0 == UInt8(ascii: "=") } <= maximumPartCount
     }
 
+    /// Where Swift ignores case it takes the sign for Kelvin for a `k`; Java does not.
+    func mayMistake(_ subject: String) -> Bool {
+        subject.unicodeScalars.contains("\u{212A}") && pattern?.contains(/\(\?\w*i/) == true
+    }
+
     /// The user's name; nil if the rule does not fit.
     func name(of subject: String) -> String? {
         guard let pattern else { return subject }
