@@ -247,6 +247,9 @@ struct GroupCoordinatorTests {
         let member = try #require(described.groups.first?.members.first)
         #expect(member.assignment.topicPartitions.first?.partitions.count == 2)
         #expect(member.targetAssignment.topicPartitions.first?.partitions.count == 1)
+        _ = try await client.call(DeleteTopicsRequest(topicNames: ["t"], timeoutMs: 10_000), version: 5)
+        let later = try await client.call(ConsumerGroupDescribeRequest(groupIDs: ["g"]), version: 1)
+        #expect(later.groups.first?.members.first?.assignment.topicPartitions.count == 0, "but none of a deleted topic")
         await broker.stop()
     }
 

@@ -48,8 +48,8 @@ def end_offset(wire, topic, partition=0):
     return list_offset(wire, topic, -1, partition=partition).offset
 
 
-def epoch_end(wire, topic, epoch, current=-1, version=4):
-    answer = wire.call(OFFSET_FOR_LEADER_EPOCH, version, topics=[{"name": topic, "partitions": [
+def epoch_end(wire, topic, epoch, current=-1, version=4, **request):
+    answer = wire.call(OFFSET_FOR_LEADER_EPOCH, version, **request, topics=[{"name": topic, "partitions": [
         {"index": 0, "current_epoch": current, "epoch": epoch}]}])
     return answer.topics[0].partitions[0]
 

@@ -137,5 +137,5 @@ def test_a_dump_hides_options_of_plug_ins_that_it_does_not_know(executable, tmp_
     log = tmp_path / "__cluster_metadata-0" / f"{0:020}.log"
     log.parent.mkdir()
     log.write_bytes(records.batch([broker_config("authorizer.ldap.key", "hidden"), broker_config("log.retention.ms", "4711")]))
-    dumped = subprocess.run([executable, "dump-log", log, "--records"], capture_output=True, text=True).stdout
+    dumped = subprocess.run([executable, "dump-log", log.name, "--records"], cwd=log.parent, capture_output=True, text=True).stdout
     assert "authorizer.ldap.key" in dumped and "hidden" not in dumped and "4711" in dumped

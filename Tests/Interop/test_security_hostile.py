@@ -16,15 +16,15 @@ from command_line import CommandLine
 from groups import commit, delete, delete_offset
 from messages import *  # noqa: F403 — the names of the APIs
 from records import Record, batch
-from talk import end_offset, fetch, place, produce
+from talk import end_offset, epoch_end, fetch, place, produce
 from test_cluster import PROPERTIES, Node, start_together
 from test_security import PLAIN
 from wire import Api, Closed, Connection, framed, request_bytes
 
 HANDSHAKE = Api("SaslHandshake", 17, 99, "mechanism:string", "error:i16 mechanisms:*string")
 AUTHENTICATE = Api("SaslAuthenticate", 36, 2, "auth:bytes", "error:i16 message:string? auth:bytes lifetime:i64|1+")
-ALL, READ, LOOK_AT_CONFIGS, ALLOW, DENY = 2, 3, 10, 3, 2
-TOPIC, GROUP = 2, 3
+ALL, READ, CLUSTER_ACTION, LOOK_AT_CONFIGS, ALLOW, DENY = 2, 3, 9, 10, 3, 2
+TOPIC, GROUP, CLUSTER = 2, 3, 4
 REFUSED = 29
 MARKS = "a" + "\u0301" * 50_000 + "\u0316" * 50_000  # Swift sorts them to compare, in quadratic time.
 
@@ -246,6 +246,25 @@ def test_a_key_store_that_is_the_trust_store_does_not_trust_its_issuer(secure, a
     broker = secure(ssl_truststore_location=store, ssl_truststore_password="secret", ssl_client_auth="required")
     with pytest.raises((Closed, OSError)):
         certified(broker, authority, "/CN=admin").call(API_VERSIONS, 0)
+
+
+def test_whom_a_key_store_trusts_is_not_sent_as_its_chain(secure, authority, tmp_path):
+    store = tmp_path / "own.p12"
+    openssl("pkcs12", "-export", "-in", authority.issue("own", "/CN=localhost"), "-out", store, "-passout", "pass:secret")
+    openssl("x509", "-in", signed(tmp_path, "Partner", ""), "-out", tmp_path / "partner.crt")
+    subprocess.run(["keytool", "-importcert", "-noprompt", "-file", tmp_path / "partner.crt", "-keystore", store,
+                    "-storepass", "secret"], check=True, capture_output=True)
+    port = secure(ssl_keystore_location=store, ssl_keystore_password="secret").ports["SSL"]
+    shown = subprocess.run(["openssl", "s_client", "-connect", f"127.0.0.1:{port}"], input="", capture_output=True, text=True)
+    assert re.findall(r" s:CN ?= ?(\w+)", shown.stdout) == ["localhost", "Authority"]
+
+
+def test_a_follower_is_told_where_epochs_end_by_its_right_on_the_cluster(secure):
+    broker = secure()
+    with broker.connect() as admin:
+        create(admin, "t")
+        allow(admin, "alice", CLUSTER, "kafka-cluster", operation=CLUSTER_ACTION)
+    assert [epoch_end(login(broker, user), "t", 0, replica_id=2).error for user in ("alice", "bob")] == [0, REFUSED]
 
 
 def signed(directory, name, extension, by=None, key="ec -pkeyopt ec_paramgen_curve:P-256"):
