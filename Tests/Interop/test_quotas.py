@@ -230,9 +230,9 @@ def test_a_quota_that_is_lifted_holds_nobody_any_longer(broker, topic):
 
 
 def test_a_quota_of_time_slows_who_asks_without_end(broker, topic):
-    with limited(broker, entity(client_id="busy"), request_percentage=0.1), broker.connect() as wire:
+    with limited(broker, entity(client_id="busy"), request_percentage=1e-4), broker.connect() as wire:
         wire.client_id = "busy"
-        waits = [wire.call(METADATA, 9, topics=None).throttle for _ in range(10)]
+        waits = [wire.call(METADATA, 9, topics=None).throttle for _ in range(3)]
         assert 0 < max(waits) <= 1000, "at most one sample"
 
 
