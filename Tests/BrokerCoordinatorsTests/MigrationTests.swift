@@ -252,4 +252,17 @@ import Testing
         crowd.check(bench)
         #expect(crowd.owned == [3, 3])
     }
+
+    @Test func `what a cooperative member is letting go of at an upgrade is nobody else's before it joins again`() {
+        let bench = GroupBench()
+        var crowd = Crowd(old: [ClassicConsumer(isCooperative: true)])
+        settle(&crowd, bench)
+        crowd.old.append(ClassicConsumer(isCooperative: true))
+        for _ in 0..<30 where crowd.owned[0] == 6 { crowd.act(bench, topics) }
+        crowd.new = [BenchConsumer(id: "a")]
+        for _ in 0..<3 { bench.heartbeat(&crowd.new[0], topics) }
+        #expect(bench.shard.consumerGroups["g"] != nil && crowd.owned == [3, 0, 0])
+        settle(&crowd, bench)
+        #expect(crowd.owned == [2, 2, 2])
+    }
 }

@@ -57,7 +57,14 @@ extension ConsumerGroup {
             }
             upgraded.partitions = topics.partitions(
                 (assignment?.assignedPartitions ?? []).map { ($0.topic, $0.partitions) })
+            upgraded.revoked = topics.partitions(subscription.ownedPartitions.map { ($0.topic, $0.partitions) })
             members.append(upgraded)
+        }
+        // A cooperative assignor gives nobody what a member has yet to let go of, and that member joins again when it has.
+        var taken = Set(members.flatMap(\.partitions))
+        for index in members.indices {
+            members[index].revoked = members[index].revoked.filter { taken.insert($0).inserted }
+            if !members[index].revoked.isEmpty { members[index].state = .unrevoked }
         }
         let group = ConsumerGroup(id: id)
         records += members.map(group.metadataRecord)
