@@ -255,14 +255,16 @@ extension GroupShard {
         if isTransactional, epoch < 0, request.memberID.isEmpty, request.groupInstanceID == nil { return }
         guard let member = group.members[request.memberID] else { throw KafkaError(.unknownMemberId) }
         guard isTransactional || version >= 9 || member.classic != nil else { throw KafkaError(.unsupportedVersion) }
+        lazy var subscribed = Set(member.topics)
         // A client that is still taking a partition does not name it, and passes for having let go: two would process its records.
         for (wanted, topic) in zip(request.topics, topics) where isTransactional && member.classic == nil {
-            let isSubscribed = member.topics.contains(topic.name)
             for partition in wanted.partitions.map({
                 AssignablePartition(topicID: topic.id, partition: $0.partitionIndex)
             })
             where topic.refusal == nil && member.heldSince[partition] == nil {
-                if isSubscribed || !group.isFree(partition, for: member.id) { throw KafkaError(.illegalGeneration) }
+                if subscribed.contains(topic.name) || !group.isFree(partition, for: member.id) {
+                    throw KafkaError(.illegalGeneration)
+                }
             }
         }
         guard epoch != member.epoch else { return }

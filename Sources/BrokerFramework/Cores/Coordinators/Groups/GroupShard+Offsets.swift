@@ -15,7 +15,7 @@ extension GroupShard {
         context.now = now
         var response = OffsetCommitResponse()
         var records: [GroupCoordinatorRecord] = []
-        let refusal = commitRefusal(request, version, topics, isTransactional: transaction != nil)
+        let refusal = commitRefusal(request, version, topics, in: transaction)
         for (wanted, topic) in zip(request.topics, topics) {
             var answers: [OffsetCommitResponse.OffsetCommitResponsePartition] = []
             answers.reserveCapacity(wanted.partitions.count)
@@ -49,13 +49,17 @@ extension GroupShard {
     }
 
     private func commitRefusal(
-        _ request: OffsetCommitRequest, _ version: Int16, _ topics: [CommitTopic], isTransactional: Bool
+        _ request: OffsetCommitRequest, _ version: Int16, _ topics: [CommitTopic], in transaction: TransactionalWriter?
     ) -> ErrorCode? {
+        let isTransactional = transaction != nil
         let count = request.topics.reduce(0) { $0 + $1.partitions.count }
         guard !request.groupID.isSlowToHash else { return .invalidGroupId }
         let name = request.groupID.utf8
         let weight = name.count > 64 && !request.groupID.isASCII ? 16 : 1
-        guard count * name.count * weight <= GroupSettings.maximumRepeatedNameByteCount else {
+        // The end of a transaction, or of a group, takes all that has gathered in one step.
+        let ofTransaction = transaction.map { offsetCount(ofTransactionBy: $0.producerID) } ?? 0
+        let gathered = name.count > 64 ? max(offsets[request.groupID]?.count ?? 0, ofTransaction) : 0
+        guard max(count, gathered / 8) * name.count * weight <= GroupSettings.maximumRepeatedNameByteCount else {
             return .invalidCommitOffsetSize
         }
         do throws(KafkaError) {

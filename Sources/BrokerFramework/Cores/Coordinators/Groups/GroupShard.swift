@@ -91,6 +91,9 @@ package struct GroupShard: CoordinatorShard {
         writers[offset.group, default: [:]][offset.partition, default: []].insert(producer)
     }
 
+    /// How many offsets a producer's open transaction has written.
+    func offsetCount(ofTransactionBy producer: ProducerID) -> Int { undecided[producer]?.count ?? 0 }
+
     package mutating func replayEnd(ofTransactionBy producer: ProducerID, commits: Bool) {
         guard let decided = undecided.removeValue(forKey: producer) else { return }
         for (offset, entry) in decided {
