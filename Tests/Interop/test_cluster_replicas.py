@@ -642,17 +642,35 @@ def test_a_leader_with_too_few_in_sync_goes_on_taking_acks_1_after_a_pause(execu
             node.discard()
 
 
-def test_a_log_without_its_topic_s_id_does_not_pass_for_that_of_a_new_topic_of_its_name(cluster):
+def test_a_log_that_is_kept_without_its_topic_s_id_gets_it_back(cluster):
+    topic = create(cluster, [2], {"min.insync.replicas": 1})
+    put(cluster[2], topic, b"kept")
+    cluster[2].kill()
+    file = cluster[2].data / f"{topic}-0" / "partition.metadata"
+    whole = file.read_bytes()
+    file.write_bytes(b"")
+    cluster[2].start()
+    assert file.read_bytes() == whole
+
+
+@pytest.mark.parametrize("start", [0, 1])
+def test_a_log_without_its_topic_s_id_does_not_pass_for_that_of_a_new_topic_of_its_name(cluster, start):
     topic = create(cluster, [1, 2], {"min.insync.replicas": 1})
     put(cluster[1], topic, b"hidden")
     assert end(cluster, topic, {1, 2}) == 1
     cluster[2].kill()
     directory = cluster[2].data / f"{topic}-0"
     (directory / "partition.metadata").unlink()
+    if start:  # As if retention had taken its record.
+        for file in directory.glob(f"{0:020}.*"):
+            file.unlink()
+        (directory / f"{start:020}.log").touch()
     with cluster[1].connect() as wire:
         wire.call(DELETE_TOPICS, 5, names=[topic])
         wire.call(CREATE_TOPICS, 5, topics=[{"name": topic, "assignments": [{"index": 0, "brokers": [1, 2]}]}])
     put(cluster[1], topic, b"newest")
     cluster[2].start()
     assert end(cluster, topic, {1, 2}) == 1
-    until(lambda: b"hidden" not in (directory / f"{0:020}.log").read_bytes(), what="the new topic's record")
+    segment = directory / f"{0:020}.log"
+    until(lambda: segment.exists() and b"newest" in segment.read_bytes(), what="the new topic's record")
+    assert b"hidden" not in segment.read_bytes()

@@ -28,7 +28,7 @@ package final class PartitionLog: Sendable {
     private let isCleaningDue = Atomic(false)
     private let hasDirectory: Atomic<Bool>
     private let committed = Atomic<Offset>(0)
-    private let openGap: Atomic<Offset>
+    private let gapOffset: Atomic<Offset>
 
     init(partition: TopicPartition, state: consuming LogState, recovery: LogRecoveryReport, hasDirectory: Bool) {
         self.partition = partition
@@ -36,22 +36,22 @@ package final class PartitionLog: Sendable {
         self.recovery = recovery
         self.state = Mutex(state)
         self.hasDirectory = Atomic(hasDirectory)
-        openGap = Atomic(recovery.firstGap ?? -1)
+        gapOffset = Atomic(recovery.firstGap ?? -1)
     }
 
     /// Where opening the log found that something may be missing before what follows, until that is settled.
     package var gap: Offset? {
-        let offset = openGap.load(ordering: .relaxed)
+        let offset = gapOffset.load(ordering: .relaxed)
         return offset == -1 ? nil : offset
     }
 
-    /// None of its records is to be relied on while another replica has them.
-    package func openGapAtStart() {
-        if logStartOffset < logEndOffset { openGap.store(logStartOffset, ordering: .relaxed) }
+    /// Nothing from `offset` on is to be relied on while another replica has it; below its start, not even where it begins.
+    package func openGap(at offset: Offset) {
+        if offset < logEndOffset { gapOffset.store(offset, ordering: .relaxed) }
     }
 
     /// The log was cut at its gap, to be copied from another replica; or with nobody else what there is counts.
-    package func settleGap() { openGap.store(-1, ordering: .relaxed) }
+    package func settleGap() { gapOffset.store(-1, ordering: .relaxed) }
 
     /// Opens a partition's log, repairing what a crash left (see `LogLoader`). May block.
     ///
@@ -227,7 +227,7 @@ package final class PartitionLog: Sendable {
     /// Makes the directory with its `partition.metadata`, the first time.
     ///
     /// It becomes durable with the first flush, before the recovery point moves: no fsync on the append path.
-    func makeDirectory() throws(LogError) {
+    package func makeDirectory() throws(LogError) {
         if hasDirectory.load(ordering: .acquiring) { return }
         try checkUsable()
         if let topicID {

@@ -85,6 +85,9 @@ extension LogLoader {
         if state.topicID == nil {
             report.rows.insert(.badMetadata)
             foundMetadata = false
+        } else if !facts.wasClean {
+            // The process before may have left it in the page cache alone.
+            (state.metadataIsDirty, state.directoryIsDirty) = (true, true)
         }
     }
 

@@ -103,10 +103,13 @@ extension DirectoryLogs {
                     && isCompacted(topic)
                     || isNameless && (isReplaceable || isLeftOut)
                 {
-                    log.openGapAtStart()
+                    let gap = isNameless ? 0 : log.logStartOffset
+                    log.openGap(at: gap)
                     return RecoveredLog(
-                        topic.id, name.partition, ends: log.ends(upTo: log.logStartOffset), isDamaged: isDamaged)
+                        topic.id, name.partition, ends: log.ends(upTo: gap), isDamaged: isDamaged)
                 }
+                // Or it would pass for the next topic of its name, too. Failing that, the next append writes the id.
+                if isNameless { try? log.makeDirectory() }
                 // Where all depends on one other replica, the controller has to know who comes next.
                 let isTold =
                     !wasInOrder || isDamaged || countedOn.count <= 1 && !countedOn.contains(broker)

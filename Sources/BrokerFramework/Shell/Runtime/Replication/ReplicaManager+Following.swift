@@ -149,7 +149,7 @@ extension ReplicaManager {
         if image.addingReplicas.contains(nodeID), state.withLock({ $0.returned.remove(key) }) != nil,
             partition.settings.plugins.rewritesRecords
         {
-            partition.log.openGapAtStart()
+            partition.log.openGap(at: partition.log.logStartOffset)
         }
         partition.follow(image)
         // What was published meanwhile found nothing to change: whoever leads has been told after this.
