@@ -114,6 +114,8 @@ struct ClientQuotasTests {
     @Test func `who takes little is served while others have overdrawn their common quota`() throws {
         let quotas = try quotas([(.consumerByteRate, 1000, ClientQuotaEntity(clientID: .anyOther))])
         _ = quotas.record(3000, of: .consumerByteRate, for: client("a"))
-        #expect([10, 250, .max].map { quotas.fetchByteCount(for: client("a"), after: $0) } == [250, 0, 0])
+        #expect([10, 250].map { quotas.allowsFetch(of: $0, for: client("a")) } == [true, false])
+        _ = quotas.record(10_000, of: .consumerByteRate, for: client("a"))
+        #expect(!quotas.allowsFetch(of: 10, for: client("a")), "but not by more than a window")
     }
 }

@@ -1,4 +1,5 @@
 """Client quotas: how they are set and told, and that they hold those they are for and nobody else."""
+import contextlib
 import os
 import re
 import statistics
@@ -214,6 +215,17 @@ def test_a_consumer_with_a_backlog_does_not_starve_a_quiet_one_of_its_quota(brok
         assert values(fetch(quiet, little)) == [b"a"]
         assert greedy.call(FETCH, 11, topics=[place(much)]).throttle > 5000
         assert values(fetch(quiet, little)) == [b"a"]
+
+
+def test_fetches_that_wait_together_do_not_all_get_what_their_quota_has_for_one(broker, topic):
+    name = topic()
+    with limited(broker, entity(client_id="crowd"), consumer_byte_rate=50_000), contextlib.ExitStack() as stack:
+        crowd = [stack.enter_context(broker.connect()) for _ in range(100)]
+        for wire in crowd:
+            wire.client_id = "crowd"
+            wire.send(FETCH, 11, topics=[place(name)], max_wait=10_000, min_bytes=1)
+        filled(broker, name, 1)
+        assert 0 < sum(bool(wire.receive(FETCH, 11)[1].topics) for wire in crowd) <= os.cpu_count()
 
 
 def test_a_quota_that_is_lifted_holds_nobody_any_longer(broker, topic):

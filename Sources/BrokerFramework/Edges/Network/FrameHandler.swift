@@ -61,8 +61,6 @@ package final class Peer: Sendable {
     package let refusalLifetime = Atomic<Int>(0)
     /// The hash of the partition for which its last fetch without a session had no room; 0 if there was none.
     package let passedOver = Atomic<Int>(0)
-    /// How many bytes of records its last fetch took under a quota; `.max` if that is not known.
-    package let fetchedByteCount = Atomic<Int>(.max)
     /// Whether the connection is gone, for other threads than its own.
     package let hasLeft = Atomic<Bool>(false)
 

@@ -37,13 +37,11 @@ final class FetchOperation: Sendable {
         var timer: Timers.Timer
     }
 
-    /// - Parameter byteLimit: the most bytes of records the client may get; nil for any number.
     init(
-        handler: FetchHandler, request: borrowing FetchRequest, call: Call<FetchRequest>, plan: FetchSessions.Plan,
-        byteLimit: Int?
+        handler: FetchHandler, request: borrowing FetchRequest, call: Call<FetchRequest>, plan: FetchSessions.Plan
     ) {
         askedBytes = max(0, Int(request.maxBytes))
-        maxBytes = min(askedBytes, handler.maxResponseByteCount, byteLimit ?? .max)
+        maxBytes = min(askedBytes, handler.maxResponseByteCount, call.fetchByteCount ?? .max)
         minBytes = min(Int(request.minBytes), maxBytes)
         replica = (request.follower, request.replicaState.replicaEpoch)
         rack = request.rackID
@@ -296,6 +294,12 @@ final class FetchOperation: Sendable {
     // MARK: Answering
 
     private func respond(_ results: Results) {
+        guard call.allowsFetch(of: results.byteCount) else {
+            if plan.isIncremental { return call.respond(FetchResponse(sessionID: plan.sessionID)) }
+            // No session begins: the client asks for the same again, after its wait.
+            handler.sessions.end(plan.sessionID)
+            return call.respond(FetchResponse())
+        }
         var response = FetchResponse(sessionID: plan.sessionID)
         var regions: [StorageRegion] = []
         var told = plan.session?.withSession { session in
@@ -311,7 +315,6 @@ final class FetchOperation: Sendable {
         if results.maxBytes < askedBytes, told == nil, let key = firstPassedOver(in: results.answers) {
             call.peer.passedOver.store(key.hashValue, ordering: .relaxed)
         }
-        if maxBytes < askedBytes { call.peer.fetchedByteCount.store(results.byteCount, ordering: .relaxed) }
         if plan.rotation > 0 {
             told = Array(results.answers.suffix(plan.rotation) + results.answers.dropLast(plan.rotation))
         }

@@ -56,12 +56,6 @@ final class FetchHandler: APIHandler {
 
     func handle(_ request: FetchRequest, _ call: Call<FetchRequest>) {
         let usesTopicIDs = call.version >= 13
-        let byteLimit = call.fetchByteCount
-        if byteLimit == 0, request.sessionEpoch <= 0 {
-            // No session begins: the client asks for the same again, after its wait.
-            sessions.end(request.sessionID)
-            return call.respond(FetchResponse())
-        }
         var plan: FetchSessions.Plan
         do throws(KafkaError) {
             plan = try sessions.plan(
@@ -71,13 +65,12 @@ final class FetchHandler: APIHandler {
         } catch {
             return call.respond(FetchResponse(errorCode: error.code))
         }
-        if byteLimit == 0 { return call.respond(FetchResponse(sessionID: plan.sessionID)) }
         if case let hash = call.peer.passedOver.exchange(0, ordering: .relaxed), hash != 0 { plan.begin(with: hash) }
         // Many partitions are read in a later turn: hundreds of such requests must not be under way together.
         if plan.requests.count > FetchOperation.cheapPartitionCount, call.eventLoop.inEventLoop {
             call.holdNext()
         }
-        FetchOperation(handler: self, request: request, call: call, plan: plan, byteLimit: byteLimit).attempt()
+        FetchOperation(handler: self, request: request, call: call, plan: plan).attempt()
     }
 }
 

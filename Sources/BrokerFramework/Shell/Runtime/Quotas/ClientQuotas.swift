@@ -116,18 +116,22 @@ package final class ClientQuotas: Sendable {
         kind == .requestPercentage ? min(debt, window.sampleMilliseconds) : debt
     }
 
-    /// How many bytes a fetch may answer, so that a client over its quota gets none, and one within it comes back soon
-    /// rather than wait long for a large answer; nil for any number.
-    ///
-    /// - Parameter taken: by the connection's last fetch. Who takes little is not turned away for the debt of those that it shares with.
-    package func fetchByteCount(for context: RequestContext, after taken: Int = .max) -> Int? {
+    /// Whether a fetch may be answered with so many bytes of records now. A few pass a debt of up to a window: who shares a quota
+    /// with a greedy client would else never get any.
+    package func allowsFetch(of byteCount: Int, for context: RequestContext) -> Bool {
+        guard isActive(.consumerByteRate), let limit = limit(.consumerByteRate, context) else { return true }
+        let areFew = Double(byteCount) / limit.value * 1000 < Double(window.sampleMilliseconds) / 16
+        return debt(.consumerByteRate, of: context) <= (areFew ? window.milliseconds : 0)
+    }
+
+    /// How many bytes a fetch may read, so that its client comes back soon rather than wait long for a large answer; nil for any number.
+    package func fetchByteCount(for context: RequestContext) -> Int? {
         guard isActive(.consumerByteRate), let limit = limit(.consumerByteRate, context) else { return nil }
         // Who asks only once a second has more to come.
         let unused = rate(.consumerByteRate, limit, of: context.principal) { [window] meter, now in
             -meter.millisecondsAhead(limit: limit.value, at: now, in: window)
         }
         let sample = Double(window.sampleMilliseconds)
-        guard unused.rounded() >= 0 || Double(taken) < limit.value * sample / 1000 / 16 else { return 0 }
         // Not all of it: many that share it may wait together.
         let milliseconds = min(max(unused, sample / 4), sample)
         return Int(min(max(1, limit.value * milliseconds / 1000), Double(Int32.max)))

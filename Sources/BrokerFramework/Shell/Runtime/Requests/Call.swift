@@ -7,7 +7,6 @@ package import BrokerWire
 internal import BrokerWorld
 internal import Logging
 package import NIOCore
-internal import Synchronization
 
 /// One request on its way through a handler: who asks, in which version, with which rights, and the way to answer.
 package final class Call<Request: WireRequest>: Sender {
@@ -214,10 +213,10 @@ extension Call: Payer {
     var hasProducerQuota: Bool { isCharged && quotas.limits(.producerByteRate, of: context) }
 
     /// How many bytes of records the client may get now; nil for any number.
-    package var fetchByteCount: Int? {
-        guard isCharged else { return nil }
-        return quotas.fetchByteCount(for: context, after: peer.fetchedByteCount.exchange(.max, ordering: .relaxed))
-    }
+    package var fetchByteCount: Int? { isCharged ? quotas.fetchByteCount(for: context) : nil }
+
+    /// Asked when a fetch is answered: hundreds may have waited for the same record.
+    func allowsFetch(of byteCount: Int) -> Bool { !isCharged || quotas.allowsFetch(of: byteCount, for: context) }
 
     /// For how long the client must wait after this request, in milliseconds.
     private func charge(_ responseByteCount: Int) -> Int64 {
