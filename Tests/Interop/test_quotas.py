@@ -248,6 +248,14 @@ def test_a_quota_of_time_slows_who_asks_without_end(broker, topic):
         assert 0 < max(waits) <= 1000, "at most one sample"
 
 
+def test_a_quota_of_time_counts_what_is_decompressed_on_other_threads(broker, topic):
+    costly = batch([Record(bytes(100 * MIB))], codec=1)
+    ask = {"topics": [{"name": topic(), "partitions": [{"index": 0, "records": costly}]}]}
+    with limited(broker, entity(client_id="costly"), request_percentage=2), broker.connect() as wire:
+        wire.client_id = "costly"
+        assert any(wire.call(PRODUCE, 9, **ask).throttle for _ in range(3))
+
+
 def test_who_asks_whether_the_broker_runs_waits_for_a_second_at_most(start_broker):
     broker = start_broker({"quota.window.size.seconds": "3"})
     with limited(broker, entity(client_id="busy"), request_percentage=1e-6), broker.connect() as busy, \

@@ -77,7 +77,8 @@ final class FetchOperation: Sendable {
         if isHuge, !call.eventLoop.inEventLoop { return read() }
         if requests.count > Self.quickPartitionCount {
             return isOfFollower
-                ? handler.threads.runFirst { self.read() } : handler.threads.run(call.unlessAbandoned { self.read() })
+                ? handler.threads.runFirst { self.read() }
+                : handler.threads.run(call.unlessAbandoned { self.call.pay(for: self.read) })
         }
         guard call.eventLoop.inEventLoop else { return call.eventLoop.execute { self.attempt() } }
         inTurn { self.call.isWanted ? self.read() : self.judge(Results()) }
@@ -200,7 +201,7 @@ final class FetchOperation: Sendable {
             call.holdNext()
             holdsNext.store(true, ordering: .relaxed)
         }
-        round.finish(handler.timers) { results in
+        round.finish(handler.timers, for: call) { results in
             if self.call.eventLoop.inEventLoop { return self.judge(results) }
             if self.isHuge, results.mustAnswer { return self.respond(results) }
             self.call.eventLoop.execute { self.inTurn { self.judge(results) } }

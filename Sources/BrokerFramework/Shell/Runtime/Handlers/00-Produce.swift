@@ -70,7 +70,7 @@ struct ProduceHandler: APIHandler {
         if round.isComplete { return finish(round.answers, request, call) }
         // The next request would overtake batches that turn out to be unverified, and a fast producer would fill the lane.
         if call.eventLoop.inEventLoop { call.holdNext() }
-        round.finish(partitions.timers) { answers in
+        round.finish(partitions.timers, for: call) { answers in
             // What was given up on may never come to its partition, and the producer's next batch may wait there already.
             if answers.failure == .kafkaStorageError { call.peer.noteRefusals(of: request, in: answers.response) }
             finish(answers, request, call)

@@ -37,7 +37,7 @@ package struct PartitionRound<Answers: PartitionAnswers>: Sendable {
     package var isComplete: Bool { visits.isEmpty }
 
     /// Calls `then` once, with all answers: at once on this thread if they are there, or later on any.
-    package func finish(_ timers: Timers, then: @escaping @Sendable (Answers) -> Void) {
+    package func finish(_ timers: Timers, for payer: (any Payer)? = nil, then: @escaping @Sendable (Answers) -> Void) {
         if isComplete { return then(answers) }
         let gathering = Gathering(answers, left: visits.count)
         let timer = timers.schedule(afterMilliseconds: visits.allSatisfy(\.isPlainAppend) ? 60_000 : 10_000) {
@@ -47,7 +47,7 @@ package struct PartitionRound<Answers: PartitionAnswers>: Sendable {
             }
         }
         for visit in visits {
-            visit.run(for: gathering) { result in
+            visit.run(for: gathering, payer) { result in
                 guard let all = gathering.settle({ $0.note(result, at: visit.position) }) else { return }
                 timer.cancel()
                 then(all)
@@ -115,17 +115,21 @@ private final class Visit<Answers: PartitionAnswers>: Sendable {
 
     /// - Parameter done: called once, on any thread, unless the visit is given up.
     func run(
-        for gathering: Gathering<Answers>,
+        for gathering: Gathering<Answers>, _ payer: (any Payer)?,
         _ done: @escaping @Sendable (Result<Answers.Work.Answer, PartitionError>) -> Void
     ) {
         place.run(for: use) { [self] partition in
             let work = state.withLock { $0.work.take() }
             guard var work else { return }
             gathering.peek { $0.fit(&work, at: position) }
-            let result = Result { () throws(PartitionError) in
-                var room = Int.max
-                return try work.carryOut(on: try partition.get(), room: &room)
+            var result = Result<Answers.Work.Answer, PartitionError>.failure(.stuck)
+            func carryOut() {
+                result = Result { () throws(PartitionError) in
+                    var room = Int.max
+                    return try work.carryOut(on: try partition.get(), room: &room)
+                }
             }
+            if let payer { payer.pay(for: carryOut) } else { carryOut() }
             if end() { done(result) }
         }
     }
