@@ -246,6 +246,12 @@ def test_a_key_store_that_is_the_trust_store_does_not_trust_its_issuer(secure, a
     broker = secure(ssl_truststore_location=store, ssl_truststore_password="secret", ssl_client_auth="required")
     with pytest.raises((Closed, OSError)):
         certified(broker, authority, "/CN=admin").call(API_VERSIONS, 0)
+    # Nor does a client.
+    port, file = secure().ports["SSL"], tmp_path / "client.properties"
+    for trusted in (authority.certificate, store):
+        file.write_text(f"security.protocol=SSL\nssl.truststore.location={trusted}\nssl.truststore.password=secret\n")
+        done = CommandLine(broker.executable).run("topics", "list", "-b", f"localhost:{port}", "--command-config", file, "--timeout", "3")
+        assert (done.returncode == 0) == (trusted != store)
 
 
 def test_whom_a_key_store_trusts_is_not_sent_as_its_chain(secure, authority, tmp_path):

@@ -17,7 +17,7 @@ struct Endpoint: TLSEndpoint {
         self.settings = settings
         self.isServer = isServer
         files = try Self.files(settings)
-        let material = try Material(settings, isServer: isServer)
+        let material = try Material(settings)
         trusted = TrustStore(material.authorities, isPinned: settings.isPinned)
         let configuration = try material.configuration(settings, isServer: isServer)
         // To make one takes as long as there are authorities.

@@ -8,7 +8,7 @@ struct Material {
     private(set) var authorities: [NIOSSLCertificate] = []
 
     /// - Throws: what is wrong with a file or a text, and what would be right.
-    init(_ settings: TLSSettings, isServer: Bool) throws(PluginError) {
+    init(_ settings: TLSSettings) throws(PluginError) {
         // One may be a listener's own and the other for all: to choose would trust whom it was meant to keep out.
         for (store, name) in [(settings.identity, "keystore"), (settings.trust, "truststore")]
         where store.path != nil && (store.certificates ?? store.key) != nil {
@@ -17,7 +17,9 @@ struct Material {
             )
         }
         if !settings.identity.isEmpty { (chain, key) = try Self.identity(settings.identity) }
-        if !settings.trust.isEmpty { authorities = try Self.authorities(settings.trust, isServer: isServer) }
+        if !settings.trust.isEmpty {
+            authorities = try Self.authorities(settings.trust, withIssuers: settings.trustsIssuers || settings.isPinned)
+        }
     }
 
     private static func identity(
@@ -51,7 +53,7 @@ struct Material {
     }
 
     private static func authorities(
-        _ store: TLSSettings.Store, isServer: Bool
+        _ store: TLSSettings.Store, withIssuers: Bool
     ) throws(PluginError) -> [NIOSSLCertificate] {
         guard let path = store.path else {
             return try certificates(pem(store.certificates ?? ""), "ssl.truststore.certificates")
@@ -61,8 +63,7 @@ struct Material {
         case .pem: return try certificates(bytes, path)
         case .pkcs12:
             let file = try pkcs12(bytes, store, path, "ssl.truststore.password")
-            // The console, a client, knows brokers by the issuers in their key store.
-            let found = isServer ? file.trusted : file.certificates
+            let found = withIssuers ? file.certificates : file.trusted
             guard !found.isEmpty else { throw .reject("There is no certificate in \(path).") }
             return found
         case .jks: throw StoreFormat.refusalOfJKS(path)

@@ -47,7 +47,7 @@ struct ConsoleDoor: Sendable {
         var settings = config.tlsSettings(of: listener.name)
         let identity = exchange(&settings.identity, with: TLSSettings.Store())
         // Who issued its own certificate is trusted where nobody else is named.
-        if settings.trust.isEmpty { settings.trust = identity }
+        if settings.trust.isEmpty { (settings.trust, settings.trustsIssuers) = (identity, true) }
         var own = settings
         (own.trust, own.isPinned, own.checksHost) = (identity, true, false)
         if kind(listener)?.usesTLS == true, let tls = plugins.tls {

@@ -97,6 +97,8 @@ public struct TLSSettings: Hashable, Sendable {
     public var checksHost = true
     /// Whether a server's certificate must itself be one of `trust`, whoever has issued it. A provider that cannot see to that throws.
     public var isPinned = false
+    /// Whether those are trusted, too, who are in a PKCS #12 file of `trust` only as the issuers of a key's certificate.
+    public var trustsIssuers = false
 
     public init() {}
 
