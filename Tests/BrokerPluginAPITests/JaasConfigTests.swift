@@ -15,4 +15,8 @@ struct JaasConfigTests {
         #expect(throws: JaasConfigError.self) { try JaasConfig(#"M required user_x="y"// user_old="z";"#) }
         #expect(try JaasConfig(#"M required user_a="/*//";"#).options == ["user_a": "/*//"])
     }
+
+    @Test func `a name in quotes may have an equals sign`() throws {
+        #expect(try JaasConfig(#"M required "CN=a"="x" "b==" = "y=";"#).options == ["CN=a": "x", "b==": "y="])
+    }
 }

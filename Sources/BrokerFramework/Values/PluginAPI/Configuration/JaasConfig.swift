@@ -7,39 +7,45 @@ public struct JaasConfig: Sendable {
     public init(_ text: String) throws(JaasConfigError) {
         var rest = text[...]
         guard let module = try Self.word(&rest), let flag = try Self.word(&rest),
-            ["required", "requisite", "sufficient", "optional"].contains(flag.lowercased()), !module.isEmpty
+            ["required", "requisite", "sufficient", "optional"].contains(flag.text.lowercased()), !module.text.isEmpty,
+            module.name == nil, flag.name == nil
         else { throw Self.error("must begin with the name of a login module and the word required") }
         while let option = try Self.word(&rest) {
-            guard let mark = option.firstIndex(of: "=") else {
+            guard let name = option.name, !name.isEmpty else {
                 throw Self.error("has something in place of an option of the form name=\"value\"")
             }
-            options[String(option[..<mark])] = String(option[option.index(after: mark)...])
+            options[name] = option.text
         }
         guard rest.first == ";" else { throw Self.error("must end with a semicolon") }
     }
 
-    /// The next word, without the quotes in it; nil at the semicolon or the end.
-    private static func word(_ text: inout Substring) throws(JaasConfigError) -> String? {
+    /// The next word, without the quotes in it, and what stands before its first `=` outside of them; nil at the semicolon or the end.
+    private static func word(_ text: inout Substring) throws(JaasConfigError) -> (name: String?, text: String)? {
         text = text.drop(while: \.isWhitespace)
         guard let first = text.first, first != ";" else { return nil }
+        var name: String?
         var word = ""
         var quote: Character?
         while let next = text.first {
             if quote == nil, next.isWhitespace {
                 text = text.drop(while: \.isWhitespace)
-                if text.first == "=" || word.last == "=" && (text.first == "\"" || text.first == "'") { continue }
+                if text.first == "=" || name != nil && word.isEmpty && (text.first == "\"" || text.first == "'") {
+                    continue
+                }
             }
-            if quote == nil, next == ";" || next.isWhitespace { return word }
+            if quote == nil, next == ";" || next.isWhitespace { return (name, word) }
             // Taken for options, it would let in whom it was meant to keep out.
             guard quote != nil || !text.hasPrefix("/*") && !text.hasPrefix("//") else {
                 throw error("must have no comments")
             }
             text.removeFirst()
             if next == quote {
-                if word.contains("=") { return word }
+                if name != nil { return (name, word) }
                 quote = nil
             } else if quote == nil, next == "\"" || next == "'" {
                 quote = next
+            } else if quote == nil, next == "=", name == nil {
+                name = exchange(&word, with: "")
             } else if next == "\\", let escaped = text.popFirst() {
                 word.append(Self.escapes[escaped] ?? escaped)
             } else {
@@ -47,7 +53,7 @@ public struct JaasConfig: Sendable {
             }
         }
         guard quote == nil else { throw error("has a quote that nothing closes") }
-        return word
+        return (name, word)
     }
 
     /// As Java reads them.
