@@ -135,7 +135,8 @@ def test_a_new_key_of_the_provider_is_good_at_once(secure, issuer):
     old, keys = issuer.keys.read_text(), json.loads(issuer.keys.read_text())["keys"]
     directory = pathlib.Path(tempfile.mkdtemp(dir=issuer.key.parent))
     other = Issuer(directory)
-    new = {**json.loads(other.keys.read_text())["keys"][1], "kid": "two"}
+    # As sloppy as some providers are.
+    new = {**json.loads(other.keys.read_text())["keys"][1], "kid": "two", "alg": "RSA", "crv": ""}
     issuer.keys.write_text(json.dumps({"keys": [*keys, new]}))
     name, door = create_topic(secure), Door(secure, "SASL_PLAINTEXT")
     # A search for an unknown key may just have been made.

@@ -29,12 +29,32 @@ actor ProviderKeys {
     private struct KeySet: Decodable {
         /// Providers also have keys for other things, in forms that nobody here knows.
         struct Key: Decodable {
-            private enum CodingKeys: CodingKey { case use }
+            private enum Field: CodingKey, CaseIterable { case use, kty, kid, alg, n, e, crv, x, y }
             let known: JWK?
 
+            /// As lenient as Kafka: providers leave fields empty, call the key's type its algorithm, and drop leading zeros.
             init(from decoder: any Decoder) throws {
-                let use = try? decoder.container(keyedBy: CodingKeys.self).decode(String.self, forKey: .use)
-                known = use ?? "sig" == "sig" ? try? JWK(from: decoder) : nil
+                let container = try? decoder.container(keyedBy: Field.self)
+                var fields: [String: String] = [:]
+                for field in Field.allCases {
+                    if let text = try? container?.decode(String.self, forKey: field), !text.isEmpty {
+                        fields[field.stringValue] = text
+                    }
+                }
+                if fields["alg"] == fields["kty"] { fields["alg"] = nil }
+                if let size = ["P-256": 32, "P-384": 48, "P-521": 66][fields["crv"] ?? ""] {
+                    for name in ["x", "y"] { fields[name] = fields[name].map { Self.padded($0, to: size) } }
+                }
+                let isForSigning = fields["use"] ?? "sig" == "sig"
+                known = isForSigning ? try? JSONDecoder().decode(JWK.self, from: JSONEncoder().encode(fields)) : nil
+            }
+
+            private static func padded(_ number: String, to size: Int) -> String {
+                let plain = number.replacing("-", with: "+").replacing("_", with: "/")
+                guard let bytes = Data(base64Encoded: plain + String(repeating: "=", count: -plain.count & 3)),
+                    bytes.count < size
+                else { return number }
+                return (Data(count: size - bytes.count) + bytes).base64EncodedString()
             }
         }
 
