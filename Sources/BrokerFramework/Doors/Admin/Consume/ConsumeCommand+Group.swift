@@ -134,10 +134,7 @@ private final class GroupReader: Sendable {
 
     /// Leaves records that were not written to whoever reads next.
     private func giveBack(_ records: ArraySlice<ConsumerRecord>) async {
-        var starts: [TopicPartition: Offset] = [:]
-        for record in records where starts[record.topicPartition] == nil {
-            starts[record.topicPartition] = record.offset
-        }
+        let starts = Dictionary(records.map { ($0.topicPartition, $0.offset) }) { first, _ in first }
         // A partition that is not ours any more is read on by its owner.
         for (partition, offset) in starts { try? await consumer.seek(partition, to: .offset(offset)) }
     }

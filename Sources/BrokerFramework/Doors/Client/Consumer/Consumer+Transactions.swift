@@ -28,10 +28,7 @@ extension Consumer {
     /// How far the records, all that the last poll gave out, have brought the consumer.
     func progress(over records: [ConsumerRecord]) throws(ClientError) -> ConsumerProgress {
         let group = try membership()
-        var starts: [TopicPartition: Offset] = [:]
-        for record in records where starts[record.topicPartition] == nil {
-            starts[record.topicPartition] = record.offset
-        }
+        let starts = Dictionary(records.map { ($0.topicPartition, $0.offset) }) { first, _ in first }
         let ends = positions(starts.keys)
         return ConsumerProgress(
             ranges: starts.reduce(into: [:]) { ranges, start in
