@@ -209,12 +209,12 @@ def test_a_fetch_over_the_quota_is_empty_and_goes_on_afterwards(broker, topic):
 def test_a_consumer_with_a_backlog_does_not_starve_a_quiet_one_of_its_quota(broker, topic):
     much, little = filled(broker, topic(), 1), topic()
     with limited(broker, entity(client_id="shared"), consumer_byte_rate=50_000), \
-            broker.connect() as greedy, broker.connect() as quiet:
-        greedy.client_id = quiet.client_id = "shared"
+            broker.connect() as greedy, broker.connect() as quiet, broker.connect() as narrow:
+        greedy.client_id = quiet.client_id = narrow.client_id = "shared"
         assert produce(quiet, little, batch([Record(b"a")])).error == NONE
-        assert values(fetch(quiet, little)) == [b"a"]
         assert greedy.call(FETCH, 11, topics=[place(much)]).throttle > 5000
         assert values(fetch(quiet, little)) == [b"a"]
+        assert narrow.call(FETCH, 11, topics=[place(little)], max_bytes=100).topics == [], "a full answer is not little"
 
 
 def test_fetches_that_wait_together_do_not_all_get_what_their_quota_has_for_one(broker, topic):

@@ -295,8 +295,9 @@ final class FetchOperation: Sendable {
     // MARK: Answering
 
     private func respond(_ results: Results) {
-        guard call.allowsFetch(of: results.byteCount) else {
+        if call.isCharged, !quotaAllows(results.byteCount) {
             if plan.isIncremental { return call.respond(FetchResponse(sessionID: plan.sessionID)) }
+            if plan.rotation > 0 { call.peer.passedOver.store(requests[0].key.hashValue, ordering: .relaxed) }
             // No session begins: the client asks for the same again, after its wait.
             handler.sessions.end(plan.sessionID)
             return call.respond(FetchResponse())
@@ -321,6 +322,12 @@ final class FetchOperation: Sendable {
         }
         for answer in told ?? results.answers { append(answer, to: &response, regions: &regions) }
         call.respond(response, regions: regions)
+    }
+
+    private func quotaAllows(_ byteCount: Int) -> Bool {
+        // What its client's own limits keep small is not little: a few with a backlog would keep a shared quota in debt for good.
+        let mayBeFull = byteCount > askedBytes / 2 || requests.contains { byteCount > Int($0.maxBytes) / 2 }
+        return call.allowsFetch(of: mayBeFull ? .max : byteCount)
     }
 
     /// The first partition whose records found no room behind another's. A batch that is larger than its partition's share comes

@@ -12,7 +12,7 @@ package import NIOCore
 package final class Call<Request: WireRequest>: Sender {
     package let rights: Rights
     /// Whether it counts against quotas.
-    private let isCharged: Bool
+    let isCharged: Bool
     private let arrival: Arrival
     private let dispatcher: Dispatcher
     private let metrics: RequestMetrics
@@ -216,7 +216,7 @@ extension Call: Payer {
     package var fetchByteCount: Int? { isCharged ? quotas.fetchByteCount(for: context) : nil }
 
     /// Asked when a fetch is answered: hundreds may have waited for the same record.
-    func allowsFetch(of byteCount: Int) -> Bool { !isCharged || quotas.allowsFetch(of: byteCount, for: context) }
+    func allowsFetch(of byteCount: Int) -> Bool { quotas.allowsFetch(of: byteCount, for: context) }
 
     /// For how long the client must wait after this request, in milliseconds.
     private func charge(_ responseByteCount: Int) -> Int64 {
