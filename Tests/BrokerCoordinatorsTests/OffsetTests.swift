@@ -316,9 +316,9 @@ struct OffsetTests {
         #expect(bench.log.isEmpty)
     }
 
-    @Test func `a transaction gathers only so many offsets under long names`() {
-        let (bench, name) = (GroupBench(), String(repeating: "g", count: 32_000))
-        for number in 0..<1_100 { _ = bench.commit("g\(number)", 1, by: 7) }
+    @Test func `a transaction gathers only so many offsets under names that are costly to hash`() {
+        let (bench, name) = (GroupBench(), String(repeating: "é", count: 250))
+        for number in 0..<4_300 { _ = bench.commit("g\(number)", 1, by: 7) }
         #expect(bench.committed(bench.commit(name, 1, by: 7)) == .invalidCommitOffsetSize)
         #expect(bench.committed(bench.commit(name, 1, by: 8)) == ErrorCode.none)
     }
