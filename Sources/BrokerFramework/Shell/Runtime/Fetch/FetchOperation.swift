@@ -295,13 +295,7 @@ final class FetchOperation: Sendable {
     // MARK: Answering
 
     private func respond(_ results: Results) {
-        if call.isCharged, !quotaAllows(results.byteCount) {
-            if plan.isIncremental { return call.respond(FetchResponse(sessionID: plan.sessionID)) }
-            if plan.rotation > 0 { call.peer.passedOver.store(requests[0].key.hashValue, ordering: .relaxed) }
-            // No session begins: the client asks for the same again, after its wait.
-            handler.sessions.end(plan.sessionID)
-            return call.respond(FetchResponse())
-        }
+        if call.isCharged, refuseOverQuota(results.byteCount) { return }
         var response = FetchResponse(sessionID: plan.sessionID)
         var regions: [StorageRegion] = []
         var told = plan.session?.withSession { session in
@@ -324,10 +318,16 @@ final class FetchOperation: Sendable {
         call.respond(response, regions: regions)
     }
 
-    private func quotaAllows(_ byteCount: Int) -> Bool {
+    /// Answers whether it has.
+    private func refuseOverQuota(_ byteCount: Int) -> Bool {
         // What its client's own limits keep small is not little: a few with a backlog would keep a shared quota in debt for good.
         let mayBeFull = byteCount > askedBytes / 2 || requests.contains { byteCount > Int($0.maxBytes) / 2 }
-        return call.allowsFetch(of: mayBeFull ? .max : byteCount)
+        if call.allowsFetch(of: mayBeFull ? .max : byteCount) { return false }
+        if plan.rotation > 0 { call.peer.passedOver.store(requests[0].key.hashValue, ordering: .relaxed) }
+        // No session begins: the client asks for the same again, after its wait.
+        if !plan.isIncremental { handler.sessions.end(plan.sessionID) }
+        call.respond(FetchResponse(sessionID: plan.isIncremental ? plan.sessionID : 0))
+        return true
     }
 
     /// The first partition whose records found no room behind another's. A batch that is larger than its partition's share comes
