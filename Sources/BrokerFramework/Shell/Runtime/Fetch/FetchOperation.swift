@@ -37,6 +37,8 @@ final class FetchOperation: Sendable {
         var timer: Timers.Timer
     }
 
+    /// Inlined, so that the plan is not copied.
+    @inline(__always)
     init(
         handler: FetchHandler, request: borrowing FetchRequest, call: Call<FetchRequest>, plan: FetchSessions.Plan
     ) {
