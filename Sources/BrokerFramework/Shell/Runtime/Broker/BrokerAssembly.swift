@@ -41,7 +41,7 @@ struct BrokerAssembly {
 
         var clusterID = hooks.clusterID
         if clusterID == nil, !isEphemeral, formatsEmptyDirectories {
-            clusterID = await ClusterToJoin(config: config, security: security.controllers, logger: logger).id {
+            clusterID = await BootstrapServers(config, security: security.controllers).clusterID(logger) {
                 [plugins, config] in
                 try plugins.storage(config.logDirectories[0])
             }

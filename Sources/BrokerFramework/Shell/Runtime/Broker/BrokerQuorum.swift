@@ -24,7 +24,7 @@ struct BrokerQuorum: Sendable {
     /// Opens the metadata log and begins to take part in the quorum. Where this node is the only voter, `data` has everything
     /// that is committed when this returns; with others, when the controller has joined.
     ///
-    /// - Throws: `BrokerStartError` if the directory has partitions but no metadata.
+    /// - Throws: `BrokerStartError` if the directory has partitions but no metadata, or does not fit the quorum.
     static func start(_ basis: BrokerBasis, _ data: BrokerData) async throws -> BrokerQuorum {
         let (directory, config, threads) = (basis.directory, basis.config, basis.threads)
         let (world, logger) = (basis.world, basis.logger)
@@ -50,7 +50,7 @@ struct BrokerQuorum: Sendable {
         let settings = settings(basis, data)
         let outbound = threads.outbound(
             config, requestTimeout: raft.requestTimeoutMilliseconds, to: \.controllers)
-        return try await loop.submit {
+        let (made, isAlone) = try await loop.submit {
             let log = try MetadataLog(
                 storage: opened.directory.storage, reserve: basis.directory.reserve, configuration: configuration,
                 facts: opened.facts(for: MetadataLog.partition),
@@ -99,12 +99,15 @@ struct BrokerQuorum: Sendable {
                 watch: data.watch, workers: threads.workers, world: world, timers: timers, logger: logger)
             peers.whenAnswered { [weak controller] in controller?.answered($0, $1) }
             data.watch.whenGone { [weak controller] in controller?.isGone($0) }
-            try controller.start()
-            return BrokerQuorum(
+            let made = BrokerQuorum(
                 controller: controller, log: log.log, policyReview: policyReview,
                 inSync: InSyncReplicas(controller: controller, metadata: data.metadata, nodeID: config.nodeID),
                 formerLogins: logins, peers: peers, channel: channel)
+            return (made, quorum.voters.isOnly(local))
         }.get()
+        if isAlone { try await BootstrapServers(config, security: outbound.security).confirmSoleVoter(basis.cluster) }
+        try await loop.submit { try made.controller.start() }.get()
+        return made
     }
 
     private static func settings(_ basis: BrokerBasis, _ data: BrokerData) -> Controller.Settings {

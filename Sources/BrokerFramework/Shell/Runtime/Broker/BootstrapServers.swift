@@ -1,0 +1,70 @@
+import BrokerCommitLog
+import BrokerMetadata
+import BrokerNetwork
+import BrokerPluginAPI
+import BrokerPrimitives
+import BrokerWire
+import Logging
+
+/// The other controllers of `controller.quorum.bootstrap.servers`, and what they tell a node before it takes part.
+struct BootstrapServers {
+    private let servers: [Endpoint]
+    private var outbound: OutboundConfiguration
+
+    init(_ config: BrokerConfig, security: OutboundSecurity) {
+        let own = ListenerPlan.controllerEndpoint(config).address
+        let named = config.list("controller.quorum.bootstrap.servers").filter { $0 != own }
+        servers =
+            config.list("controller.quorum.voters").isEmpty ? named.compactMap { Endpoint("CONTROLLER://\($0)") } : []
+        outbound = OutboundConfiguration(config, requestTimeout: 2000)
+        outbound.connectTimeoutMilliseconds = 2000
+        outbound.security = security
+    }
+
+    /// The cluster that a new node joins: so a directory need not be formatted beforehand.
+    ///
+    /// Nil if the node joins none, or knows its cluster already; or if nobody answers for half a minute.
+    func clusterID(_ logger: Logger, _ storage: () throws -> any StorageBackend) async -> String? {
+        guard !servers.isEmpty, let storage = try? storage(), (try? LogDirectoryFormat.isFormatted(storage)) == false
+        else { return nil }
+        for attempt in 0..<60 {
+            for server in servers {
+                guard let answer = await ask(server) else { continue }
+                if answer.errorCode == .none, !answer.clusterID.isEmpty { return answer.clusterID }
+                if attempt % 20 == 0, answer.errorCode == .clusterAuthorizationFailed {
+                    logger.warning(
+                        "the cluster refuses this node: name its user in super.users",
+                        metadata: ["server": "\(server.address)"])
+                }
+            }
+            if attempt == 0 {
+                logger.notice(
+                    "waiting for the cluster that this node joins; a new one begins with 'broker format --standalone' on one node",
+                    metadata: ["servers": "\(servers)"])
+            }
+            guard (try? await Task.sleep(for: .milliseconds(500))) != nil else { return nil }
+        }
+        return nil
+    }
+
+    /// Throws if one of them knows other voters. A sole voter elects itself without asking anybody: it would acknowledge records that
+    /// the others never get, and its epoch could depose their leader.
+    func confirmSoleVoter(_ cluster: ClusterInfo) async throws(BrokerStartError) {
+        for server in servers {
+            guard let answer = await ask(server), answer.clusterID == cluster.clusterID,
+                answer.brokers.contains(where: { $0.brokerID >= 0 && $0.brokerID != cluster.nodeID })
+            else { continue }
+            throw BrokerStartError(
+                "This directory names this node as the only voter, but \(server.address) knows others. If it is a copy from "
+                    + "before the cluster grew, move it away and start empty. If that node has left the quorum, stop it."
+            )
+        }
+    }
+
+    private func ask(_ server: Endpoint) async -> DescribeClusterResponse? {
+        let connection = try? await OutboundConnection.open(
+            host: server.host, port: server.port, configuration: outbound)
+        let question = DescribeClusterRequest(endpointType: DescribeControllersHandler.controllers)
+        return try? await connection?.send(question, within: 1...2)
+    }
+}
