@@ -42,6 +42,10 @@ final class PeriodicTasks: Sendable {
             try logs.checkpoint()
             if logs === tasks.storages.main { tasks.keepReserve() }
         }
+        every(config.long("replica.high.watermark.checkpoint.interval.ms"), "high watermarks") { tasks, logs in
+            // A lone replica serves all that it finds.
+            if tasks.metadata.image.brokers.count > 1 { try logs.checkpointHighWatermarks() }
+        }
         begin("reserve", in: storages.main) { $0.keepReserve() }
         every(config.long("log.retention.check.interval.ms"), "retention") { tasks, logs in
             tasks.touchForgotten(in: logs)

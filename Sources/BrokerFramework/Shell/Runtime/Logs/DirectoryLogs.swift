@@ -28,6 +28,9 @@ package final class DirectoryLogs: Sendable {
         /// Whether the next start may trust it without reading.
         var isInOrder: Bool { log.map { $0.isClosed && $0.gap == nil } ?? facts.wasClean || leaves != nil }
 
+        /// The high watermark for the checkpoint.
+        var committed: Offset? { leaves == nil ? log?.highWatermark ?? highWatermark : nil }
+
         /// For the checkpoint. It does not move on while there is a gap, which the next start must find again.
         var recoveryPoint: Offset {
             guard let log else { return facts.recoveryPoint }
@@ -50,6 +53,8 @@ package final class DirectoryLogs: Sendable {
         var needsCheckpoint = false
         /// As the checkpoints that were written last have them.
         var recoveryPoints: [TopicPartition: Offset] = [:]
+        /// Of those that were last noted alone: it shows without a copy of them whether any has moved.
+        var highWatermarkSum: Offset = 0
         /// The cluster's, if it is in this directory.
         var metadataLog: PartitionLog?
         /// No log is opened any more.
@@ -352,6 +357,17 @@ package final class DirectoryLogs: Sendable {
         }
     }
 
+    /// Notes the high watermarks alone, if any has moved. May block.
+    func checkpointHighWatermarks() throws(StorageError) {
+        try checkpointing.withLock { _ throws(StorageError) in
+            let (entries, noted) = state.withLock { ($0.entries, $0.highWatermarkSum) }
+            let sum = entries.values.reduce(0) { $0 &+ ($1.committed ?? 0) }
+            guard sum != noted else { return }
+            try directory.write(.highWatermark, entries.compactMapValues(\.committed))
+            state.withLock { $0.highWatermarkSum = sum }
+        }
+    }
+
     func needCheckpoint() { state.withLock { $0.needsCheckpoint = true } }
 
     private func writeCheckpoints() throws(StorageError) {
@@ -373,7 +389,7 @@ package final class DirectoryLogs: Sendable {
             let start = entry.log?.logStartOffset ?? entry.facts.logStartOffset
             recovery[partition] = entry.recoveryPoint
             starts[partition] = start > 0 ? start : nil
-            ends[partition] = entry.log?.highWatermark ?? entry.highWatermark
+            ends[partition] = entry.committed
             for (policy, offset) in entry.cleaned where offset > 0 {
                 cleaned[policy, default: [:]][partition] = offset
             }

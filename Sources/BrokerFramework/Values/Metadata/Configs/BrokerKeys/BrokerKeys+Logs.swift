@@ -33,9 +33,9 @@ extension BrokerKeys {
             "log.flush.start.offset.checkpoint.interval.ms", .int, "60000",
             "How often each log's start offset is noted. Here log.flush.offset.checkpoint.interval.ms says so.",
             .notNegative),
-        inert(
+        key(
             "replica.high.watermark.checkpoint.interval.ms", .long, "5000",
-            "How often the high watermarks are noted. Here log.flush.offset.checkpoint.interval.ms says so.",
+            "How often the high watermarks are noted, if they have moved and there are other brokers.",
             .notNegative),
         key(
             "producer.id.expiration.ms", .int, "86400000",
