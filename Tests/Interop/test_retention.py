@@ -61,3 +61,13 @@ def test_records_without_timestamps_go_from_a_topic_that_falls_quiet(start_broke
     with broker.connect() as wire:
         assert produce(wire, name, batch([Record(timestamp=-1)])).error == 0
         until(lambda: list_offset(wire, name, -2).offset == 1, 15, what="its deletion")
+
+
+def test_retention_is_checked_soon_after_a_start(start_broker):
+    broker = start_broker({"log.initial.task.delay.ms": "3600000"})
+    name = create_topic(broker, retention_ms=3_600_000)
+    with broker.connect() as wire:
+        fill(wire, name, 1, now() - 7_200_000)
+    broker.overrides["log.initial.task.delay.ms"] = "100"
+    with broker.restart().connect() as wire:
+        until(lambda: list_offset(wire, name, -2).offset == 1, 20, 0.1, "the old record gone")

@@ -47,10 +47,10 @@ final class PeriodicTasks: Sendable {
             if tasks.metadata.image.brokers.count > 1 { try logs.checkpointHighWatermarks() }
         }
         begin("reserve", in: storages.main) { $0.keepReserve() }
-        every(config.long("log.retention.check.interval.ms"), "retention") { tasks, logs in
-            tasks.touchForgotten(in: logs)
-            tasks.cleanAside(in: logs, looksAtRecords: false)
-        }
+        let retain: @Sendable () -> Void = { [weak self] in self?.beginRetention() }
+        let first = threads.timers.schedule(afterMilliseconds: config.long("log.initial.task.delay.ms"), retain)
+        let later = threads.timers.every(milliseconds: config.long("log.retention.check.interval.ms"), retain)
+        tasks.withLock { $0 += [first, later] }
         if config.flag("log.cleaner.enable") {
             live.onChange { [weak self] config in self?.scheduleCleaning(every: config.long("log.cleaner.backoff.ms")) }
         }
@@ -81,6 +81,15 @@ final class PeriodicTasks: Sendable {
             cleaning?.timer.cancel()
             let timer = threads.timers.every(milliseconds: milliseconds) { [weak self] in self?.beginCleaning() }
             cleaning = (milliseconds, timer)
+        }
+    }
+
+    private func beginRetention() {
+        for logs in storages.open {
+            begin("retention", in: logs) { tasks in
+                tasks.touchForgotten(in: logs)
+                tasks.cleanAside(in: logs, looksAtRecords: false)
+            }
         }
     }
 

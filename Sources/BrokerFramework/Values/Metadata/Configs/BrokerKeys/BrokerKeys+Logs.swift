@@ -22,8 +22,9 @@ extension BrokerKeys {
         key(
             "log.retention.check.interval.ms", .long, "300000",
             "How often the segments are looked through for what retention lets go.", .positive),
-        inert(
-            "log.initial.task.delay.ms", .long, "30000", "How long after the start the first round of upkeep comes.",
+        key(
+            "log.initial.task.delay.ms", .long, "30000",
+            "How long after the start retention is first checked, at the latest.",
             .notNegative),
         key(
             "log.flush.offset.checkpoint.interval.ms", .int, "60000",
