@@ -288,3 +288,14 @@ def test_a_full_group_takes_nobody(start_broker):
             third.begin_join()
             first.join()
             assert third.joined().generation == first.generation
+
+
+def test_a_group_that_fits_its_topic_only_compressed_is_kept(start_broker):
+    broker = start_broker({"offsets.topic.compression.codec": "1", "group.initial.rebalance.delay.ms": "0"})
+    group, assignment = serving(broker, fresh()), bytes(2 << 20)
+    with Member(broker, group, type="other", session=60_000) as member:
+        member.join()
+        assert member.sync({member.id: assignment}) == assignment
+    serving(broker.restart(), group)
+    with broker.connect() as wire:
+        assert until(lambda: describe(wire, group).members)[0].assignment == assignment

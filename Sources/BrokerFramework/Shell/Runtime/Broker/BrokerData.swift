@@ -71,7 +71,9 @@ struct BrokerData: Sendable {
                 return ($0.name, ContainedGroupAssignor(assignor: $0.assignor, use: use))
             })
         groups = GroupCoordinator(
-            topic: TopicName.consumerOffsets, metadata: metadata, nodeID: config.nodeID, partitions: partitions,
+            topic: TopicName.consumerOffsets,
+            compression: CompressionType.standard[config.int("offsets.topic.compression.codec")],
+            metadata: metadata, nodeID: config.nodeID, partitions: partitions,
             threads: threads.groups, workers: threads.workers, world: world, timers: threads.timers,
             logger: logger
         ) { [groupMemory] in GroupShard(settings: groupSettings, assignors: assignors, memory: groupMemory.makeShare())

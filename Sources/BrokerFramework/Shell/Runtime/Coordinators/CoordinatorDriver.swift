@@ -22,6 +22,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
 
     /// The coordinator's topic.
     package let topic: String
+    private let compression: CompressionType
     private let metadata: MetadataCache
     private let nodeID: NodeID
     private let partitions: ReplicaManager
@@ -49,13 +50,15 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     }
 
     package init(
-        topic: String, metadata: MetadataCache, nodeID: NodeID, partitions: ReplicaManager, threads: any WorkThreads,
+        topic: String, compression: CompressionType = .none, metadata: MetadataCache, nodeID: NodeID,
+        partitions: ReplicaManager, threads: any WorkThreads,
         workers: Workers, world: World, timers: Timers, logger: Logger,
         perform: @escaping @Sendable (CoordinatorErrand<Shard>) -> Void = { _ in },
         makeShard: @escaping @Sendable () -> Shard
     ) {
         self.perform = perform
         self.topic = topic
+        self.compression = compression
         self.metadata = metadata
         self.nodeID = nodeID
         self.partitions = partitions
@@ -327,7 +330,8 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         do throws(PartitionError) {
             let partition = try partitions.leading(topic, number)
             return Slot(
-                number: number, log: CoordinatorLog(partition: partition), lane: SideLane(threads),
+                number: number, log: CoordinatorLog(partition: partition, compression: compression),
+                lane: SideLane(threads),
                 blank: makeShard())
         } catch {
             logger.error(

@@ -2,6 +2,7 @@ import BrokerCommitLog
 import BrokerCoordinators
 import BrokerMetadata
 import BrokerModel
+import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 import NIOCore
@@ -9,6 +10,8 @@ import NIOCore
 /// The partition in which a coordinator keeps what it knows, as records of one kind.
 struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
     let partition: Partition
+    /// For a record that fits no batch otherwise: that of a classic group has all its members.
+    let compression: CompressionType
 
     /// Appends records; answers the offset after them, and whether they count already.
     ///
@@ -40,19 +43,34 @@ struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
             if !builder.isEmpty, builder.byteCount + byteCount > limit {
                 // Nothing that a client sends may tear a write.
                 for other in isTorn ? [] : records {
-                    let alone = try Self.encoded(other, version: version(other)).byteCount
-                    guard empty.byteCount + alone <= limit else { throw PartitionError(.messageTooLarge) }
+                    let (key, value, byteCount) = try Self.encoded(other, version: version(other))
+                    guard empty.byteCount + byteCount > limit else { continue }
+                    var alone = empty
+                    alone.append(timestamp: now, key: key, value: value)
+                    guard batch(alone, within: limit).readableBytes <= limit else {
+                        throw PartitionError(.messageTooLarge)
+                    }
                 }
-                _ = try put(builder.build(), origin)
+                _ = try put(batch(builder, within: limit), origin)
                 isTorn = true
                 builder = empty
             }
             builder.append(timestamp: now, key: key, value: value)
         }
         if builder.isEmpty { return (0, true) }
-        let appended = try put(builder.build(), origin)
+        let appended = try put(batch(builder, within: limit), origin)
         isTorn = false
         return appended
+    }
+
+    private func batch(_ builder: RecordBatchBuilder, within limit: Int) -> ByteBuffer {
+        // Other groups wait meanwhile, and a replay must be able to decompress it.
+        guard builder.byteCount > limit, builder.byteCount <= 32 << 20,
+            let codec = partition.settings.plugins.codecs[compression]
+        else { return builder.build() }
+        var payload = ByteBuffer()
+        do { try codec.compress(builder.payload, level: nil, into: &payload) } catch { return builder.build() }
+        return builder.build(payload: payload, compression: compression)
     }
 
     private static func encoded(

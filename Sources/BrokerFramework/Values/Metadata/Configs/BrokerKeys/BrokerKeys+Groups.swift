@@ -44,9 +44,10 @@ extension BrokerKeys {
         key(
             "offsets.topic.segment.bytes", .int, "104857600", "The size of a segment of __consumer_offsets.",
             .positive),
-        inert(
+        key(
             "offsets.topic.compression.codec", .int, "0",
-            "The codec of __consumer_offsets: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd.", .range(0...4)),
+            "The codec for what __consumer_offsets would not take uncompressed: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd.",
+            .range(0...4)),
         key(
             "offsets.retention.minutes", .int, "10080",
             "How long the offsets of a group without members are kept, in minutes.", .positive),
