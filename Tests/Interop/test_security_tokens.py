@@ -33,6 +33,13 @@ def issuer():
         def __init__(self, *arguments):
             super().__init__(*arguments, directory=directory)
 
+        def do_GET(self):
+            if not self.path.startswith("/moved?"):
+                return super().do_GET()
+            self.send_response(301)
+            self.send_header("Location", self.path.partition("?")[2])
+            self.end_headers()
+
         def log_message(self, *_):
             pass
 
@@ -192,3 +199,14 @@ def test_keys_are_not_taken_from_who_has_only_a_certificate_for_its_address(star
         until(lambda: "another name" in broker.log(100), 5, what="the reason in the log")
     finally:
         server.shutdown()
+
+
+@pytest.mark.parametrize("target, is_in", [("/keys.json", True), ("http://127.0.0.1:1/keys.json", False),
+                                           ("/moved?" * 9 + "/keys.json", False)])
+def test_keys_that_have_moved_are_followed_within_their_origin(start_broker, secure, issuer, target, is_in):
+    url = issuer.url.replace("keys.json", f"moved?{target}")
+    broker = start_broker({**secure.overrides, "sasl.oauthbearer.jwks.endpoint.url": url})
+    door = Door(broker, "SASL_PLAINTEXT")
+    admin = AdminClient({"bootstrap.servers": door.address, **settings("confluent-kafka", issuer.token("alice"))})
+    admin.poll(0.05)
+    assert admin.list_topics(timeout=20).brokers if is_in else until(lambda: "redirects to" in broker.log(100))

@@ -17,6 +17,8 @@ final class Download: ChannelInboundHandler {
     typealias InboundIn = HTTPClientResponsePart
     typealias OutboundOut = HTTPClientRequestPart
 
+    private struct Redirect: Error { let location: String }
+
     private static let maximumByteCount = 1 << 20
     private static let timeout = TimeAmount.seconds(10)
 
@@ -31,8 +33,11 @@ final class Download: ChannelInboundHandler {
 
     /// Trusts the authorities in a PEM file, or the system's if the path is empty.
     ///
+    /// - Parameter redirectCount: how many redirects are followed, within the same origin: another one was not trusted with logins.
     /// - Throws: why there is no document.
-    static func document(at url: URL, trusting authoritiesPath: String) async throws -> ByteBuffer {
+    static func document(at url: URL, trusting authoritiesPath: String, redirectCount: Int = 5) async throws
+        -> ByteBuffer
+    {
         guard let host = url.host, let scheme = url.scheme, ["http", "https"].contains(scheme) else {
             throw PluginError.reject("\(url) is no address of the form https://host/path")
         }
@@ -65,7 +70,12 @@ final class Download: ChannelInboundHandler {
         bootstrap.connect(host: host.lowercased() == "localhost" ? "127.0.0.1" : host, port: port).cascadeFailure(
             to: answer)
         defer { timer.cancel() }
-        return try await answer.futureResult.get()
+        do { return try await answer.futureResult.get() } catch let redirect as Redirect {
+            guard redirectCount > 0, let next = URL(string: redirect.location, relativeTo: url)?.absoluteURL,
+                (next.scheme, next.host, next.port) == (url.scheme, url.host, url.port)
+            else { throw PluginError.retry("it redirects to \(redirect.location.prefix(200))") }
+            return try await document(at: next, trusting: authoritiesPath, redirectCount: redirectCount - 1)
+        }
     }
 
     func channelActive(context: ChannelHandlerContext) {
@@ -76,7 +86,11 @@ final class Download: ChannelInboundHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         switch unwrapInboundIn(data) {
         case .head(let head):
-            if head.status != .ok { answer.fail(PluginError.retry("it answered \(head.status)")) }
+            if head.status.code / 100 == 3, let location = head.headers.first(name: "location") {
+                answer.fail(Redirect(location: location))
+            } else if head.status != .ok {
+                answer.fail(PluginError.retry("it answered \(head.status)"))
+            }
         case .body(var part):
             body.writeBuffer(&part)
             if body.readableBytes > Self.maximumByteCount {
