@@ -674,3 +674,33 @@ def test_a_log_without_its_topic_s_id_does_not_pass_for_that_of_a_new_topic_of_i
     segment = directory / f"{0:020}.log"
     until(lambda: segment.exists() and b"newest" in segment.read_bytes(), what="the new topic's record")
     assert b"hidden" not in segment.read_bytes()
+
+
+def test_a_copy_from_before_the_cluster_grew_does_not_start_beside_it(executable, tmp_path):
+    controllers = {node: f"127.0.0.1:{free_port()}" for node in (1, 2)}
+    template = PROPERTIES.replace("voters={voters}", f"bootstrap.servers={','.join(controllers.values())}")
+    template += "controller.quorum.auto.join.enable=true\n"
+    first = Node(executable, 1, controllers, template=template, options=["--standalone"])
+    second = Node(executable, 2, controllers, template=template)
+    try:
+        first.start().stop()
+        shutil.copytree(first.data, tmp_path / "copy")
+        first.start(), second.start()
+        until(lambda: "is a voter of the metadata quorum now" in second.log(100), 30)
+        first.kill()
+        shutil.rmtree(first.data)
+        shutil.copytree(tmp_path / "copy", first.data)
+        with pytest.raises(AssertionError, match="before the cluster grew"):
+            first.start()
+        second.kill()
+        first.start()
+    finally:
+        first.discard(), second.discard()
+
+
+def test_a_high_watermark_is_written_down_within_seconds(cluster):
+    topic = create(cluster, [1, 2], {})
+    with cluster[1].connect() as wire:
+        assert produce(wire, topic).error == 0
+    noted = cluster[1].data / "replication-offset-checkpoint"
+    until(lambda: noted.exists() and f"{topic} 0 1" in noted.read_text(), 30, 0.2)
