@@ -98,7 +98,12 @@ package final class NetworkServer: Sendable {
             .serverChannelOption(.backlog, value: Int32(clamping: max(config.backlog, 1024)))
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelInitializer { [config] channel in
-                channel.eventLoop.makeCompletedFuture { try config.opened?(channel) }
+                channel.eventLoop.makeCompletedFuture {
+                    try config.opened?(channel)
+                    // Without descriptors, accepting would fail over and over.
+                    try channel.pipeline.syncOperations.addHandler(
+                        AcceptBackoffHandler(backoffProvider: { _ in .milliseconds(20) }))
+                }
             }
             // Few enough that a flood of connections does not hold up those of the same loop.
             .serverChannelOption(.maxMessagesPerRead, value: 32)
