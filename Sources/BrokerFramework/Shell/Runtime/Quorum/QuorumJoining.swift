@@ -28,7 +28,7 @@ final class QuorumJoining: Sendable {
     private let isStopped = Atomic(false)
     private let refusalCount = Atomic(0)
     private let pauseMilliseconds = Atomic<Int64>(5)
-    /// When the voter with this id had last fetched, as of the last look.
+    /// When the voter with this id had last fetched, as of the first look.
     private let formerFetch = Atomic<Int64>(.max)
 
     /// - Parameter port: the one that the controller listens on.
@@ -120,9 +120,9 @@ final class QuorumJoining: Sendable {
             let voter = quorum.currentVoters.first { $0.replicaID == key.id }
             let newest = quorum.currentVoters.map(\.lastFetchTimestamp).max() ?? 0
             if let voter, voter.lastFetchTimestamp > 0, newest - voter.lastFetchTimestamp < Self.longestSilence {
-                // One that has only just ended fetches no more.
-                let before = formerFetch.exchange(voter.lastFetchTimestamp, ordering: .relaxed)
-                guard voter.lastFetchTimestamp > before else { return again() }
+                // One that has only just ended fetches no more, though its last fetch may still be answered.
+                let first = formerFetch.min(voter.lastFetchTimestamp, ordering: .relaxed).newValue
+                guard voter.lastFetchTimestamp - first > 1000 else { return again() }
                 logger.error(
                     "another node with this id is a voter and runs; give this one its own node.id",
                     metadata: ["node.id": "\(key.id)"])
