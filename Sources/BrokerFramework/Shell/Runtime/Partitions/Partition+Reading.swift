@@ -199,9 +199,16 @@ extension Partition {
         at query: OffsetQuery, isolation: Isolation, currentLeaderEpoch: LeaderEpoch
     ) throws(PartitionError) -> FoundOffset {
         try check(currentLeaderEpoch)
-        if query.needsCommitted, !state.withLock({ $0.replica.knowsCommitted }) {
+        let isCertain = !query.needsCommitted || state.withLock { $0.replica.knowsCommitted }
+        let found = try find(query, isolation)
+        // A record that may be read stays the answer, whatever else turns out to be committed (KIP-207).
+        guard isCertain || query != .latest && found.offset >= 0 else {
             throw PartitionError(.offsetNotAvailable, "The new leader does not know yet what is committed.")
         }
+        return found
+    }
+
+    private func find(_ query: OffsetQuery, _ isolation: Isolation) throws(PartitionError) -> FoundOffset {
         do throws(LogError) {
             switch query {
             case .latest: return FoundOffset(offset: end(isolation), timestamp: -1, leaderEpoch: leaderEpoch)
