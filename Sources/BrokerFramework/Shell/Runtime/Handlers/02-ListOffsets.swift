@@ -39,7 +39,7 @@ struct ListOffsetsHandler: APIHandler {
                     try call.rights.checkTopic(.describe, topic.name)
                     let name = TopicPartition(topic: topic.name, partition: wanted.partitionIndex)
                     guard counts[name] == 1 else { throw PartitionError(.invalidRequest) }
-                    let query = OffsetQuery(Timestamp(wanted.timestamp))
+                    let query = OffsetQuery(Timestamp(wanted.timestamp), isOfFollower: request.replicaID >= 0)
                     guard call.version >= query.firstVersion else { throw PartitionError(.unsupportedVersion) }
                     return (
                         OffsetLookup(

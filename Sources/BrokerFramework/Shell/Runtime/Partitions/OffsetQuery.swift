@@ -4,6 +4,8 @@ package import BrokerModel
 package enum OffsetQuery: Hashable, Sendable {
     /// The end, as far as the asker may read.
     case latest
+    /// The end of the log, committed or not: the latest for a follower.
+    case logEnd
     /// The log start offset.
     case earliest
     /// The record with the largest timestamp (KIP-734).
@@ -18,9 +20,9 @@ package enum OffsetQuery: Hashable, Sendable {
     case timestamp(Timestamp)
 
     /// Kafka's special timestamps are negative.
-    package init(_ timestamp: Timestamp) {
+    package init(_ timestamp: Timestamp, isOfFollower: Bool = false) {
         switch timestamp {
-        case -1: self = .latest
+        case -1: self = isOfFollower ? .logEnd : .latest
         case -2: self = .earliest
         case -3: self = .maxTimestamp
         case -4: self = .earliestLocal
@@ -34,14 +36,14 @@ package enum OffsetQuery: Hashable, Sendable {
     var needsCommitted: Bool {
         switch self {
         case .latest, .maxTimestamp, .timestamp: true
-        case .earliest, .earliestLocal, .latestTiered, .earliestPendingUpload: false
+        case .logEnd, .earliest, .earliestLocal, .latestTiered, .earliestPendingUpload: false
         }
     }
 
     /// The first version of ListOffsets that knows the query.
     package var firstVersion: Int16 {
         switch self {
-        case .latest, .earliest, .timestamp: 1
+        case .latest, .logEnd, .earliest, .timestamp: 1
         case .maxTimestamp: 7
         case .earliestLocal: 8
         case .latestTiered: 9

@@ -217,6 +217,7 @@ extension Partition {
                 return FoundOffset(offset: start, timestamp: -1, leaderEpoch: log.epoch(for: start) ?? -1)
             case .maxTimestamp:
                 return try readable(log.offsetOfMaxTimestamp(decompressing: decompressed), isolation)
+            case .logEnd: return FoundOffset(offset: log.logEndOffset, timestamp: -1, leaderEpoch: leaderEpoch)
             case .latestTiered, .earliestPendingUpload: return .none
             case .timestamp(let timestamp):
                 return try readable(log.offset(atOrAfter: timestamp, decompressing: decompressed), isolation)

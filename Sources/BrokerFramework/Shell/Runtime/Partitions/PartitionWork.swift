@@ -32,7 +32,7 @@ struct OffsetLookup: PartitionWork {
 
     var use: RecordUse {
         switch query {
-        case .latest, .earliest, .earliestLocal, .latestTiered, .earliestPendingUpload: .asTheyAre
+        case .latest, .logEnd, .earliest, .earliestLocal, .latestTiered, .earliestPendingUpload: .asTheyAre
         case .maxTimestamp, .timestamp: .lookingInside
         }
     }
