@@ -87,4 +87,12 @@ public struct RecordBatchSequence: Sendable {
         rest.moveReaderIndex(forwardBy: batch.buffer.readableBytes)
         return batch
     }
+
+    /// The same where the last one may be cut off, as a fetch's is.
+    package mutating func nextWhole() throws(RecordBatchError) -> RecordBatch? {
+        do { return try next() } catch {
+            if case .truncated = error { return nil }
+            throw error
+        }
+    }
 }

@@ -72,14 +72,7 @@ struct FetchedRecords: Sendable {
 
     /// Opens the next batch; false at the end. A batch that is cut off by the fetch's limit is left for the next one.
     private mutating func open(_ reader: Reader) throws(RecordBatchError) -> Bool {
-        let batch: RecordBatch
-        do throws(RecordBatchError) {
-            guard let next = try batches.next() else { return false }
-            batch = next
-        } catch {
-            if case .truncated = error { return false }
-            throw error
-        }
+        guard let batch = try batches.nextWhole() else { return false }
         header = batch.header
         guard batch.header.lastOffset >= position else { return true }
         if reader.verifiesChecksums { try batch.validateChecksum() }

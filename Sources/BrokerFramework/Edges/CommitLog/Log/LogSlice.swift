@@ -65,12 +65,11 @@ package struct LogSlice: Sendable {
         var sequence = RecordBatchSequence(bytes)
         var all: [RecordBatch] = []
         do {
-            while let batch = try sequence.next() {
+            while let batch = try sequence.nextWhole() {
                 try batch.validateChecksum()
                 all.append(batch)
             }
         } catch {
-            if case .truncated = error { return all }
             throw .corrupt(
                 offset: all.last?.header.nextOffset ?? segmentBaseOffset,
                 reason: "segment \(segmentBaseOffset): \(error)")

@@ -28,16 +28,7 @@ extension FetchedPartition {
         var aborted = AbortedTransactions((aborted ?? []).map { ($0.producerID, $0.firstOffset) })
         var (batches, records) = (RecordBatchSequence(bytes), [Record]())
         var byteCount = 0
-        while byteCount < Self.decompressedByteCountLimit {
-            let batch: RecordBatch
-            do throws(RecordBatchError) {
-                guard let next = try batches.next() else { return records }
-                batch = next
-            } catch {
-                // The last one may be cut off.
-                if case .truncated = error { return records }
-                throw error
-            }
+        while byteCount < Self.decompressedByteCountLimit, let batch = try batches.nextWhole() {
             try batch.validateChecksum()
             let (header, begun) = (batch.header, offset)
             offset = header.nextOffset

@@ -59,7 +59,7 @@ extension RaftResponse {
         var spans: [BatchSpan] = []
         var batches = RecordBatchSequence(bytes)
         do throws(RecordBatchError) {
-            while let batch = try batches.next() {
+            while let batch = try batches.nextWhole() {
                 try batch.validateChecksum()
                 let header = batch.header
                 spans.append(
@@ -68,9 +68,7 @@ extension RaftResponse {
                         voters: try? QuorumMembership.voters(in: batch))
                 )
             }
-        } catch {
-            guard case .truncated = error else { return nil }
-        }
+        } catch { return nil }
         return spans
     }
 }
