@@ -48,9 +48,9 @@ extension Cleaner {
         _ offset: Offset, in range: Range<Offset>, of partition: Partition, _ view: CleanupLog,
         _ policy: ContainedCleanupPolicy, while mayGoOn: @escaping () -> Bool
     ) throws -> Verdict {
-        let judgement = Judgement()
+        var judgement: (isKept: Bool, reason: String?)?
         let run = try DryRun(self, range, of: partition, view, policy, while: mayGoOn) { record, isKept, reason in
-            if record.offset == offset { (judgement.isKept, judgement.reason) = (isKept, reason()) }
+            if record.offset == offset { judgement = (isKept, reason()) }
         }
         guard var run else { return Verdict(name: policy.name) }
         var verdict = Verdict(name: policy.name, isKnown: false, reason: "the log is too long to be read for an answer")
@@ -64,8 +64,8 @@ extension Cleaner {
             let header = batch.header
             guard header.lastOffset >= offset else { return true }
             verdict.isKnown = true
-            if let isKept = judgement.isKept {
-                (verdict.isRemoved, verdict.reason) = (!isKept, judgement.reason)
+            if let judgement {
+                (verdict.isRemoved, verdict.reason) = (!judgement.isKept, judgement.reason)
             } else if header.baseOffset <= offset, header.attributes.contains(.control) {
                 verdict.reason = "it marks the end of a transaction"
             } else if header.baseOffset <= offset, remains.wasAborted {
@@ -77,11 +77,6 @@ extension Cleaner {
         }
         if isGone { throw PartitionError(.offsetOutOfRange, "There is no record at offset \(offset) any more.") }
         return verdict
-    }
-
-    private final class Judgement {
-        var isKept: Bool?
-        var reason: String?
     }
 
     /// When something is so first, to the second, if it stays so; nil if it is not within a century.

@@ -70,14 +70,14 @@ extension Cleaner {
         _ range: Range<Offset>, of partition: Partition, _ view: CleanupLog, _ policy: ContainedCleanupPolicy,
         while mayGoOn: @escaping () -> Bool, to answer: inout PolicyPlan
     ) throws {
-        let removed = Removed()
+        var samples: [PlanCleanupResponse.RemovedRecord] = []
+        var oldest: Timestamp?
+        var newest: Timestamp?
         let run = try DryRun(self, range, of: partition, view, policy, while: mayGoOn) { record, isKept, reason in
             guard !isKept else { return }
-            removed.oldest = min(removed.oldest ?? record.timestamp, record.timestamp)
-            removed.newest = max(removed.newest ?? record.timestamp, record.timestamp)
-            if removed.samples.count < Self.sampleLimit {
-                removed.samples.append(.init(offset: record.offset, reason: reason()))
-            }
+            oldest = min(oldest ?? record.timestamp, record.timestamp)
+            newest = max(newest ?? record.timestamp, record.timestamp)
+            if samples.count < Self.sampleLimit { samples.append(.init(offset: record.offset, reason: reason())) }
         }
         guard var run else { return }
         let unjudged = try run.judge { batch, remains in
@@ -86,16 +86,8 @@ extension Cleaner {
             return true
         }
         answer.unjudgedOffset = unjudged ?? -1
-        answer.samples += removed.samples
-        if let oldest = removed.oldest { answer.oldestTimestamp = oldest.milliseconds }
-        if let newest = removed.newest {
-            answer.newestTimestamp = max(answer.newestTimestamp, newest.milliseconds)
-        }
-    }
-
-    private final class Removed {
-        var samples: [PlanCleanupResponse.RemovedRecord] = []
-        var oldest: Timestamp?
-        var newest: Timestamp?
+        answer.samples += samples
+        if let oldest { answer.oldestTimestamp = oldest.milliseconds }
+        if let newest { answer.newestTimestamp = max(answer.newestTimestamp, newest.milliseconds) }
     }
 }
