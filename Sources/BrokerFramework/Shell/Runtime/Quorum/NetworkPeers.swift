@@ -89,10 +89,8 @@ final class NetworkPeers: QuorumPeers, Sendable {
         }
         let header = BrokerConsensus.ResponseHeader(
             error: .unsupportedVersion, leaderID: nil, leaderEpoch: message.epoch)
-        answered(
-            correlation,
-            .success(
-                QuorumReply(.vote(BrokerConsensus.VoteResponse(header: header, isGranted: false)), ByteBuffer())))
+        let refusal = BrokerConsensus.VoteResponse(header: header, isGranted: false)
+        answered(correlation, .success(QuorumReply(.vote(refusal))))
     }
 
     private func exchange<Request: QuorumRequest>(

@@ -22,7 +22,7 @@ package struct QuorumReply: Sendable {
     package let reply: RaftReply
     package let bytes: ByteBuffer
 
-    package init(_ reply: RaftReply, _ bytes: ByteBuffer) {
+    package init(_ reply: RaftReply, _ bytes: ByteBuffer = ByteBuffer()) {
         self.reply = reply
         self.bytes = bytes
     }

@@ -37,11 +37,9 @@ extension BrokerWire.BeginQuorumEpochRequest: QuorumRequest {
             leaderID: header.leaderID ?? -1, leaderEpoch: header.leaderEpoch)
         return BrokerWire.BeginQuorumEpochResponse(
             topics: [.init(topicName: MetadataLog.partition.topic, partitions: [partition])],
-            nodeEndpoints: version < 1
-                ? []
-                : header.leaderAddresses.map {
-                    .init(nodeID: $0.nodeID, host: $0.host, port: UInt16(clamping: $0.port))
-                })
+            nodeEndpoints: header.leaderAddresses(if: version >= 1).map {
+                .init(nodeID: $0.nodeID, host: $0.host, port: UInt16(clamping: $0.port))
+            })
     }
 
     package static func reply(_ response: BrokerWire.BeginQuorumEpochResponse) -> QuorumReply? {
@@ -49,7 +47,6 @@ extension BrokerWire.BeginQuorumEpochRequest: QuorumRequest {
         let header = BrokerConsensus.ResponseHeader(
             response.errorCode, partition.errorCode, leaderID: partition.leaderID, epoch: partition.leaderEpoch,
             response.nodeEndpoints.map { LeaderAddress(nodeID: $0.nodeID, host: $0.host, port: Int($0.port)) })
-        return QuorumReply(
-            .beginQuorumEpoch(BrokerConsensus.BeginQuorumEpochResponse(header: header)), ByteBuffer())
+        return QuorumReply(.beginQuorumEpoch(BrokerConsensus.BeginQuorumEpochResponse(header: header)))
     }
 }

@@ -44,11 +44,9 @@ extension BrokerWire.EndQuorumEpochRequest: QuorumRequest {
             leaderID: header.leaderID ?? -1, leaderEpoch: header.leaderEpoch)
         return BrokerWire.EndQuorumEpochResponse(
             topics: [.init(topicName: MetadataLog.partition.topic, partitions: [partition])],
-            nodeEndpoints: version < 1
-                ? []
-                : header.leaderAddresses.map {
-                    .init(nodeID: $0.nodeID, host: $0.host, port: UInt16(clamping: $0.port))
-                })
+            nodeEndpoints: header.leaderAddresses(if: version >= 1).map {
+                .init(nodeID: $0.nodeID, host: $0.host, port: UInt16(clamping: $0.port))
+            })
     }
 
     package static func reply(_ response: BrokerWire.EndQuorumEpochResponse) -> QuorumReply? {
@@ -56,6 +54,6 @@ extension BrokerWire.EndQuorumEpochRequest: QuorumRequest {
         let header = BrokerConsensus.ResponseHeader(
             response.errorCode, partition.errorCode, leaderID: partition.leaderID, epoch: partition.leaderEpoch,
             response.nodeEndpoints.map { LeaderAddress(nodeID: $0.nodeID, host: $0.host, port: Int($0.port)) })
-        return QuorumReply(.endQuorumEpoch(BrokerConsensus.EndQuorumEpochResponse(header: header)), ByteBuffer())
+        return QuorumReply(.endQuorumEpoch(BrokerConsensus.EndQuorumEpochResponse(header: header)))
     }
 }

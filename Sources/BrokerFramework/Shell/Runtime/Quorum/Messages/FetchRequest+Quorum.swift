@@ -62,10 +62,9 @@ extension BrokerWire.FetchRequest: QuorumRequest {
             responses: [
                 .init(topic: MetadataLog.partition.topic, topicID: MetadataLog.topicID, partitions: [partition])
             ],
-            nodeEndpoints: version < 16
-                ? []
-                : header.leaderAddresses.map { .init(nodeID: $0.nodeID, host: $0.host, port: Int32(clamping: $0.port)) }
-        )
+            nodeEndpoints: header.leaderAddresses(if: version >= 16).map {
+                .init(nodeID: $0.nodeID, host: $0.host, port: Int32(clamping: $0.port))
+            })
     }
 
     package static func reply(_ response: BrokerWire.FetchResponse) -> QuorumReply? {

@@ -38,11 +38,9 @@ extension BrokerWire.FetchSnapshotRequest: QuorumRequest {
             size: part.sizeInBytes, position: part.position, unalignedRecords: .bytes(reply.bytes))
         return BrokerWire.FetchSnapshotResponse(
             topics: [.init(name: MetadataLog.partition.topic, partitions: [partition])],
-            nodeEndpoints: version < 1
-                ? []
-                : header.leaderAddresses.map {
-                    .init(nodeID: $0.nodeID, host: $0.host, port: UInt16(clamping: $0.port))
-                })
+            nodeEndpoints: header.leaderAddresses(if: version >= 1).map {
+                .init(nodeID: $0.nodeID, host: $0.host, port: UInt16(clamping: $0.port))
+            })
     }
 
     package static func reply(_ response: BrokerWire.FetchSnapshotResponse) -> QuorumReply? {

@@ -36,8 +36,8 @@ extension BrokerConsensus.ResponseHeader {
     }
 
     /// The leader's address, for `NodeEndpoints`.
-    var leaderAddresses: [LeaderAddress] {
-        guard let leaderID, let endpoint = leaderEndpoints.first else { return [] }
+    func leaderAddresses(if hasPlace: Bool) -> [LeaderAddress] {
+        guard hasPlace, let leaderID, let endpoint = leaderEndpoints.first else { return [] }
         return [LeaderAddress(nodeID: leaderID, host: endpoint.host, port: endpoint.port)]
     }
 }

@@ -38,11 +38,9 @@ extension BrokerWire.VoteRequest: QuorumRequest {
             leaderID: header.leaderID ?? -1, leaderEpoch: header.leaderEpoch, voteGranted: vote.isGranted)
         return BrokerWire.VoteResponse(
             topics: [.init(topicName: MetadataLog.partition.topic, partitions: [partition])],
-            nodeEndpoints: version < 1
-                ? []
-                : header.leaderAddresses.map {
-                    .init(nodeID: $0.nodeID, host: $0.host, port: UInt16(clamping: $0.port))
-                })
+            nodeEndpoints: header.leaderAddresses(if: version >= 1).map {
+                .init(nodeID: $0.nodeID, host: $0.host, port: UInt16(clamping: $0.port))
+            })
     }
 
     package static func reply(_ response: BrokerWire.VoteResponse) -> QuorumReply? {
@@ -50,7 +48,6 @@ extension BrokerWire.VoteRequest: QuorumRequest {
         let header = BrokerConsensus.ResponseHeader(
             response.errorCode, partition.errorCode, leaderID: partition.leaderID, epoch: partition.leaderEpoch,
             response.nodeEndpoints.map { LeaderAddress(nodeID: $0.nodeID, host: $0.host, port: Int($0.port)) })
-        return QuorumReply(
-            .vote(BrokerConsensus.VoteResponse(header: header, isGranted: partition.voteGranted)), ByteBuffer())
+        return QuorumReply(.vote(BrokerConsensus.VoteResponse(header: header, isGranted: partition.voteGranted)))
     }
 }
