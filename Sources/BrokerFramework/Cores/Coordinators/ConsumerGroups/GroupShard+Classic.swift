@@ -29,9 +29,7 @@ extension GroupShard {
             guard !records.isEmpty else { return context.reply(join.call, .join(response)) }
             context.change(
                 id, by: [.init(records: records, heartbeat: heartbeat, answer: (.join(response), join.call))])
-        } catch {
-            context.reply(join.call, .join(.failure(error.code, memberID: join.request.memberID, version: version)))
-        }
+        } catch { context.reply(join.call, join.refusal(error.code)) }
     }
 
     mutating func sync(

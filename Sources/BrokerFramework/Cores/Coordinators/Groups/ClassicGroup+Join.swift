@@ -32,6 +32,10 @@ package struct GroupJoin: Sendable {
     /// From version 4 on a member must come back with the id it was given before it counts (KIP-394).
     var mustKnowItsID: Bool { version >= 4 }
     var parked: ClassicMember.ParkedJoin { .init(call: call, version: version) }
+    func refusal(_ code: ErrorCode) -> GroupReply {
+        .join(.failure(code, memberID: request.memberID, version: version))
+    }
+
     var rebalanceTimeout: Int32 {
         request.rebalanceTimeoutMs == -1 ? request.sessionTimeoutMs : request.rebalanceTimeoutMs
     }
@@ -57,9 +61,7 @@ extension ClassicGroup {
             } else {
                 try joinKnownMember(join, &context)
             }
-        } catch {
-            refuse(join.parked, error.code, memberID: join.request.memberID, &context)
-        }
+        } catch { context.reply(join.call, join.refusal(error.code)) }
     }
 
     private func hasRoom(for join: GroupJoin, _ settings: GroupSettings) -> Bool {

@@ -142,10 +142,7 @@ struct GroupContext: Sendable {
                 call,
                 .left([.init(memberID: member.memberID, groupInstanceID: member.groupInstanceID, errorCode: code)]))
         case .heartbeat(_, let call): reply(call, .heartbeat(.failure(KafkaError(code))))
-        case .join(let join):
-            reply(
-                join.call,
-                .join(.failure(code, memberID: join.request.memberID, version: join.version)))
+        case .join(let join): reply(join.call, join.refusal(code))
         }
     }
 

@@ -281,9 +281,7 @@ package struct GroupShard: CoordinatorShard {
     package mutating func join(_ join: GroupJoin, at now: CoordinatorTime) {
         context.now = now
         let id = join.request.groupID
-        func refuse(_ code: ErrorCode) {
-            context.reply(join.call, .join(.failure(code, memberID: join.request.memberID, version: join.version)))
-        }
+        func refuse(_ code: ErrorCode) { context.reply(join.call, join.refusal(code)) }
         guard !id.isEmpty else { return refuse(.invalidGroupId) }
         guard context.settings.sessionTimeouts.contains(join.request.sessionTimeoutMs) else {
             return refuse(.invalidSessionTimeout)
