@@ -53,11 +53,12 @@ package struct PartitionError: Error, Sendable {
 
     package init(
         _ code: ErrorCode, _ message: String? = nil, records: [RecordProblem] = [], lacksRoom: Bool = false,
-        leader: Leader? = nil
+        isStuck: Bool = false, leader: Leader? = nil
     ) {
         self.code = code
         self.message = message
         self.lacksRoom = lacksRoom
+        self.isStuck = isStuck
         detail = records.isEmpty ? leader.map { .leader($0) } : .records(records)
     }
 

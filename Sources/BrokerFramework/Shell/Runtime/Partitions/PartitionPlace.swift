@@ -51,11 +51,7 @@ extension PartitionError {
         .requestTimedOut, "The batch is large when it is decompressed.", lacksRoom: true)
 
     /// The topic's storage, or a plug-in that looks at its records, does not come back.
-    static let stuck: PartitionError = {
-        var error = PartitionError(
-            .kafkaStorageError,
-            "The topic's storage, or a plug-in that looks at its records, does not answer; try again.")
-        error.isStuck = true
-        return error
-    }()
+    static let stuck = PartitionError(
+        .kafkaStorageError, "The topic's storage, or a plug-in that looks at its records, does not answer; try again.",
+        isStuck: true)
 }
