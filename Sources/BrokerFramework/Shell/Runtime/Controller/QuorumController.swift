@@ -191,8 +191,7 @@ final class QuorumController {
     private func scheduleFlush() {
         guard quorum.awaitsFlush, !isFlushScheduled else { return }
         isFlushScheduled = true
-        let bound = NIOLoopBound(self, eventLoop: eventLoop)
-        eventLoop.execute { bound.value.flush() }
+        eventLoop.assumeIsolated().execute { [self] in flush() }
     }
 
     private func flush() {
@@ -263,7 +262,7 @@ final class QuorumController {
     // MARK: Leading
 
     private func lead() throws {
-        var current = self.settings
+        var current = settings
         current.kraftVersion = quorum.kraftVersion
         var active = ActiveController(Controller(image: metadata.image, settings: current), at: now())
         // No cluster is without a metadata version: this one is new, or ended before its first leader could begin it.
@@ -273,15 +272,13 @@ final class QuorumController {
             let end = try quorum.append(records, metadataVersion: Controller.latestMetadataVersion)
             try active.decided(bootstrapRecords, endingAt: end)
         }
-        let settings = active.controller.settingsForEligibleLeaders
         self.active = active
-        try carryOut(settings)
+        try carryOut(active.controller.settingsForEligibleLeaders)
         if quorum.kraftVersion > 0, !quorum.namesVotersInLog {
             self.active?.appended(to: try quorum.change(to: quorum.voters))
         }
         status.set(.active)
-        let bound = NIOLoopBound(self, eventLoop: eventLoop)
-        eventLoop.execute { bound.value.fence(bound.value.watch?.gone ?? []) }
+        eventLoop.assumeIsolated().execute { [self] in fence(watch?.gone ?? []) }
     }
 
     private func resign(_ reason: KafkaError) {
