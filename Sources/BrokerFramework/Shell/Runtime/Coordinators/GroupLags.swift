@@ -79,9 +79,8 @@ package final class GroupLags: Sendable {
         let latest: Int64 = -1
         let request = ListOffsetsRequest(
             replicaID: -1,
-            topics: Dictionary(grouping: wanted, by: \.topic).map { topic, partitions in
-                .init(
-                    name: topic, partitions: partitions.map { .init(partitionIndex: $0.partition, timestamp: latest) })
+            topics: wanted.byTopic.map { topic, numbers in
+                .init(name: topic, partitions: numbers.map { .init(partitionIndex: $0, timestamp: latest) })
             })
         channels.ask(request, of: leader, about: Set(request.topics.map(\.name))) { [self] response in
             let now = partitions.world.monotonicMilliseconds

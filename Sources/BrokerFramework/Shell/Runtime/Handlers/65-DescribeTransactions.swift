@@ -1,4 +1,5 @@
 import BrokerCoordinators
+import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
@@ -31,12 +32,11 @@ struct DescribeTransactionsHandler: APIHandler {
     }
 
     private func describe(_ transaction: Transaction, _ id: String, _ rights: Rights) -> Described {
-        let topics = Dictionary(grouping: transaction.partitions, by: \.topic).sorted { $0.key < $1.key }
-        return Described(
+        Described(
             transactionalID: id, transactionState: transaction.state.name, transactionTimeoutMs: transaction.timeout,
             transactionStartTimeMs: transaction.started.milliseconds, producerID: transaction.producerID,
             producerEpoch: transaction.epoch,
-            topics: topics.filter { rights.allows(.topic(.describe, $0.key)) }
-                .map { .init(topic: $0, partitions: $1.map(\.partition).sorted()) })
+            topics: transaction.partitions.byTopic.filter { rights.allows(.topic(.describe, $0.topic)) }
+                .map { .init(topic: $0, partitions: $1) })
     }
 }
