@@ -181,15 +181,13 @@ final class BrokerLifecycle: Sendable {
         guard gives || controller.standing != .active || !isServing else { return }
         guard !isBeating.exchange(true, ordering: .acquiring) else { return }
         controller.submit(heartbeat(gives: gives)) { [self] result in
-            switch result {
-            case .success(let answer) where answer.errorCode == .staleBrokerEpoch: registerAnew()
-            case .success: isBeating.store(false, ordering: .releasing)
-            case .failure(let error):
+            if (try? result.get())?.errorCode == .staleBrokerEpoch { return registerAnew() }
+            if case .failure(let error) = result {
                 logger.warning(
                     "the active controller cannot be told that this broker is there",
                     metadata: ["error": "\(error.message)"])
-                isBeating.store(false, ordering: .releasing)
             }
+            isBeating.store(false, ordering: .releasing)
         }
     }
 
