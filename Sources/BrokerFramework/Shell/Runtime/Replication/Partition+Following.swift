@@ -63,21 +63,13 @@ extension Partition {
     ) throws(LogError) -> Bool {
         try whileFollowing(from: asked) { () throws(LogError) in
             var mustFlush = false
-            // Where the leader's log begins, no epoch shows whether this one was like it before. What it knows of producers may
-            // be false: a transaction would stay open for good, or a batch pass for a repeat.
-            let isAtStart = logStartOffset == asked.log.offset
-            if isAtStart, asked.log.epoch < asked.leaderEpoch,
-                max(log.highWatermark, log.logStartOffset) < logStartOffset
-            {
+            if isUnproven(leaderStart: logStartOffset, asked) {
                 try log.truncateFullyAndStart(at: logStartOffset, now: world.wallTime())
             }
             if records.readableBytes > 0 {
                 guard !doubts(records, askedAt: asked) else { return false }
-                // The leader's log may begin within a batch, which comes as a whole.
-                if let first = try? RecordBatch(records).header, first.baseOffset < asked.log.offset,
-                    isAtStart || log.logStartOffset == asked.log.offset
-                {
-                    try log.truncateFullyAndStart(at: first.baseOffset, now: world.wallTime())
+                if let start = earlierStart(of: records, leaderStart: logStartOffset, asked) {
+                    try log.truncateFullyAndStart(at: start, now: world.wallTime())
                 }
                 let result = try log.appendReplicated(records, now: world.wallTime())
                 mustFlush = state.withLock { state in
@@ -92,6 +84,27 @@ extension Partition {
             }
             return mustFlush
         } ?? false
+    }
+
+    /// Whether to take this answer begins the log anew, which waits for the disk.
+    func restarts(taking records: ByteBuffer?, leaderStart: Offset, askedAt asked: FollowedEnd) -> Bool {
+        isUnproven(leaderStart: leaderStart, asked)
+            || records.flatMap { earlierStart(of: $0, leaderStart: leaderStart, asked) } != nil
+    }
+
+    /// Where the leader's log begins, no epoch shows whether this one was like it before. What it knows of producers may
+    /// be false: a transaction would stay open for good, or a batch pass for a repeat.
+    private func isUnproven(leaderStart: Offset, _ asked: FollowedEnd) -> Bool {
+        leaderStart == asked.log.offset && asked.log.epoch < asked.leaderEpoch
+            && max(log.highWatermark, log.logStartOffset) < leaderStart
+    }
+
+    /// The leader's log may begin within a batch, which comes as a whole.
+    private func earlierStart(of records: ByteBuffer, leaderStart: Offset, _ asked: FollowedEnd) -> Offset? {
+        guard leaderStart == asked.log.offset || log.logStartOffset == asked.log.offset,
+            let first = try? RecordBatch(records).header, first.baseOffset < asked.log.offset
+        else { return nil }
+        return first.baseOffset
     }
 
     /// Whether records are to be asked for once more. They go out straight from the leader's file, which it may cut and fill anew

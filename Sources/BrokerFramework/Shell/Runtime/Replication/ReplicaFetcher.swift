@@ -328,28 +328,36 @@ final class ReplicaFetcher: Sendable {
                             ])
                     }
                 }
-            case .none:
-                let mustFlush = try partition.take(
-                    answer.records?.buffer ?? ByteBuffer(), highWatermark: answer.highWatermark,
-                    logStartOffset: answer.logStartOffset, askedAt: asked)
-                state.withLock { state in
-                    state.backoffs[key] = nil
-                    if state.session.id == 0, answer.records?.buffer?.readableBytes ?? 0 > 0 {
-                        state.served[key] = state.requestCount
-                    }
-                    if mustFlush { state.unflushed.insert(key) }
-                }
-                if isThrottled(partition) {
-                    _ = surroundings.throttle.note(answer.records?.buffer?.readableBytes ?? 0)
-                    let isBehind = partition.log.logEndOffset < answer.highWatermark
-                    state.withLock { _ = isBehind ? $0.caughtUp.remove(key) : $0.caughtUp.update(with: key) }
-                }
+            case .none
+            where partition.restarts(taking: answer.records?.buffer, leaderStart: answer.logStartOffset, askedAt: asked):
+                cutAside(partition, key) { [self] () throws(LogError) in try append(answer, to: partition, key, asked) }
+            case .none: try append(answer, to: partition, key, asked)
             case .offsetOutOfRange where asked.log == .unknown:
                 cutAside(partition, key) { () throws(LogError) in try partition.mendGap(askedAt: asked) }
             case .offsetOutOfRange: findStart(of: partition, key, asked)
             default: backOff(key)
             }
         } catch { failed(partition, key, error) }
+    }
+
+    private func append(
+        _ answer: FetchResponse.PartitionData, to partition: Partition, _ key: Key, _ asked: Partition.FollowedEnd
+    ) throws(LogError) {
+        let mustFlush = try partition.take(
+            answer.records?.buffer ?? ByteBuffer(), highWatermark: answer.highWatermark,
+            logStartOffset: answer.logStartOffset, askedAt: asked)
+        state.withLock { state in
+            state.backoffs[key] = nil
+            if state.session.id == 0, answer.records?.buffer?.readableBytes ?? 0 > 0 {
+                state.served[key] = state.requestCount
+            }
+            if mustFlush { state.unflushed.insert(key) }
+        }
+        if isThrottled(partition) {
+            _ = surroundings.throttle.note(answer.records?.buffer?.readableBytes ?? 0)
+            let isBehind = partition.log.logEndOffset < answer.highWatermark
+            state.withLock { _ = isBehind ? $0.caughtUp.remove(key) : $0.caughtUp.update(with: key) }
+        }
     }
 
     /// Each cut waits for the disk, and an election brings hundreds: the other partitions are copied meanwhile.
