@@ -98,7 +98,9 @@ struct BundleCommand: AsyncParsableCommand {
     private func options(for command: String) -> [String] {
         if command == "version" || command == "plugins" { return [] }
         let login = connection.commandConfig.map { ["--command-config", $0] } ?? []
-        return ["--bootstrap-server", connection.servers, "--timeout", "10"] + login
+        // Not the default address: the doctor would take it for one that may have the node's login.
+        let servers = connection.bootstrapServer.map { ["--bootstrap-server", $0] } ?? []
+        return servers + ["--timeout", "10"] + login
             + (command == "doctor" ? [properties ?? "--ephemeral"] : [])
     }
 
