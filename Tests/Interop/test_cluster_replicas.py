@@ -676,7 +676,9 @@ def test_a_log_without_its_topic_s_id_does_not_pass_for_that_of_a_new_topic_of_i
     assert b"hidden" not in segment.read_bytes()
 
 
-def test_a_copy_from_before_the_cluster_grew_does_not_start_beside_it(executable, tmp_path):
+@pytest.fixture
+def grown(executable, tmp_path):
+    """Two voters, and a copy of the first one's directory from when it was alone."""
     controllers = {node: f"127.0.0.1:{free_port()}" for node in (1, 2)}
     template = PROPERTIES.replace("voters={voters}", f"bootstrap.servers={','.join(controllers.values())}")
     template += "controller.quorum.auto.join.enable=true\n"
@@ -687,15 +689,29 @@ def test_a_copy_from_before_the_cluster_grew_does_not_start_beside_it(executable
         shutil.copytree(first.data, tmp_path / "copy")
         first.start(), second.start()
         until(lambda: "is a voter of the metadata quorum now" in second.log(100), 30)
-        first.kill()
-        shutil.rmtree(first.data)
-        shutil.copytree(tmp_path / "copy", first.data)
-        with pytest.raises(AssertionError, match="before the cluster grew"):
-            first.start()
-        second.kill()
-        first.start()
+        yield first, second, tmp_path / "copy"
     finally:
-        first.discard(), second.discard()
+        second.discard(), first.discard()
+
+
+def test_a_copy_from_before_the_cluster_grew_does_not_start_beside_it(grown):
+    first, second, copy = grown
+    first.kill()
+    shutil.rmtree(first.data)
+    shutil.copytree(copy, first.data)
+    with pytest.raises(AssertionError, match="before the cluster grew"):
+        first.start()
+    second.kill()
+    first.start()
+
+
+def test_a_voter_that_becomes_a_mere_broker_gives_up_its_vote(grown):
+    first, second, _ = grown
+    second.overrides = {"process.roles": "broker", "listeners": f"PLAINTEXT://{second.address}"}
+    second.restart()
+    until(lambda: "has given up its vote" in second.log(100), 30)
+    second.kill()
+    first.restart()
 
 
 def test_a_high_watermark_is_written_down_within_seconds(cluster):

@@ -181,6 +181,11 @@ extension BrokerConfig {
                 "controller.quorum.voters does not name this node, whose node.id is \(nodeID) and whose process.roles has "
                     + "'controller'. Add it, or take that role away.")
         }
+        guard isController || !voters.contains(where: { $0.key.id == nodeID }) else {
+            throw BrokerStartError(
+                "controller.quorum.voters names this node, whose node.id is \(nodeID), but its process.roles lacks 'controller'. "
+                    + "Add that role, or give the node an id of its own.")
+        }
         return VoterSet(voters)
     }
 

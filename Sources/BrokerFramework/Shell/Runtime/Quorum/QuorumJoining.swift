@@ -10,7 +10,8 @@ import Logging
 import Synchronization
 
 /// Makes this node's controller a voter of the quorum that it follows, if the configuration wants that (KIP-1186), and lets the
-/// quorum know when a voter is found somewhere else than before. Also registers the controller, so that the others know what it can do.
+/// quorum know when a voter is found somewhere else than before. A node that is no controller any more gives up its vote.
+/// Also registers the controller, so that the others know what it can do.
 final class QuorumJoining: Sendable {
     private let key: ReplicaKey
     private let clusterID: String
@@ -70,8 +71,9 @@ final class QuorumJoining: Sendable {
 
     /// Looks at how the quorum stands, and goes on until there is nothing to do.
     func begin() {
-        guard isController, !isStopped.load(ordering: .relaxed) else { return }
+        guard !isStopped.load(ordering: .relaxed) else { return }
         controller.describeQuorum { [self] quorum in
+            guard isController else { return quorum.voters[key.id]?.key == key ? giveUpVote() : () }
             register()
             if quorum.kraftVersion == 0 || quorum.voters[key.id]?.key == key {
                 awaitsVote.store(false, ordering: .relaxed)
@@ -86,6 +88,22 @@ final class QuorumJoining: Sendable {
                 return joins ? join(replacing: quorum.voters[key.id]) : ()
             }
             if own.endpoints != [endpoint] { tellEndpoint(epoch: quorum.description.leader.epoch) }
+        }
+    }
+
+    /// Nobody can ask a former controller for its vote, but it would count in each majority.
+    private func giveUpVote() {
+        let removal = RemoveRaftVoterRequest(clusterID: clusterID, voterID: key.id, voterDirectoryID: key.directoryID)
+        controller.submit(removal) { [self] result in
+            guard (try? result.get())?.errorCode == ErrorCode.none else {
+                if refusalCount.add(1, ordering: .relaxed).newValue % 60 == 10 {
+                    logger.error(
+                        "this node is a voter without the role 'controller', and the quorum does not let it go; add that role"
+                    )
+                }
+                return again()
+            }
+            logger.notice("this node has given up its vote, since process.roles lacks 'controller'")
         }
     }
 
