@@ -31,7 +31,7 @@ struct ProduceHandler: APIHandler {
             let name = topic.topicID == .zero ? topic.name : metadata.image.topics[topic.topicID]?.name
             if let name { actions.append(.topic(.write, name)) }
         }
-        if let id = request.transactionalID { actions.append(.transaction(.write, id)) }
+        if let id = request.transaction { actions.append(.transaction(.write, id)) }
         return actions
     }
 
@@ -48,7 +48,7 @@ struct ProduceHandler: APIHandler {
             if call.eventLoop.inEventLoop { call.holdNext() }
             return
         }
-        let mayTransact = request.transactionalID.map { call.rights.allows(.transaction(.write, $0)) }
+        let mayTransact = request.transaction.map { call.rights.allows(.transaction(.write, $0)) }
         var round = PartitionRound(Answers(request), room: Self.quickDecompressedByteCount)
         for (topicIndex, topic) in request.topicData.enumerated() {
             for (index, data) in topic.partitionData.enumerated() {
@@ -85,7 +85,7 @@ struct ProduceHandler: APIHandler {
         let place = try place(of: data.index, topic, call)
         guard let acks = Acks(rawValue: request.acks) else { throw PartitionError(.invalidRequiredAcks) }
         let batch = ProducedBatch(
-            data.records?.buffer, version: call.version, isTransactional: request.transactionalID != nil, acks: acks,
+            data.records?.buffer, version: call.version, isTransactional: request.transaction != nil, acks: acks,
             sender: call)
         return (batch, place)
     }
@@ -138,7 +138,7 @@ struct ProduceHandler: APIHandler {
     }
 
     private func finish(_ answers: Answers, _ request: ProduceRequest, _ call: Call<ProduceRequest>) {
-        if !answers.unverified.isEmpty, let id = request.transactionalID { return verify(answers, id, request, call) }
+        if !answers.unverified.isEmpty, let id = request.transaction { return verify(answers, id, request, call) }
         guard request.acks != 0 else {
             // Without answers, the only way to tell of an error is to hang up.
             return answers.failure.map { call.close($0) } ?? call.respondNothing()
@@ -265,4 +265,9 @@ extension ProduceResponse.PartitionProduceResponse {
             .init(batchIndex: Int32($0.index), batchIndexErrorMessage: $0.message)
         }
     }
+}
+
+extension ProduceRequest {
+    /// Erlang's clients send an empty id for none.
+    fileprivate var transaction: String? { transactionalID?.isEmpty == false ? transactionalID : nil }
 }
