@@ -38,8 +38,8 @@ def values(row):
     return [record.value for found in read_batches(row.records) for record in found.records]
 
 
-def list_offset(wire, topic, timestamp, version=7, partition=0, leader_epoch=-1):
-    answer = wire.call(LIST_OFFSETS, version, topics=[{"name": topic, "partitions": [
+def list_offset(wire, topic, timestamp, version=7, partition=0, leader_epoch=-1, **request):
+    answer = wire.call(LIST_OFFSETS, version, **request, topics=[{"name": topic, "partitions": [
         {"index": partition, "timestamp": timestamp, "leader_epoch": leader_epoch}]}])
     return answer.topics[0].partitions[0]
 

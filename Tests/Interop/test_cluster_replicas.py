@@ -425,11 +425,15 @@ def test_a_waiting_consumer_is_woken_by_each_step_of_the_high_watermark(cluster)
 
 def test_a_leader_that_does_not_know_what_is_committed_says_so_in_a_way_that_the_client_knows(cluster):
     topic = create(cluster, [1, 2], {"min.insync.replicas": 2})
+    put(cluster[1], topic, b"0")
     cluster[2].stop()
     put(cluster[1], topic, b"1", acks=1)
     with cluster[1].restart().connect() as wire:
         until(lambda: list_offset(wire, topic, -1, version=5).error == 78, 40, what="OFFSET_NOT_AVAILABLE")
         assert list_offset(wire, topic, -1, version=4).error == 5, "LEADER_NOT_AVAILABLE"
+        assert list_offset(wire, topic, 1).offset == 0, "what is committed is found by its time"
+        assert list_offset(wire, topic, -1, replica_id=2).offset == 2, "a follower is told the log's end"
+        assert list_offset(wire, topic, -1, replica_id=0).error == 78, "no broker has that id"
 
 
 def test_what_a_client_asks_about_moves_cannot_end_the_line_to_the_controller(cluster):

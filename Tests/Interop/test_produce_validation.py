@@ -3,6 +3,9 @@ import struct
 
 import pytest
 
+from broker import until
+from command_line import CommandLine
+from conftest import create_topic
 from messages import PRODUCE
 from records import (CODECS, CONTROL, LZ4, TRANSACTIONAL, ZSTD, Record, batch, compress, legacy_message, now,
                      read_batches, varint)
@@ -247,3 +250,12 @@ def test_a_request_with_a_body_that_does_not_parse_closes_the_connection(broker,
         with pytest.raises((Closed, TimeoutError)):
             wire.socket.settimeout(1)
             wire.frame()
+
+
+def test_an_empty_transactional_id_needs_no_right(start_broker):
+    broker = start_broker({"authorizer": "acl", "allow.everyone.if.no.acl.found": "true"})
+    name = create_topic(broker)
+    CommandLine(broker.executable, broker).ask("acls", "allow", "other", "--transactional-id", "*")
+    with broker.connect() as wire:
+        until(lambda: produce(wire, name, transactional_id="t").error == TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+        assert produce(wire, name, transactional_id="").error == 0

@@ -380,3 +380,11 @@ def test_an_idle_connection_does_not_keep_room_for_its_largest_answer(start_brok
         if number == 9:
             before = broker.rss()
     until(lambda: broker.rss() - before < 100 << 20, 25, what="less than five of each answer's nine megabytes kept")
+
+
+def test_a_bundle_has_the_doctor_look_where_the_file_says(start_broker, tmp_path):
+    broker, file = start_broker({}), tmp_path / "server.properties"
+    file.write_text(f"listeners=PLAINTEXT://{broker.address}\nlog.dirs={broker.data}\n")
+    report = subprocess.run([broker.executable, "bundle", file], capture_output=True, text=True, timeout=200).stdout
+    doctor = report.split("doctor", 1)[1].split("\n== ")[0]
+    assert broker.address in doctor and "localhost:9092" not in doctor, "it has the node's login, and anybody may listen there"

@@ -1,3 +1,4 @@
+import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
@@ -23,6 +24,8 @@ struct ListOffsetsHandler: APIHandler {
 
     func handle(_ request: ListOffsetsRequest, _ call: Call<ListOffsetsRequest>) {
         let isolation = Isolation(rawValue: request.isolationLevel) ?? .readUncommitted
+        // Some clients send 0 by mistake.
+        let isOfFollower = isolation == .readUncommitted && partitions.metadata.image.brokers[request.replicaID] != nil
         var counts: [TopicPartition: Int] = [:]
         for topic in request.topics {
             for wanted in topic.partitions {
@@ -39,7 +42,7 @@ struct ListOffsetsHandler: APIHandler {
                     try call.rights.checkTopic(.describe, topic.name)
                     let name = TopicPartition(topic: topic.name, partition: wanted.partitionIndex)
                     guard counts[name] == 1 else { throw PartitionError(.invalidRequest) }
-                    let query = OffsetQuery(Timestamp(wanted.timestamp), isOfFollower: request.replicaID >= 0)
+                    let query = OffsetQuery(Timestamp(wanted.timestamp), isOfFollower: isOfFollower)
                     guard call.version >= query.firstVersion else { throw PartitionError(.unsupportedVersion) }
                     return (
                         OffsetLookup(
