@@ -41,7 +41,10 @@ package struct TransactionEnds: Sendable {
         }
         write(end, to: topic) { code in
             watch.cancel()
-            if first.claim() { then(code) }
+            // At these Kafka's coordinator gives the transaction up, which then never ends.
+            let isOfGroups = [ErrorCode.coordinatorLoadInProgress, .coordinatorNotAvailable, .notCoordinator].contains(
+                code)
+            if first.claim() { then(isOfGroups ? .notLeaderOrFollower : code) }
         }
     }
 
