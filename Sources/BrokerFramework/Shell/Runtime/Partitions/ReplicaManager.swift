@@ -190,9 +190,7 @@ package final class ReplicaManager: Sendable {
         guard number >= 0, Int(number) < topic.partitions.count else { throw PartitionError(.unknownTopicOrPartition) }
         let image = topic.partitions[Int(number)]
         guard image.leader == nodeID, isLeading.load(ordering: .acquiring) else {
-            throw PartitionError(
-                image.replicas.contains(nodeID) || image.leader != -1 ? .notLeaderOrFollower : .leaderNotAvailable,
-                leader: .init(id: image.leader, epoch: image.leaderEpoch))
+            throw PartitionError(.notLeaderOrFollower, leader: .init(id: image.leader, epoch: image.leaderEpoch))
         }
         return image
     }
