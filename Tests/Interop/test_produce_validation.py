@@ -255,7 +255,7 @@ def test_a_request_with_a_body_that_does_not_parse_closes_the_connection(broker,
 def test_an_empty_transactional_id_needs_no_right(start_broker):
     broker = start_broker({"authorizer": "acl", "allow.everyone.if.no.acl.found": "true"})
     name = create_topic(broker)
-    CommandLine(broker.executable, broker).ask("acls", "allow", "other", "--transactional-id", "*")
+    CommandLine(broker.executable, broker).ask("acls", "allow", "other", "--transaction", "*")
     with broker.connect() as wire:
         until(lambda: produce(wire, name, transactional_id="t").error == TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
         assert produce(wire, name, transactional_id="").error == 0

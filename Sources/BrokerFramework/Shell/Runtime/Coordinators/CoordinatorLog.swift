@@ -2,7 +2,6 @@ import BrokerCommitLog
 import BrokerCoordinators
 import BrokerMetadata
 import BrokerModel
-import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 import NIOCore
@@ -65,12 +64,8 @@ struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
 
     private func batch(_ builder: RecordBatchBuilder, within limit: Int) -> ByteBuffer {
         // Other groups wait meanwhile, and a replay must be able to decompress it.
-        guard builder.byteCount > limit, builder.byteCount <= 32 << 20,
-            let codec = partition.settings.plugins.codecs[compression]
-        else { return builder.build() }
-        var payload = ByteBuffer()
-        do { try codec.compress(builder.payload, level: nil, into: &payload) } catch { return builder.build() }
-        return builder.build(payload: payload, compression: compression)
+        let isCompressed = builder.byteCount > limit && builder.byteCount <= 32 << 20
+        return isCompressed ? partition.settings.compressed(builder, as: compression) : builder.build()
     }
 
     private static func encoded(

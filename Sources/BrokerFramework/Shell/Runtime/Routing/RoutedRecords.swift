@@ -86,7 +86,7 @@ extension RoutedBatch {
 
 extension TopicSettings {
     /// The batch, compressed if its topic's codec can do it.
-    fileprivate func compressed(_ builder: RecordBatchBuilder, as compression: CompressionType) -> ByteBuffer {
+    func compressed(_ builder: RecordBatchBuilder, as compression: CompressionType) -> ByteBuffer {
         var payload = ByteBuffer()
         guard compression != .none, let codec = plugins.codecs[compression],
             (try? codec.compress(builder.payload, level: config.level(of: compression), into: &payload)) != nil
