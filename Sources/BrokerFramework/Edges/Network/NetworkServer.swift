@@ -155,10 +155,11 @@ package final class NetworkServer: Sendable {
             if let size = config.receiveBufferByteCount {
                 try channel.syncOptions?.setOption(.socketOption(.so_rcvbuf), value: .init(size))
             }
+            let turns = self.turns[ObjectIdentifier(channel.eventLoop)] ?? LoopTurns(channel.eventLoop)
             let encryption = security.securityProtocol.usesTLS ? security.encryption() : nil
             if let encryption {
                 try handshakes.protect(channel, by: encryption)
-                try channel.pipeline.syncOperations.addHandler(RegionReader())
+                try channel.pipeline.syncOperations.addHandler(RegionReader(turns))
                 // What waits is in memory, encrypted.
                 try channel.syncOptions?.setOption(
                     .writeBufferWaterMark, value: .init(low: 256 << 10, high: 1 << 20))
@@ -172,7 +173,7 @@ package final class NetworkServer: Sendable {
                     handler: handler, limits: config.limits,
                     budget: budget, heldBudget: heldBudget,
                     halfReadBudget: halfReadBudget, strangerBudget: strangerBudget,
-                    turns: turns[ObjectIdentifier(channel.eventLoop)] ?? LoopTurns(channel.eventLoop), timers: timers))
+                    turns: turns, timers: timers))
         }
     }
 

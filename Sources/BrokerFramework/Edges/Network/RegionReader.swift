@@ -11,9 +11,15 @@ final class RegionReader: ChannelDuplexHandler {
     typealias OutboundOut = ByteBuffer
 
     private static let pieceByteCount = 256 << 10
+    private static let turnByteCount = 8 << 20
 
     /// What waits: the range that is being read, and what was written behind it.
     private var waiting: CircularBuffer<(data: IOData, promise: EventLoopPromise<Void>?)> = []
+    private let turns: LoopTurns
+    /// Read since others had their turn. A client may take bytes faster than they are encrypted, and ask for gigabytes.
+    private var readByteCount = 0
+
+    init(_ turns: LoopTurns) { self.turns = turns }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
         waiting.append((unwrapOutboundIn(data), promise))
@@ -52,8 +58,10 @@ final class RegionReader: ChannelDuplexHandler {
             case .byteBuffer(let bytes):
                 piece = bytes.getSlice(at: bytes.readerIndex, length: min(bytes.readableBytes, Self.pieceByteCount))
             case .fileRegion(let region):
-                guard context.channel.isWritable else { return }
+                guard context.channel.isWritable, readByteCount < Self.turnByteCount else { return }
                 piece = Self.piece(of: region)
+                readByteCount += piece?.readableBytes ?? 0
+                if readByteCount >= Self.turnByteCount { awaitTurn(context) }
             }
             guard let piece else { return context.close(promise: nil) }
             rest.moveReaderIndex(forwardBy: piece.readableBytes)
@@ -66,6 +74,15 @@ final class RegionReader: ChannelDuplexHandler {
                 unflushed = 0
                 context.flush()
             }
+        }
+    }
+
+    private func awaitTurn(_ context: ChannelHandlerContext) {
+        let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
+        turns.wait {
+            let (reader, context) = bound.value
+            reader.readByteCount = 0
+            if !reader.waiting.isEmpty { reader.flush(context: context) }
         }
     }
 
