@@ -199,7 +199,8 @@ extension GroupShard {
         context.now = now
         let names = Set(topics)
         var records: [GroupCoordinatorRecord] = []
-        let candidates = names.contains { offsetCounts[$0] != nil } ? offsets : [:]
+        let hasOffsets = names.contains { offsetCounts[$0] != nil }
+        let candidates = hasOffsets ? offsets : [:]
         for (id, known) in candidates.lazy.filter({ $0.value.hasAny(of: names) }).sorted(by: { $0.key < $1.key }) {
             for topic in known.topicNames where names.contains(topic) {
                 // The new topic may have offsets already. Those of the old one are told from them by its id, where they have it.
@@ -210,7 +211,8 @@ extension GroupShard {
         }
         let gone = names.subtracting(renewed)
         records += context.offsetsUnderWay().filter { gone.contains($0.topic) }.map { .offsetCommit($0, nil) }
-        for id in Set(writers.keys).union(context.groupsWithTransactionalOffsetsUnderWay).sorted() {
+        let written = hasOffsets ? writers.filter { $0.value.keys.contains { gone.contains($0.topic) } } : [:]
+        for id in Set(written.keys).union(context.groupsWithTransactionalOffsetsUnderWay).sorted() {
             records += undecided(of: id).filter { gone.contains($0.topic) }.sorted().map {
                 Self.tombstone(id, $0.topic, $0.partition)
             }

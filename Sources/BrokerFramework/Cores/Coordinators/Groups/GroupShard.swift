@@ -21,8 +21,8 @@ package struct GroupShard: CoordinatorShard {
     private var undecidedCount = 0
     private(set) var isLoaded = false
     var context: GroupContext
-    /// How many of the offsets are each topic's: not every topic that is deleted has all groups looked at.
-    private(set) var offsetCounts: [String: Int] = [:]
+    /// How many of the offsets, undecided ones too, are each topic's: not every topic that is deleted has all groups looked at.
+    var offsetCounts: [String: Int] = [:]
     package internal(set) var memory: MemoryShare
     /// How much of it is each group's.
     var rooms: [String: Int] = [:]
@@ -152,13 +152,7 @@ package struct GroupShard: CoordinatorShard {
     }
 
     private mutating func store(_ key: OffsetCommitKey, _ value: OffsetCommitValue?) {
-        let before = committed(key.group, key.topic, key.partition)?.metadata
-        account(key, from: before, to: value?.metadata)
-        if (before == nil) != (value == nil) {
-            let count = offsetCounts[key.topic, default: 0] + (value == nil ? -1 : 1)
-            offsetCounts[key.topic] = count > 0 ? count : nil
-            offsetCounts.trim()
-        }
+        account(key, from: committed(key.group, key.topic, key.partition)?.metadata, to: value?.metadata)
         guard let value else {
             offsets[key.group]?[key.topic, key.partition] = nil
             if offsets[key.group]?.isEmpty == true { offsets[key.group] = nil }
