@@ -89,7 +89,7 @@ struct Material {
             throw .reject(
                 "\(path) is encrypted as Java did it before version 17. Make it anew: keytool -importkeystore -srckeystore "
                     + "\(path) -destkeystore new.p12 -deststoretype PKCS12")
-        } catch { throw .reject("\(path) cannot be opened: is \(passwordConfig) right?") }
+        } catch { throw .reject("\(path) cannot be opened: is \(passwordConfig) right? It must be ASCII.") }
     }
 
     private static func certificates(_ pem: [UInt8], _ source: String) throws(PluginError) -> [NIOSSLCertificate] {
@@ -103,12 +103,11 @@ struct Material {
         _ pem: [UInt8], _ password: String?, _ source: String
     ) throws(PluginError) -> NIOSSLPrivateKey {
         do {
-            return try NIOSSLPrivateKey(bytes: pem, format: .pem) { (set: NIOSSLPassphraseSetter<[UInt8]>) in
-                set(Array((password ?? "").utf8))
-            }
+            return try NIOSSLPrivateKey(pem: pem, password: password ?? "")
         } catch {
             throw .reject(
-                "There is no private key in \(source) that can be read. If it has a password, set ssl.key.password.")
+                "There is no private key in \(source) that can be read. If it has a password, which must be ASCII, set ssl.key.password."
+            )
         }
     }
 
@@ -144,5 +143,14 @@ struct Material {
         if !authorities.isEmpty { configuration.trustRoots = .certificates(authorities.map(\.anchor)) }
         try Ciphers.apply(settings, to: &configuration)
         return configuration
+    }
+}
+
+extension NIOSSLPrivateKey {
+    convenience init(pem: [UInt8], password: String) throws {
+        try self.init(bytes: pem, format: .pem) { (set: NIOSSLPassphraseSetter<[UInt8]>) in
+            // SwiftNIO SSL traps at other bytes. Java refuses them, too.
+            set(password.allSatisfy(\.isASCII) ? Array(password.utf8) : [])
+        }
     }
 }

@@ -60,9 +60,7 @@ struct PKCS12File {
         case .shroudedKeyBag:
             let text = Data(value.encodedBytes).base64EncodedString(options: .lineLength64Characters)
             let pem = "-----BEGIN ENCRYPTED PRIVATE KEY-----\n\(text)\n-----END ENCRYPTED PRIVATE KEY-----\n"
-            key = try NIOSSLPrivateKey(bytes: Array(pem.utf8), format: .pem) { (set: NIOSSLPassphraseSetter<[UInt8]>) in
-                set(Array(password.utf8))
-            }
+            key = try NIOSSLPrivateKey(pem: Array(pem.utf8), password: password)
         default: break
         }
     }

@@ -69,7 +69,8 @@ struct SubjectRule: Sendable {
 
     /// Whether a name is short enough for rules.
     static func canJudge(_ subject: String) -> Bool {
-        subject.utf8.count <= maximumByteCount && subject.utf8.count { $0 == UInt8(ascii: "=") } <= maximumPartCount
+        subject.utf8.count <= maximumByteCount
+            && "=,".utf8.allSatisfy { mark in subject.utf8.count { $0 == mark } <= maximumPartCount }
     }
 
     /// Where Swift ignores case it takes the sign for Kelvin for a `k`; Java does not.

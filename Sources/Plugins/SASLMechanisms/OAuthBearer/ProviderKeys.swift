@@ -51,8 +51,9 @@ actor ProviderKeys {
 
             private static func padded(_ number: String, to size: Int) -> String {
                 let plain = number.replacing("-", with: "+").replacing("_", with: "/")
-                guard let bytes = Data(base64Encoded: plain + String(repeating: "=", count: -plain.count & 3)),
-                    bytes.count < size
+                let given = Data(base64Encoded: plain + String(repeating: "=", count: -plain.count & 3))
+                // Java's numbers may have a byte for their sign.
+                guard let bytes = given?.drop(while: { $0 == 0 }), bytes.count <= size
                 else { return number }
                 return (Data(count: size - bytes.count) + bytes).base64EncodedString()
             }
