@@ -321,6 +321,16 @@ package final class PartitionLog: Sendable {
         LogEnd(epoch: offset > 0 ? epoch(for: max(offset - 1, logStartOffset)) ?? -1 : -1, offset: offset)
     }
 
+    /// What an election is told of this log. One that is only doubted, such as a backup, has less than any other but an empty one.
+    package var toldEnds: [LogEnd] {
+        let ends = ends(upTo: gap ?? logEndOffset)
+        let isDoubted = gap != nil && gap != recovery.firstGap && !isNameless
+        return isDoubted && ends[0] == .none ? [LogEnd(epoch: -1, offset: logEndOffset)] : ends
+    }
+
+    /// Whether it was opened without its topic's id, and so may be another topic's of that name.
+    package var isNameless: Bool { recovery.rows.contains(.badMetadata) || recovery.lacksTopicID && logEndOffset > 0 }
+
     /// What an election is told of this log if it ends at `offset`: see `RecoveredLog.ends`.
     package func ends(upTo offset: Offset) -> [LogEnd] {
         // Without records it differs from no other, whatever its epoch.

@@ -88,28 +88,28 @@ extension DirectoryLogs {
                 let ends = log.ends(upTo: min(log.recovery.firstGap ?? .max, log.logEndOffset))
                 if partition.replicas.count > 1 { cutDamagedEnd(of: log) } else { sealGap(of: log) }
                 let countedOn = partition.isr + partition.eligibleLeaderReplicas
-                let isDamaged = isShort(name, endingAt: ends[0].offset)
+                // Its directory was removed under it, and made again for the next segment. As a leader's, its start would be all others', too.
+                let isHeadless =
+                    log.isNameless && opened.wasClean && log.logStartOffset > opened.logStartOffsets[name] ?? 0
+                    && countedOn.contains { $0 != broker }
+                let isDamaged = isShort(name, endingAt: ends[0].offset) || isHeadless
                 // Nobody kept tombstones and markers for a log from before a move away, or for a backup; and what a power cut has
                 // left without its topic's id may be another topic's of that name. It is copied anew when a leader answers, so no
                 // election must count on its records.
                 let isMoved = partition.addingReplicas.contains(broker) && !countedOn.contains(broker)
                 let isReplaceable = (!wasInOrder || isDamaged) && partition.leader != -1 && partition.leader != broker
-                let isNameless =
-                    log.recovery.rows.contains(.badMetadata) || log.recovery.lacksTopicID && log.logEndOffset > 0
                 let isLeftOut =
                     !wasInOrder && !countedOn.isEmpty
                     && !(countedOn + partition.lastKnownEligibleLeaderReplicas).contains(broker)
                 if (isMoved || isReplaceable && (opened.wasClean || opened.wasRestored || wasReplaced))
                     && isCompacted(topic)
-                    || isNameless && (isReplaceable || isLeftOut)
+                    || log.isNameless && (isReplaceable || isLeftOut || isHeadless)
                 {
-                    let gap = isNameless ? 0 : log.logStartOffset
-                    log.openGap(at: gap)
-                    return RecoveredLog(
-                        topic.id, name.partition, ends: log.ends(upTo: gap), isDamaged: isDamaged)
+                    log.openGap(at: log.isNameless ? 0 : log.logStartOffset)
+                    return RecoveredLog(topic.id, name.partition, ends: log.toldEnds, isDamaged: isDamaged)
                 }
                 // Or it would pass for the next topic of its name, too. Failing that, the next append writes the id.
-                if isNameless { try? log.makeDirectory() }
+                if log.isNameless { try? log.makeDirectory() }
                 // Where all depends on one other replica, the controller has to know who comes next.
                 let isTold =
                     !wasInOrder || isDamaged || countedOn.count <= 1 && !countedOn.contains(broker)
