@@ -21,6 +21,7 @@ extension Controller {
         broker.epoch = nextOffset
         broker.isFenced = true
         var planner = PartitionPlanner(self)
+        planner.brokers[broker.id] = broker
         if isCaughtUp { planner.live.insert(broker.id) } else { planner.live.remove(broker.id) }
         var records: [MetadataRecord] = [.registerBroker(broker.record)]
         if isCaughtUp { records.append(change(of: broker, isFenced: false)) }

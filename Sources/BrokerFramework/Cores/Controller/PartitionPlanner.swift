@@ -22,12 +22,15 @@ struct PartitionPlanner {
     var live: Set<NodeID>
     /// Whether live replicas get time to tell where their logs end. Kafka's never do, nor those that cannot be opened.
     var isPatient = true
+    /// With one that registers just now.
+    var brokers: [NodeID: BrokerImage]
     private let image: MetadataImage
     private let usesEligibleLeaders: Bool
     private let standard: ConfigLookup
 
     init(_ controller: Controller) {
         image = controller.image
+        brokers = image.brokers
         live = Set(image.liveBrokers.map(\.id))
         usesEligibleLeaders = controller.usesEligibleLeaders
         standard = controller.settings.config.topicLookup("", image: image)
@@ -47,6 +50,7 @@ struct PartitionPlanner {
         var next = before
         edit(&next)
         if next.isBeingReassigned { next.completeReassignment(with: counterpart(number, of: topic)) }
+        next.keepDirectories(of: before, brokers: brokers)
         let id = fallen.first?.id
         noteEligible(&next, before, topic, fallen: id)
         if id != nil, usesEligibleLeaders {
@@ -71,7 +75,10 @@ struct PartitionPlanner {
         if !next.eligibleLeaderReplicas.isEmpty, commits(next, topic) { next.eligibleLeaderReplicas = [] }
         next.fallenReplicas.removeAll { [next] in next.isr.contains($0.id) || !next.replicas.contains($0.id) }
         if next.isr.isEmpty, !usesEligibleLeaders { next.isr = before.isr }
-        next.keepDirectories(of: before, brokers: image.brokers)
+        for (index, replica) in next.replicas.enumerated()
+        where next.isr.contains(replica) && !before.isr.contains(replica) {
+            if let directory = newDirectory(of: replica, in: next) { next.directories[index] = directory }
+        }
         return PartitionChangeRecord(
             number, of: topic.id, from: before, to: next,
             // A replica that is gone must not take the old leader's word any more.
@@ -124,6 +131,14 @@ struct PartitionPlanner {
     func counterpart(_ number: PartitionIndex, of topic: TopicImage) -> PartitionImage? {
         let other = TopicName.owner(ofIntake: topic.name) ?? image.topics.intake(of: topic.id)?.id
         return other.flatMap { image.topics.partition(number, of: $0) }
+    }
+
+    /// A broker's log directory, if it had another one when its replica was last in sync.
+    private func newDirectory(of replica: NodeID, in partition: PartitionImage) -> KafkaUUID? {
+        guard let former = zip(partition.replicas, partition.directories).first(where: { $0.0 == replica })?.1,
+            let present = brokers[replica]?.onlyDirectory, ![present, .zero, .unassignedDirectory].contains(former)
+        else { return nil }
+        return present
     }
 
     // MARK: Who could lead
@@ -206,6 +221,12 @@ struct PartitionPlanner {
     private func heirs(of last: NodeID?, in partition: PartitionImage) -> [NodeID] {
         let others = partition.replicas.filter { $0 != last && image.brokers[$0] != nil }
         guard let last else {
+            // Brokers may have started without their volumes, which an empty leader would have them erase when they are back.
+            if others.allSatisfy({
+                partition.logEnd(of: $0) == LogEnd.none && newDirectory(of: $0, in: partition) != nil
+            }) {
+                return []
+            }
             return others.allSatisfy { partition.logEnd(of: $0) ?? .unknown != .unknown }
                 ? partition.longest(of: others) : []
         }
