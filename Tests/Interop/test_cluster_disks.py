@@ -16,9 +16,10 @@ def admin(nodes):
     return AdminClient({"bootstrap.servers": ",".join(node.address for node in nodes.values() if node.alive())})
 
 
-def create(nodes, least=2):
+def create(nodes, least=2, **configs):
     client = admin(nodes)
-    client.create_topics([NewTopic("t", 1, replica_assignment=[[1, 2, 3]], config={"min.insync.replicas": least})])["t"].result()
+    configs["min.insync.replicas"] = least
+    client.create_topics([NewTopic("t", 1, replica_assignment=[[1, 2, 3]], config=configs)])["t"].result()
     until_known(nodes.values(), "t")
     until(lambda: leader(nodes, "t")[0] == 1, what="a leader")
 
@@ -28,7 +29,7 @@ def write(nodes, numbers):
     producer = Confluent().producer(Everyone(nodes), **{"linger.ms": 200})
     producer.list_topics("t", 20)
     for number in numbers:
-        producer.produce("t", str(number), partition=0)
+        producer.produce("t", str(number), key=str(number), partition=0)
     assert producer.flush(30) == 0
 
 
@@ -143,3 +144,71 @@ def test_a_power_cut_that_tears_a_segment_and_leaves_the_next_empty_stops_no_rep
     in_sync(cluster)
     write(cluster, range(5, 10))
     assert read(cluster, "t", 10) == [(number, number) for number in range(10)]
+
+
+def test_a_directory_that_is_removed_under_a_follower_costs_nobody_else_a_record(cluster):  # noqa: F811
+    create(cluster, **{"segment.ms": 1})
+    write(cluster, range(10))
+    shutil.rmtree(cluster[2].data / "t-0")
+    write(cluster, [10])
+    cluster[2].restart()
+    in_sync(cluster)
+    cluster[1].stop(30)
+    assert [value for value, _ in read(cluster, "t", 11)] == list(range(11))
+
+
+@pytest.fixture
+def apart(executable):
+    """A controller, and three brokers."""
+    address = f"127.0.0.1:{free_port()}"
+    nodes = {node: Node(executable, node, {node: address}, template=PROPERTIES.replace("{voters}", f"9@{address}")) for node in (9, 1, 2, 3)}
+    controller = nodes.pop(9)
+    controller.overrides = {"process.roles": "controller", "listeners": f"CONTROLLER://{address}", "advertised.listeners": ""}
+    for node in nodes.values():
+        node.overrides = {"process.roles": "broker", "listeners": f"PLAINTEXT://{node.address}"}
+    try:
+        start_together([controller, *nodes.values()])
+        yield controller, nodes
+    finally:
+        for node in [*nodes.values(), controller]:
+            node.discard()
+
+
+def test_brokers_that_start_without_their_volumes_erase_nothing_when_those_are_back(apart):
+    _, nodes = apart
+    create(nodes)
+    write(nodes, range(10))
+    for node in nodes.values():
+        node.stop(30)
+        shutil.copytree(node.data, node.directory / "volume")
+        empty(node)
+    start_together(nodes.values())
+    assert leader(nodes, "t")[0] == -1
+    for node in nodes.values():
+        node.stop(30)
+        shutil.rmtree(node.data)
+        (node.directory / "volume").rename(node.data)
+        node.start()
+    assert [value for value, _ in read(nodes, "t", 10)] == list(range(10))
+
+
+def test_a_restore_that_lacks_the_leaders_copy_keeps_compacted_topics(apart):
+    controller, nodes = apart
+    create(nodes, **{"cleanup.policy": "compact"})
+    write(nodes, range(10))
+    copied = [nodes[2], nodes[3], controller]
+    for node in copied:
+        node.stop(30)
+        shutil.copytree(node.data, node.directory / "copy")
+        start_together([node])
+        in_sync(nodes)
+    for node in [controller, *nodes.values()]:
+        node.kill()
+    empty(nodes[1])
+    for node in copied:
+        shutil.rmtree(node.data)
+        (node.directory / "copy").rename(node.data)
+    for node in [*reversed(copied), nodes[1]]:
+        start_together([node])
+    in_sync(nodes)
+    assert [value for value, _ in read(nodes, "t", 10)] == list(range(10))
