@@ -1,5 +1,5 @@
-import BrokerMetadata
-import BrokerModel
+package import BrokerMetadata
+package import BrokerModel
 import BrokerPluginAPI
 package import BrokerPrimitives
 package import BrokerWire
@@ -32,6 +32,29 @@ extension PartitionImage {
 }
 
 extension AssignReplicasToDirsRequest: ControllerCommand {
+    /// Of a broker's replicas that could lead, but are listed in a directory that it no longer has; nil if there are none.
+    package init?(correcting image: MetadataImage, for id: NodeID) {
+        guard let broker = image.brokers[id], let present = broker.onlyDirectory else { return nil }
+        // Kafka takes no more at a time.
+        var room = 2250
+        let topics = image.topics.all.compactMap { topic -> TopicData? in
+            let misplaced = topic.partitions.indices.filter { number in
+                let partition = topic.partitions[number]
+                guard let listed = partition.directory(of: id), listed != present, listed != .zero,
+                    listed != .unassignedDirectory
+                else { return false }
+                return partition.isr.contains(id) || partition.eligibleLeaderReplicas.contains(id)
+                    || partition.replicas.count == 1
+            }.prefix(room)
+            room -= misplaced.count
+            return misplaced.isEmpty
+                ? nil
+                : TopicData(topicID: topic.id, partitions: misplaced.map { PartitionData(partitionIndex: Int32($0)) })
+        }
+        guard !topics.isEmpty else { return nil }
+        self.init(brokerID: id, brokerEpoch: broker.epoch, directories: [DirectoryData(id: present, topics: topics)])
+    }
+
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
         guard let broker = input.controller.image.brokers[brokerID], broker.epoch == brokerEpoch else {
             return Decision(reply: AssignReplicasToDirsResponse(errorCode: .staleBrokerEpoch))

@@ -168,7 +168,7 @@ final class BrokerLifecycle: Sendable {
 
     private func beginBeat() {
         if isSuperseded { return }
-        tellLogEnds()
+        tellOfLogs()
         // To go and come back writes of every partition, and on a full disk it would never end. One has to stay, to be told to delete.
         let staysAway =
             hasGiven.load(ordering: .relaxed) && reserve?.isRunningOut == true && !metadata.image.liveBrokers.isEmpty
@@ -192,9 +192,13 @@ final class BrokerLifecycle: Sendable {
     }
 
     /// Where the last leader has lost records, the controller waits to hear who has most.
-    private func tellLogEnds() {
+    private func tellOfLogs() {
         let image = metadata.image
         guard isServing, settledOffset.load(ordering: .relaxed) != image.offset else { return }
+        // Kafka's controller lets no replica on a new disk lead before it is told.
+        if let request = AssignReplicasToDirsRequest(correcting: image, for: nodeID) {
+            controller.submit(request, within: intervalMilliseconds) { _ in }
+        }
         let topics = image.topics.all.filter { $0.partitions.contains { $0.awaitsLogEnd(of: nodeID) } }
         guard !topics.isEmpty else { return settledOffset.store(image.offset, ordering: .relaxed) }
         partitions.workers.run { [self] in
