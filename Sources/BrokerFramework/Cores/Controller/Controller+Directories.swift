@@ -25,6 +25,12 @@ extension Controller {
 }
 
 extension PartitionImage {
+    /// Whether a broker's replica was last in sync in a log directory that the broker has no more.
+    func isOnFormerDisk(of broker: BrokerImage) -> Bool {
+        guard let listed = directory(of: broker.id), let present = broker.onlyDirectory else { return false }
+        return listed != present && listed != .zero && listed != .unassignedDirectory
+    }
+
     fileprivate func directory(of broker: NodeID) -> KafkaUUID? {
         guard directories.count == replicas.count else { return nil }
         return replicas.firstIndex(of: broker).map { directories[$0] }
@@ -40,9 +46,7 @@ extension AssignReplicasToDirsRequest: ControllerCommand {
         let topics = image.topics.all.compactMap { topic -> TopicData? in
             let misplaced = topic.partitions.indices.filter { number in
                 let partition = topic.partitions[number]
-                guard let listed = partition.directory(of: id), listed != present, listed != .zero,
-                    listed != .unassignedDirectory
-                else { return false }
+                guard partition.isOnFormerDisk(of: broker) else { return false }
                 return partition.isr.contains(id) || partition.eligibleLeaderReplicas.contains(id)
                     || partition.replicas.count == 1
             }.prefix(room)

@@ -75,10 +75,6 @@ struct PartitionPlanner {
         if !next.eligibleLeaderReplicas.isEmpty, commits(next, topic) { next.eligibleLeaderReplicas = [] }
         next.fallenReplicas.removeAll { [next] in next.isr.contains($0.id) || !next.replicas.contains($0.id) }
         if next.isr.isEmpty, !usesEligibleLeaders { next.isr = before.isr }
-        for (index, replica) in next.replicas.enumerated()
-        where next.isr.contains(replica) && !before.isr.contains(replica) {
-            if let directory = newDirectory(of: replica, in: next) { next.directories[index] = directory }
-        }
         return PartitionChangeRecord(
             number, of: topic.id, from: before, to: next,
             // A replica that is gone must not take the old leader's word any more.
@@ -131,14 +127,6 @@ struct PartitionPlanner {
     func counterpart(_ number: PartitionIndex, of topic: TopicImage) -> PartitionImage? {
         let other = TopicName.owner(ofIntake: topic.name) ?? image.topics.intake(of: topic.id)?.id
         return other.flatMap { image.topics.partition(number, of: $0) }
-    }
-
-    /// A broker's log directory, if it had another one when its replica was last in sync.
-    private func newDirectory(of replica: NodeID, in partition: PartitionImage) -> KafkaUUID? {
-        guard let former = zip(partition.replicas, partition.directories).first(where: { $0.0 == replica })?.1,
-            let present = brokers[replica]?.onlyDirectory, ![present, .zero, .unassignedDirectory].contains(former)
-        else { return nil }
-        return present
     }
 
     // MARK: Who could lead
@@ -222,11 +210,10 @@ struct PartitionPlanner {
         let others = partition.replicas.filter { $0 != last && image.brokers[$0] != nil }
         guard let last else {
             // Brokers may have started without their volumes, which an empty leader would have them erase when they are back.
-            if others.allSatisfy({
-                partition.logEnd(of: $0) == LogEnd.none && newDirectory(of: $0, in: partition) != nil
-            }) {
-                return []
+            let areAllNew = others.allSatisfy {
+                partition.logEnd(of: $0) == LogEnd.none && brokers[$0].map(partition.isOnFormerDisk) == true
             }
+            if areAllNew { return [] }
             return others.allSatisfy { partition.logEnd(of: $0) ?? .unknown != .unknown }
                 ? partition.longest(of: others) : []
         }
