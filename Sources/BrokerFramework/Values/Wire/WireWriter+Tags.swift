@@ -28,7 +28,7 @@ extension WireWriter {
     }
 
     @inline(never)
-    package mutating func endTag(_ mark: Int) { insertVarint(UInt32(count - mark), at: mark - 1) }
+    package mutating func endTag(_ mark: Int) { insertVarint(UInt32(truncatingIfNeeded: count - mark), at: mark - 1) }
 
     /// Writes those of `fields` that come before `tag`.
     @inline(never)
@@ -86,6 +86,7 @@ extension WireWriter {
         let tailCount = count - tail
         let extra = (31 - value.leadingZeroBitCount) / 7
         reserve(extra)
+        guard !isFrameTooLong else { return }
         (memory + tail + extra).copyMemory(from: memory + tail, byteCount: tailCount)
         count = position
         unsignedVarint(value)

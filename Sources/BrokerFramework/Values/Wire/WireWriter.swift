@@ -29,7 +29,8 @@ public struct WireWriter: ~Copyable {
     package static let frameByteCountLimit = 100_000_000
     /// Where the frame begins, which is given up when it gets too long.
     private var frameStart: Int?
-    private var isFrameTooLong = false
+    /// Places that were marked in it mean nothing then.
+    private(set) var isFrameTooLong = false
 
     @usableFromInline
     package init(splicing: Splicing, capacity: Int = 512) {
