@@ -240,6 +240,8 @@ extension PartitionLog {
 extension Segment {
     mutating func dropIndexes() {
         guard indexesAreWritten else { return }
-        (offsetIndex, timeIndex, aborted) = (nil, nil, nil)
+        (offsetIndex, timeIndex) = (nil, nil)
+        // That there is none takes no memory, and readers of committed records ask it of every later segment.
+        if aborted?.isEmpty != true { aborted = nil }
     }
 }
