@@ -13,8 +13,8 @@ struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
     /// Whether other nodes send it here for themselves, which no topic policy judges. Their clients' come in envelopes.
     let comesFromNodes: Bool
 
-    /// Each megabyte takes the controller half a second.
-    static var largestByteCount: Int { 8 << 20 }
+    /// Each megabyte takes the controller half a second. Requests about tokens need no right.
+    static var largestByteCount: Int { Request.needsProof ? 64 << 10 : 8 << 20 }
 
     func actions(for request: Request) -> [AuthorizableAction] {
         request.actions(in: metadata.image) + (comesFromNodes ? [.cluster(.clusterAction)] : [])
