@@ -259,3 +259,17 @@ def test_an_empty_transactional_id_needs_no_right(start_broker):
     with broker.connect() as wire:
         until(lambda: produce(wire, name, transactional_id="t").error == TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
         assert produce(wire, name, transactional_id="").error == 0
+
+
+def test_a_topic_whose_name_leads_to_another_ones_directory_leaves_that_alone(start_broker):
+    broker = start_broker({})
+    first, second = create_topic(broker), create_topic(broker)
+    with broker.connect() as wire:
+        assert produce(wire, first, batch([Record(b"mine")])).error == 0
+        # As `Orders` and `orders` do where the file system ignores case.
+        twin = broker.data / f"{second}-0"
+        twin.symlink_to(f"{first}-0")
+        assert produce(wire, second).error == 56, "KAFKA_STORAGE_ERROR"
+        assert values(fetch(wire, first)) == [b"mine"]
+    CommandLine(broker.executable, broker).ask("topics", "delete", second, "--yes")
+    assert twin.exists()

@@ -231,9 +231,16 @@ package final class PartitionLog: Sendable {
         if hasDirectory.load(ordering: .acquiring) { return }
         try checkUsable()
         if let topicID {
+            let path = directory + "/" + LogFileName.partitionMetadata
+            if let other = try? storage.readWhole(path, limit: 1 << 16).flatMap(PartitionMetadata.decode),
+                other != topicID
+            {
+                throw .noSpace(
+                    StorageError(.failed, "\(directory) is another topic's; does the file system ignore case?"))
+            }
             do {
                 try storage.replaceWhole(
-                    directory + "/" + LogFileName.partitionMetadata, with: PartitionMetadata.encode(topicID),
+                    path, with: PartitionMetadata.encode(topicID),
                     durably: .nothing)
             } catch { throw fail(error) }
             state.withLock { state in

@@ -245,7 +245,9 @@ package final class DirectoryLogs: Sendable {
         var generator = world.generator
         let name = PartitionDirectoryName(partition, suffix: suffix, unique: KafkaUUID.random(using: &generator))
         do {
-            try directory.storage.rename("\(partition)", to: "\(name)")
+            // Where the file system ignores case, the name may lead to another topic's.
+            let owner = suffix == .delete ? try? directory.topicID(of: PartitionDirectoryName(partition)) : nil
+            if owner ?? entry.topicID == entry.topicID { try directory.storage.rename("\(partition)", to: "\(name)") }
             if suffix == .delete {
                 let delay = entry.log?.configuration.fileDeleteDelayMilliseconds ?? 60_000
                 pendingDeletes.add(after: delay) { [directory] in try directory.remove(name) }
