@@ -78,4 +78,32 @@ struct LoopTurnsTests {
         others.cancel()
         try await group.shutdownGracefully()
     }
+
+    @Test func `work that always brings more does not keep the loop from its sockets`() async throws {
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let loop = group.next()
+        let (turns, done, accepted) = (LoopTurns(loop), Progress(), Progress())
+        let server = try await ServerBootstrap(group: loop).childChannelInitializer { channel in
+            accepted.count.store(1, ordering: .relaxed)
+            return channel.close()
+        }.bind(host: "127.0.0.1", port: 0).get()
+        let (address, end) = (try #require(server.localAddress), loop.makePromise(of: Bool.self))
+        // Each takes a millisecond.
+        @Sendable func ask() {
+            turns.runUnlessCrowded(now: { done.count.load(ordering: .relaxed) * 1_000_000 }) {
+                if accepted.count.load(ordering: .relaxed) == 1 { return end.succeed(true) }
+                if done.count.add(1, ordering: .relaxed).newValue < 100_000 {
+                    loop.execute(ask)
+                } else {
+                    end.succeed(false)
+                }
+            }
+        }
+        loop.execute {
+            _ = ClientBootstrap(group: loop).connect(to: address)
+            ask()
+        }
+        #expect(try await end.futureResult.get())
+        try await group.shutdownGracefully()
+    }
 }

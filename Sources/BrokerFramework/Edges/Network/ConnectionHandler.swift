@@ -149,7 +149,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         writer.flush()
         let now = timers.now()
         halfRead.stamp(now)
-        turns.note(now &- firstRead)
+        turns.note(now &- firstRead, hasPolled: true)
         firstRead = .max
         watchHalfReadFrame()
         wantsRead = true
@@ -393,8 +393,8 @@ final class ConnectionHandler: ChannelInboundHandler {
     private func resume() {
         let begun = accumulator.heldByteCount > 0 ? timers.now() : nil
         handleFrames()
-        if let begun { turns.note(timers.now() - begun) }
         writer.flush()
+        if let begun { turns.note(timers.now() - begun) }
         readIfAllowed()
     }
 

@@ -36,6 +36,8 @@ final class LoopTurns: Sendable {
     private let queue = Mutex<CircularBuffer<Turn>>([])
     /// Whether any stand in the queue, and it is not their turn.
     private let isQueueing = Atomic(false)
+    /// How often turns were left over for later.
+    private let sliceCount = Atomic(0)
     /// Those who want to look again.
     private let polling = Mutex<[Turn]>([])
 
@@ -45,10 +47,13 @@ final class LoopTurns: Sendable {
     var isCrowded: Bool { busy.load(ordering: .relaxed) > 250_000_000 || isQueueing.load(ordering: .relaxed) }
 
     /// A connection has had the event loop for so many nanoseconds.
-    func note(_ nanoseconds: Int64) {
+    ///
+    /// - Parameter hasPolled: whether that was for what its socket has just brought. Tasks may follow one another for ever.
+    func note(_ nanoseconds: Int64, hasPolled: Bool = false) {
         let (before, after) = busy.wrappingAdd(max(0, nanoseconds), ordering: .relaxed)
         guard before < 50_000_000, after >= 50_000_000 else { return }
-        eventLoop.execute { [self] in busy.store(0, ordering: .relaxed) }
+        let reset: @Sendable () -> Void = { [self] in busy.store(0, ordering: .relaxed) }
+        if hasPolled { eventLoop.execute(reset) } else { eventLoop.afterPoll(reset) }
     }
 
     /// Does at once what is cheap by itself, and may come by the thousand; in its turn if the loop is crowded. On the event loop.
@@ -73,7 +78,7 @@ final class LoopTurns: Sendable {
     }
 
     private func scheduleQueue() {
-        eventLoop.scheduleTask(in: .microseconds(100)) { [self] in
+        eventLoop.afterPoll { [self] in
             isQueueing.store(false, ordering: .relaxed)
             busy.store(0, ordering: .relaxed)
             while busy.load(ordering: .relaxed) < 20_000_000, let turn = queue.withLock({ $0.first }) {
@@ -132,6 +137,16 @@ final class LoopTurns: Sendable {
             }
             count += 1
         } while isMore && count < 16 && eventLoop.now < end
-        if isMore { eventLoop.execute { [self] in eventLoop.now < end ? takeTurns(until: end) : scheduleNext() } }
+        guard isMore else { return }
+        eventLoop.execute { [self] in
+            if eventLoop.now < end { return takeTurns(until: end) }
+            // Now and then for certain: with others that take turns, a timer is always due.
+            let isDue = sliceCount.wrappingAdd(1, ordering: .relaxed).newValue % 8 == 0
+            if isDue {
+                eventLoop.afterPoll(within: .milliseconds(100)) { [self] in scheduleNext() }
+            } else {
+                scheduleNext()
+            }
+        }
     }
 }
