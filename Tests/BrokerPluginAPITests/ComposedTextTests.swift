@@ -12,4 +12,13 @@ struct ComposedTextTests {
     }
 
     @Test func `a letter that Unicode does not have yet does not`() { #expect(!"\u{50000}".isComposed) }
+
+    @Test func `no two pairs of letters of South Asia that count as composed are one text`() {
+        #expect("বাংলা".isComposed && "മലയാളം".isComposed)
+        for start in Array(stride(from: 0x900, to: 0xE00, by: 0x80)) + [0x1000] {
+            let letters = (start..<start + 0x80).compactMap { Unicode.Scalar($0).map(String.init) }
+            let texts = (letters + letters.flatMap { first in letters.map { first + $0 } }).filter(\.isComposed)
+            #expect(Set(texts).count == texts.count)
+        }
+    }
 }
