@@ -1,6 +1,7 @@
-import BrokerWire
 import NIOCore
 import Testing
+
+@testable import BrokerWire
 
 /// What a writer refuses, and what it drops.
 @Suite struct EncodingErrorTests {
@@ -71,5 +72,19 @@ import Testing
         let error = failure(request, 9)
         #expect(error?.reason == .deferredPayload)
         #expect(error?.field == "TopicData[0].PartitionData[0].Records")
+    }
+
+    @Test func `a frame that gets too long within a tagged field is refused`() {
+        let bytes = ByteBuffer(repeating: 0, count: 60_000_000)
+        var writer = WireWriter(splicing: .never)
+        writer.beginFrame()
+        writer.int64(0)
+        bytes.withUnsafeReadableBytes { writer.raw($0) }
+        var tags = writer.beginTags()
+        let mark = writer.beginTag(0, &tags)
+        for _ in 0..<2 { bytes.withUnsafeReadableBytes { writer.raw($0) } }
+        writer.endTag(mark)
+        let isEnded = (try? writer.endFrame()) != nil
+        #expect(!isEnded)
     }
 }

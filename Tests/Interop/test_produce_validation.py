@@ -271,5 +271,5 @@ def test_a_topic_whose_name_leads_to_another_ones_directory_leaves_that_alone(st
         twin.symlink_to(f"{first}-0")
         assert produce(wire, second).error == 56, "KAFKA_STORAGE_ERROR"
         assert values(fetch(wire, first)) == [b"mine"]
-    CommandLine(broker.executable, broker).ask("topics", "delete", second, "--yes")
+    CommandLine(broker.executable, broker).ask("topics", "delete", second)
     assert twin.exists()

@@ -388,3 +388,11 @@ def test_a_bundle_has_the_doctor_look_where_the_file_says(start_broker, tmp_path
     report = subprocess.run([broker.executable, "bundle", file], capture_output=True, text=True, timeout=200).stdout
     doctor = report.split("doctor", 1)[1].split("\n== ")[0]
     assert broker.address in doctor and "localhost:9092" not in doctor, "it has the node's login, and anybody may listen there"
+
+
+def test_a_password_that_is_not_ascii_is_refused_in_words(start_broker, authority, tmp_path):
+    own = tmp_path / "own.p12"
+    openssl("pkcs12", "-export", "-in", authority.issue("accent", "/CN=localhost"), "-out", own, "-passout", "pass:sécret")
+    with pytest.raises(AssertionError, match="must be ASCII"):
+        start_broker({"listeners": "SSL://127.0.0.1:0", "inter.broker.listener.name": "SSL", "ssl.keystore.location": own,
+                      "ssl.keystore.password": "sécret"})
