@@ -98,6 +98,13 @@ extension ReplicaManager {
         }
     }
 
+    /// Whether nobody is there to take a partition's records.
+    func lacksLeader(_ topic: TopicID, _ number: PartitionIndex) -> Bool {
+        let image = metadata.image
+        return image.topics.partition(number, of: topic).map { $0.leader != nodeID && !image.isThere($0.leader) }
+            == true
+    }
+
     /// The same for a partition that this broker leads.
     func take(_ batch: RoutedBatch, of topic: TopicID, then: @escaping @Sendable (PartitionError?) -> Void) {
         OwnAppend(use: .asTheyAre) { partition throws(PartitionError) in

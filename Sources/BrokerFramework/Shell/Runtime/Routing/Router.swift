@@ -37,6 +37,8 @@ final class Router: Sendable {
         var isBehind = false
         /// Why it does not go on.
         var problem: PartitionError?
+        /// The partitions that lack their part of the oldest decision, if that was tried. Only they are tried again.
+        var missing: [PartitionIndex] = []
         var release: Release?
     }
 
@@ -184,7 +186,9 @@ final class Router: Sendable {
     /// - Parameter room: how much may be decompressed at once.
     private func run(room: Int = quickByteCount) {
         guard !isOver else { return }
-        guard heldByAll < Self.mostHeld else { return runLater() }
+        let missing = state.withLock { $0.missing }
+        let isInVain = !missing.isEmpty && missing.allSatisfy { partitions?.lacksLeader(topic, $0) == true }
+        guard heldByAll < Self.mostHeld, !isInVain else { return runLater() }
         do throws(PartitionError) {
             guard let work = try next(room) else { return }
             // What its leader alone has may be lost with that, and decided in another way then.
@@ -324,8 +328,9 @@ final class Router: Sendable {
         guard let partitions, let topic = partitions.metadata.image.topics[topic] else {
             throw PartitionError(.unknownTopicOrPartition)
         }
-        let batches = work.records.sorted(
-            by: work.decision, from: source.partition, partitions.settings(of: topic))
+        let missing = state.withLock { Set(exchange(&$0.missing, with: [])) }
+        let batches = work.records.sorted(by: work.decision, from: source.partition, partitions.settings(of: topic))
+            .filter { missing.isEmpty || missing.contains($0.partition) }
         // All of them, and that all were begun.
         let gathering = Gathering(PartitionError?.none, left: batches.count + 1)
         let held = batches.reduce(0) { $0 + max($1.bytes.readableBytes, Self.leastWeight) }
@@ -337,7 +342,12 @@ final class Router: Sendable {
             carriedOut()
             lane.inTurn { self.run() }
         }
-        for batch in batches { partitions.deliver(batch, of: topic.id, then: settle) }
+        for batch in batches {
+            partitions.deliver(batch, of: topic.id) { [self, partition = batch.partition] error in
+                if error != nil { state.withLock { $0.missing.append(partition) } }
+                settle(error)
+            }
+        }
         settle(nil)
     }
 
@@ -345,8 +355,7 @@ final class Router: Sendable {
     private func carriedOut() {
         state.withLock { state in
             guard let written = state.decisions.popFirst() else { return Acknowledgements.Due() }
-            state.problem = nil
-            state.isBehind = false
+            (state.problem, state.missing, state.isBehind) = (nil, [], false)
             state.position = written.next
             return state.waiting.settled(below: written.decision.offsets.upperBound)
         }.give()
