@@ -687,7 +687,7 @@ def grown(executable, tmp_path):
     template = PROPERTIES.replace("voters={voters}", f"bootstrap.servers={','.join(controllers.values())}")
     template += "controller.quorum.auto.join.enable=true\n"
     first = Node(executable, 1, controllers, template=template, options=["--standalone"])
-    second = Node(executable, 2, controllers, template=template)
+    second = Node(executable, 2, controllers, template=template, options=["--no-initial-controllers"])
     try:
         first.start().stop()
         shutil.copytree(first.data, tmp_path / "copy")
