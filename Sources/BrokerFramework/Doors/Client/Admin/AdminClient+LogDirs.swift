@@ -44,25 +44,20 @@ extension AdminClient {
                 wanted?.append(.init(topic: name, partitions: topic.partitions.map(\.index)))
             }
         }
-        if await cluster.metadata.brokers.isEmpty {
-            try await cluster.retrying { () async throws(ClientError) in try await cluster.refresh([]) }
-        }
-        var known = await cluster.metadata.brokers.keys.sorted()
-        // Metadata may name brokers that have just gone.
-        if brokers == nil, let description = try? await describeCluster() {
-            known = description.liveBrokers.map(\.id)
-        }
-        var directories: [LogDirectoryDescription] = []
-        for broker in brokers ?? known {
-            let request = DescribeLogDirsRequest(topics: wanted)
-            let response = try await cluster.retrying { () async throws(ClientError) in
+        let request = DescribeLogDirsRequest(topics: wanted)
+        return try await cluster.retrying { () async throws(ClientError) in
+            try await cluster.refresh([])
+            let known = await cluster.metadata.brokers.keys.sorted()
+            var directories: [LogDirectoryDescription] = []
+            for broker in brokers ?? known {
                 let response = try await cluster.connection(to: broker).send(request)
                 try response.errorCode.check("log directories of broker \(broker)")
-                return response
+                directories += response.results.map { LogDirectoryDescription($0, of: broker) }.sorted {
+                    $0.path < $1.path
+                }
             }
-            directories += response.results.map { LogDirectoryDescription($0, of: broker) }.sorted { $0.path < $1.path }
+            return directories
         }
-        return directories
     }
 }
 
