@@ -207,9 +207,7 @@ struct BrokerProduceTests {
                     resourceType: 2, resourceName: "vip",
                     configs: [.init(name: "partitioner.vip.keys", configOperation: 0, value: "other")])
             ]), version: 1)
-        var found: PartitionIndex = -1
-        for _ in 0..<200 where found != 0 { found = try await place("vip", "other") }
-        #expect(found == 0)
+        #expect(try await place("vip", "other") == 0)
 
         // One that this client was not assembled with is an error that says so, and no guess.
         let poor = try Producer(

@@ -161,7 +161,6 @@ extension ProducerDriver {
                 learn(found)
                 isKnown = found.partitions.allSatisfy { $0.leader != nil }
             } catch { state.withLock { $0.core.missed(error) } }
-            await refreshPartitioner(of: topic)
             await pause(cluster.configuration.retryBackoff, after: isKnown, \.topicFailures[topic])
             state.withLock { _ = $0.refreshing.remove(topic) }
             wake()

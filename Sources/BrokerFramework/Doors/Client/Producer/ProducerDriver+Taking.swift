@@ -14,8 +14,9 @@ extension ProducerDriver {
     func take(_ records: ArraySlice<ProducerRecord>, onDelivery: Waiter) -> Int {
         guard let name = records.first?.topic else { return 0 }
         let now = now
-        let (known, configured) = state.withLock { ($0.topics[name], $0.partitioners[name]?.instance) }
-        guard let known, now - known.time <= cluster.configuration.metadataMaximumAgeMilliseconds else { return 0 }
+        let (known, asked) = state.withLock { ($0.topics[name], $0.partitioners[name]) }
+        guard let known, !isOld(known.time, at: now) else { return 0 }
+        let configured = asked.flatMap { isOld($0.time, at: now) ? nil : $0.instance }
         let partitioner: (any Partitioner)? = if case .one(let one) = partitioning { one } else { configured }
         let limit = configuration.maximumRecordByteCount - RecordBatchHeader.byteCount
         var tickets: [Ticket] = []

@@ -122,6 +122,9 @@ final class ProducerDriver: Sendable {
                 "the record takes up to \(byteCount + RecordBatchHeader.byteCount) bytes, more than the \(limit) that this producer sends at most"
             )
         }
+        if record.partition == nil, case .configured(let plugins) = partitioning {
+            await refreshPartitioner(of: record.topic, plugins)
+        }
         let topic = try await topic(record.topic, covering: record.partition)
         let partitioner = record.partition == nil ? try await partitioner(of: record.topic) : nil
         try await waitForMemory(byteCount)
@@ -174,13 +177,27 @@ final class ProducerDriver: Sendable {
         return instance
     }
 
-    /// Asks for a topic's partitioner anew if it was asked for long ago. What cannot be asked stays as it is.
-    func refreshPartitioner(of topic: String) async {
-        guard case .configured(let plugins) = partitioning,
-            let known = state.withLock({ $0.partitioners[topic] }),
-            now - known.time > cluster.configuration.metadataMaximumAgeMilliseconds
-        else { return }
-        _ = try? adopt(try await ConfiguredPartitioner(of: topic, cluster), of: topic, plugins)
+    func isOld(_ time: Int64, at now: Int64) -> Bool {
+        now - time >= cluster.configuration.metadataMaximumAgeMilliseconds
+    }
+
+    /// Asks anew for a topic's partitioner and partitions if that was long ago: the broker may refuse what goes by older ones.
+    /// What cannot be asked stays as it is, for as long again.
+    private func refreshPartitioner(of topic: String, _ plugins: PluginSet) async {
+        guard let known = state.withLock({ $0.partitioners[topic] }), isOld(known.time, at: now) else { return }
+        let (ending, end) = AsyncStream<Void>.makeStream()
+        // A broker that hangs would hold the record up for as long as requests may take.
+        let patience = timers.schedule(afterMilliseconds: min(5000, configuration.maximumBlockMilliseconds)) {
+            end.finish()
+        }
+        Task {
+            _ = try? adopt(try await ConfiguredPartitioner(of: topic, cluster), of: topic, plugins)
+            if let found = try? await cluster.refreshed(topic) { learn(found) }
+            end.finish()
+        }
+        for await _ in ending {}
+        patience.cancel()
+        state.withLock { $0.partitioners[topic]?.time = now }
     }
 
     private func topic(
@@ -189,7 +206,7 @@ final class ProducerDriver: Sendable {
         let (known, refusal) = state.withLock { ($0.topics[name], $0.refusal) }
         if let refusal { throw refusal }
         if let known, partition.map({ known.metadata[$0] != nil }) ?? true {
-            if now - known.time > cluster.configuration.metadataMaximumAgeMilliseconds { refresh(name) }
+            if isOld(known.time, at: now) { refresh(name) }
             return known.metadata
         }
         // The topic may have grown since.
