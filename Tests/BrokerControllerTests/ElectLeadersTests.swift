@@ -102,4 +102,14 @@ struct ElectLeadersTests {
         #expect(try elect(&cluster, 1, [0]) == [0: .none])
         #expect(try cluster.topic("t").partitions.map(\.leader) == [2, -1])
     }
+
+    @Test func `without eligible leaders the last one in sync does not lead with an empty disk`() throws {
+        var cluster = try cluster()
+        for broker: NodeID in [2, 1] { try cluster.commit(cluster.controller.fence(broker)) }
+        try cluster.add(2)
+        let empty = RecoveredLog(try cluster.topic("t").id, 0, ends: [.none], isDamaged: true)
+        let broker = try #require(cluster.controller.image.brokers[1])
+        try cluster.commit(cluster.controller.register(broker, nextOffset: 100, recovered: [empty]).records)
+        #expect(try cluster.topic("t").partitions[0].leader == 2)
+    }
 }

@@ -3,7 +3,7 @@ package import BrokerMetadata
 /// The features of the cluster this broker can work with.
 package enum BrokerFeatures {
     /// Whether replicas that were in sync may lead when nobody is (KIP-966).
-    static let eligibleLeaders = "eligible.leader.replicas.version"
+    package static let eligibleLeaders = "eligible.leader.replicas.version"
 
     /// Whether each transaction has an epoch of its own, and partitions are added to it by the brokers (KIP-890).
     static let transactions = "transaction.version"

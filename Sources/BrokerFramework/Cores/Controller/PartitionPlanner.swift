@@ -97,7 +97,12 @@ struct PartitionPlanner {
         }
         guard usesEligibleLeaders || partition.isr != [broker] else {
             // It stays in sync, since nothing else says who has every record, but leads only while it is there.
-            return change(number, of: topic, beginsEpoch: log != nil && partition.leader == broker)
+            return change(number, of: topic, beginsEpoch: log != nil && partition.leader == broker) { next in
+                // But any other has as much as an empty disk.
+                guard log?.isDamaged == true, log?.ends == [.none] else { return }
+                let others = next.replicasBeforeReassignment.filter { $0 != broker && brokers[$0] != nil }
+                if let other = others.first(where: live.contains) ?? others.first { next.isr = [other] }
+            }
         }
         // An epoch that never was is damage, and makes no log the newest.
         let ends = (log?.ends ?? []).map {

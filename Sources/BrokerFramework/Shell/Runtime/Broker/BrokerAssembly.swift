@@ -111,6 +111,7 @@ struct BrokerAssembly {
         if isBroker {
             try await life.begin(endpoints: listeners.endpoints(bound), recovered: recovered)
             warnOfVoidConfig(data.metadata.image)
+            warnOfBlindElections(data.metadata.image)
             for logs in data.storages.open { try? logs.checkpointIfNeeded() }
             data.partitions.beginLeading()
             data.groups.start()
@@ -210,6 +211,15 @@ struct BrokerAssembly {
         else { return }
         logger.warning(
             "\(name)=\(own) changes nothing: the cluster has \(shared). 'broker configs set --all-brokers \(name)=\(own)' sets it."
+        )
+    }
+
+    /// A cluster that Kafka 4.0 or older has begun.
+    private func warnOfBlindElections(_ image: MetadataImage) {
+        let name = BrokerFeatures.eligibleLeaders
+        guard image.brokers.count > 1, image.features[name, default: 0] == 0 else { return }
+        logger.warning(
+            "\(name) is 0: after an outage the last replica in sync leads, whatever it has lost. 'kafka-features.sh upgrade --feature \(name)=1' ends that."
         )
     }
 
