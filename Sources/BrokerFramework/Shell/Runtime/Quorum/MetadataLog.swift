@@ -58,7 +58,8 @@ package final class MetadataLog {
         "put 0 for the last number in the line of \(partition.topic) in the file recovery-point-offset-checkpoint"
     static let costOfGoingBack =
         "Topics that ever had partitioner.mode=route must be made anew after that: they would take records for repeats. "
-        + "So may other topics until producer.id.expiration.ms has passed, since producers' ids are given out again."
+        + "So may other topics until producer.id.expiration.ms has passed, since producers' ids are given out again. "
+        + "Partitions with several replicas may lose what came since, and stop replicating: restore their brokers, too."
 
     /// A cluster must not come up with less metadata than it had: topics that are missing would be put aside.
     private func checkWholeness(recoveryPoint: Offset) throws {
