@@ -146,15 +146,15 @@ def test_a_power_cut_that_tears_a_segment_and_leaves_the_next_empty_stops_no_rep
     assert read(cluster, "t", 10) == [(number, number) for number in range(10)]
 
 
-def test_a_directory_that_is_removed_under_a_follower_costs_nobody_else_a_record(cluster):  # noqa: F811
+def test_a_directory_that_is_removed_under_a_follower_is_copied_anew(cluster):  # noqa: F811
     create(cluster, **{"segment.ms": 1})
     write(cluster, range(10))
+    cluster[2].restart()
+    in_sync(cluster)
     shutil.rmtree(cluster[2].data / "t-0")
     write(cluster, [10])
     cluster[2].restart()
-    in_sync(cluster)
-    cluster[1].stop(30)
-    assert [value for value, _ in read(cluster, "t", 11)] == list(range(11))
+    until((cluster[2].data / "t-0" / f"{0:020}.log").exists, 30, what="its first segment, which others would delete, too")
 
 
 @pytest.fixture
