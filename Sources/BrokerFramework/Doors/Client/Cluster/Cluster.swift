@@ -53,10 +53,11 @@ public actor Cluster {
     func connection(to node: NodeID, on lane: ConnectionLane?) async throws(ClientError) -> BrokerConnection {
         guard !isClosed, lane?.isClosed != true else { throw .closed }
         let route = Route(node: node, lane: lane)
-        if let open = connections[route], open.isOpen {
-            // A broker that came back elsewhere is met there.
-            if metadata.brokers[node].map({ $0.address == open.address }) ?? true { return open }
-            open.close()
+        // A broker that came back elsewhere is met there. The old connection ends by itself: who waits on it must not hear `.closed`.
+        if let open = connections[route], open.isOpen,
+            metadata.brokers[node].map({ $0.address == open.address }) ?? true
+        {
+            return open
         }
         if let under = opening[route] { return try await under.value.get() }
         if let failed = unreachable[node], failed.until > now { throw failed.error }
