@@ -724,3 +724,4 @@ def test_a_high_watermark_is_written_down_within_seconds(cluster):
         assert produce(wire, topic).error == 0
     noted = cluster[1].data / "replication-offset-checkpoint"
     until(lambda: noted.exists() and f"{topic} 0 1" in noted.read_text(), 30, 0.2)
+    assert f"{topic} 0 0" in noted.with_name("recovery-point-offset-checkpoint").read_text(), "or it would pass for flushed"

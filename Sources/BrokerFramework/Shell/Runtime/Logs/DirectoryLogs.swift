@@ -362,10 +362,16 @@ package final class DirectoryLogs: Sendable {
     /// Notes the high watermarks alone, if any has moved. May block.
     func checkpointHighWatermarks() throws(StorageError) {
         try checkpointing.withLock { _ throws(StorageError) in
-            let (entries, noted) = state.withLock { ($0.entries, $0.highWatermarkSum) }
+            let (entries, noted, flushed) = state.withLock { ($0.entries, $0.highWatermarkSum, $0.recoveryPoints) }
             let sum = entries.values.reduce(0) { $0 &+ ($1.committed ?? 0) }
             guard sum != noted else { return }
-            try directory.write(.highWatermark, entries.compactMapValues(\.committed))
+            let ends = entries.compactMapValues(\.committed)
+            // A start takes the high watermark of a log without a recovery point for that.
+            if ends.keys.allSatisfy({ flushed[$0] != nil }) {
+                try directory.write(.highWatermark, ends)
+            } else {
+                try writeCheckpoints()
+            }
             state.withLock { $0.highWatermarkSum = sum }
         }
     }
