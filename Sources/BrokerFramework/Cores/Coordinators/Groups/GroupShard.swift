@@ -16,8 +16,8 @@ package struct GroupShard: CoordinatorShard {
     package private(set) var offsets: [String: GroupOffsets] = [:]
     /// Offsets that clients have written in transactions that are still open.
     private var undecided: [ProducerID: [UndecidedOffset: (value: OffsetCommitValue, order: Int)]] = [:]
-    /// Which transactions may change an offset, by group.
-    private(set) var writers: [String: [TopicPartition: Set<ProducerID>]] = [:]
+    /// Which transactions may change an offset, by group, in the order of their writes.
+    private(set) var writers: [String: [TopicPartition: [(producer: ProducerID, order: Int)]]] = [:]
     private var undecidedCount = 0
     private(set) var isLoaded = false
     var context: GroupContext
@@ -88,7 +88,8 @@ package struct GroupShard: CoordinatorShard {
         if let index = writers.index(forKey: offset.group) { offset.group = writers.keys[index] }
         let before = undecided[producer, default: [:]].updateValue((value, undecidedCount), forKey: offset)
         account(key, from: before?.value.metadata, to: value.metadata)
-        writers[offset.group, default: [:]][offset.partition, default: []].insert(producer)
+        if before != nil { removeWriter(producer, of: offset) }
+        writers[offset.group, default: [:]][offset.partition, default: []].append((producer, undecidedCount))
     }
 
     /// How many offsets a producer's open transaction has written.
@@ -109,8 +110,8 @@ package struct GroupShard: CoordinatorShard {
 
     /// What open transactions have written before something else is older than that, whenever they end.
     private mutating func outdate(_ offset: UndecidedOffset, before order: Int) {
-        let producers = writers[offset.group]?[offset.partition] ?? []
-        for producer in producers where undecided[producer]?[offset].map({ $0.order < order }) ?? true {
+        let older = writers[offset.group]?[offset.partition]?.prefix { $0.order < order }.map(\.producer)
+        for producer in older ?? [] {
             account(offset.key, from: undecided[producer]?.removeValue(forKey: offset)?.value.metadata, to: nil)
             undecided[producer]?.trim()
             removeWriter(producer, of: offset)
@@ -119,7 +120,8 @@ package struct GroupShard: CoordinatorShard {
 
     private mutating func removeWriter(_ producer: ProducerID, of offset: UndecidedOffset) {
         let (group, partition) = (offset.group, offset.partition)
-        writers[group]?[partition]?.remove(producer)
+        guard let index = writers[group]?[partition]?.firstIndex(where: { $0.producer == producer }) else { return }
+        writers[group]?[partition]?.remove(at: index)
         if writers[group]?[partition]?.isEmpty == true { writers[group]?[partition] = nil }
         if writers[group]?.isEmpty == true { writers[group] = nil }
     }
