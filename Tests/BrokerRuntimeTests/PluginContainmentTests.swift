@@ -246,6 +246,23 @@ import Testing
         }
         #expect(String(buffer: try file.read(at: 0, count: 1_000)) == text)
     }
+
+    @Test func `a plug-in that overflows its stack is written down`() async throws {
+        let path = "/tmp/broker-test-crashes-\(UInt32.random(in: 0 ... .max))"
+        let storage = try FileStorage().open(path)
+        let file = storage.file("plugin-crashes")
+        try file.truncate(to: 0)
+        defer { try? storage.remove("") }
+        await #expect(processExitsWith: .failure) { [path = path as String] in
+            @Sendable func deeper(_ text: String) -> String { text.isEmpty ? text : deeper(text) + text }
+            PluginCrashes.record(in: path)
+            await Task.detached {
+                _ = PluginTrace("partitioner deep").enter()
+                print(deeper(path))
+            }.value
+        }
+        #expect(String(buffer: try file.read(at: 0, count: 1_000)).hasSuffix(" partitioner deep\n"))
+    }
 }
 
 /// Holds threads up until it is opened.

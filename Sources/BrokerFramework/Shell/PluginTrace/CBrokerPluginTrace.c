@@ -1,15 +1,36 @@
 #include "CBrokerPluginTrace.h"
 
 #include <fcntl.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 static _Thread_local const char *current;
+static char crash_path[4096];
+static pthread_key_t stack_key;
+
+// A thread whose stack has overflowed needs another one to tell of that.
+__attribute__((noinline)) static void add_stack(void) {
+    stack_t stack;
+    if (!crash_path[0] || sigaltstack(NULL, &stack) != 0 || !(stack.ss_flags & SS_DISABLE)) return;
+    stack = (stack_t){.ss_sp = malloc(64 << 10), .ss_size = 64 << 10};
+    if (stack.ss_sp && pthread_setspecific(stack_key, stack.ss_sp) == 0) sigaltstack(&stack, NULL);
+}
+
+static void free_stack(void *memory) {
+    if (sigaltstack(&(stack_t){.ss_flags = SS_DISABLE}, NULL) == 0) free(memory);
+}
 
 const char *broker_plugin_enter(const char *name) {
+    static _Thread_local char has_entered;
+    if (!has_entered) {
+        has_entered = 1;
+        add_stack();
+    }
     const char *outer = current;
     current = name;
     return outer;
@@ -27,7 +48,6 @@ unsigned broker_plugin_thread(void) {
 static const int signals[] = {SIGILL, SIGTRAP, SIGSEGV, SIGBUS, SIGFPE, SIGABRT};
 enum { signal_count = sizeof signals / sizeof *signals };
 static struct sigaction earlier[signal_count];
-static char crash_path[4096];
 
 // Everything here must be safe in a signal handler.
 static void crashed(int number) {
@@ -59,7 +79,7 @@ static void crashed(int number) {
 }
 
 int broker_plugin_record_crashes(const char *path) {
-    if (strlen(path) >= sizeof crash_path) return -1;
+    if (strlen(path) >= sizeof crash_path || pthread_key_create(&stack_key, free_stack) != 0) return -1;
     strcpy(crash_path, path);
     struct sigaction action;
     memset(&action, 0, sizeof action);
