@@ -15,7 +15,7 @@ struct GroupBroker {
 
     /// Does `work` with a broker that has the topic `t`.
     static func with(
-        partitions: Int32 = 4, metadataAgeMilliseconds: Int64 = 300_000,
+        partitions: Int32 = 4, metadataAgeMilliseconds: Int64 = 300_000, createsTopics: Bool = false,
         _ work: (GroupBroker) async throws -> Void
     ) async throws {
         try await withTestBroker(
@@ -26,7 +26,7 @@ struct GroupBroker {
             configuration.retryBackoffMilliseconds = 5
             configuration.retryBackoffMaximumMilliseconds = 50
             configuration.metadataMaximumAgeMilliseconds = metadataAgeMilliseconds
-            configuration.allowsAutoTopicCreation = false
+            configuration.allowsAutoTopicCreation = createsTopics
             let cluster = Cluster(configuration)
             defer { Task { await cluster.close() } }
             try await work(GroupBroker(broker: broker, cluster: cluster))

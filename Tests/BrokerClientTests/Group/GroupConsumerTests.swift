@@ -162,6 +162,18 @@ import Testing
         }
     }
 
+    @Test func `a topic that a rule has chosen stays deleted`() async throws {
+        try await GroupBroker.with(partitions: 1, metadataAgeMilliseconds: 50, createsTopics: true) { bench in
+            let consumer = bench.consumer()
+            try await consumer.subscribe(where: { $0.hasPrefix("t") })
+            try await poll([consumer]) { _ in await consumer.assignment == [partition()] }
+            _ = try await bench.admin.deleteTopics(["t"])
+            try await poll([consumer]) { _ in await consumer.assignment.isEmpty }
+            #expect(try await bench.cluster.refreshAll().topics["t"] == nil)
+            await consumer.close()
+        }
+    }
+
     @Test func `a topic may be made after it was subscribed to`() async throws {
         try await GroupBroker.with { bench in
             let consumer = bench.consumer()

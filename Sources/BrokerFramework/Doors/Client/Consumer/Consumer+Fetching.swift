@@ -75,8 +75,8 @@ extension Consumer {
                 }
         }
         mark(lost)
-        Task { [specs, cluster, isolation = configuration.isolation] in
-            let answers = await cluster.askLeadersOnce(of: Array(specs.keys), mayCreate: true) {
+        Task { [specs, cluster, mayCreate, isolation = configuration.isolation] in
+            let answers = await cluster.askLeadersOnce(of: Array(specs.keys), mayCreate: mayCreate) {
                 @Sendable leader, partitions async throws(ClientError) -> PartitionAnswers<ListedOffset> in
                 // Where no record is that young it goes on at the end, and not at a later one.
                 let ends = specs.mapValues { $0 == .earliest ? $0 : OffsetSpec.latest }
@@ -112,10 +112,13 @@ extension Consumer {
             if !topicsToRefresh.isEmpty {
                 let names = topicsToRefresh.sorted()
                 topicsToRefresh = []
-                try await cluster.refresh(names)
+                try await cluster.fetchMetadata(names, mayCreate: mayCreate)
             }
             for topic in Set(wanted.keys.map(\.topic)).sorted() where await cluster.cached(topic) == nil {
-                do throws(ClientError) { _ = try await cluster.topic(topic, timeoutMilliseconds: 0) } catch {
+                do throws(ClientError) {
+                    try await cluster.fetchMetadata([topic], mayCreate: mayCreate)
+                    _ = try await cluster.fetched(topic)
+                } catch {
                     // What a broker says of one topic does not hold up the others.
                     guard error.server != nil else { throw error }
                     refusals[topic] = error
@@ -206,7 +209,7 @@ extension Consumer {
     private func stillServed(_ asked: [Asked], by source: NodeID) async throws(ClientError) -> [Asked] {
         guard await cluster.metadata.brokers.count > 1 else { return asked }
         await cluster.suspect(source)
-        try await cluster.refresh(Set(asked.map(\.partition.topic)).sorted())
+        try await cluster.fetchMetadata(Set(asked.map(\.partition.topic)).sorted(), mayCreate: false)
         let topics = await cluster.metadata.topics
         return asked.filter { item in
             let partition = item.partition

@@ -103,6 +103,9 @@ extension Consumer {
         _ = try? await connection.send(message, within: version...version, timeoutMilliseconds: 5_000)
     }
 
+    /// A topic that only a rule has chosen is not made anew when it is deleted.
+    var mayCreate: Bool { if case .rule? = group?.choice { false } else { true } }
+
     private func count(_ topics: [String], request: Int) async {
         do throws(ClientError) {
             if case .rule(let isWanted)? = group?.choice {
@@ -110,7 +113,7 @@ extension Consumer {
                 // Only if the rule is still the same: nobody can compare, so a new one asks anew.
                 step(.subscribed(Self.chosen(isWanted, metadata), followsNewTopics: true))
             }
-            if !topics.isEmpty { try await cluster.refresh(topics) }
+            if !topics.isEmpty { try await cluster.fetchMetadata(topics, mayCreate: mayCreate) }
             let metadata = await cluster.metadata
             var counts: [String: PartitionIndex] = [:]
             for topic in topics {
