@@ -76,7 +76,8 @@ extension GroupShard {
     }
 
     private func problem(with partition: OffsetCommitRequest.OffsetCommitRequestPartition) -> ErrorCode? {
-        let count = partition.committedMetadata?.utf8.count ?? 0
+        // Kafka counts as Java does, whatever the config is called.
+        let count = partition.committedMetadata?.utf16.count ?? 0
         return count > context.settings.maximumOffsetMetadataByteCount ? .offsetMetadataTooLarge : nil
     }
 

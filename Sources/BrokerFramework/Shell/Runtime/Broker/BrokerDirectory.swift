@@ -24,7 +24,8 @@ struct BrokerDirectory {
         guard config.logDirectories.count == 1, config.metadataDirectory == config.logDirectories[0] else {
             throw BrokerStartError(
                 "Only one log directory is served so far. First move the partitions' directories of the others into it, __cluster_metadata-0 too: "
-                    + "what is left behind counts as lost. Then set log.dirs to that one, and no metadata.log.dir.")
+                    + "what is left behind counts as lost. Join their log-start-offset-checkpoint, and keep the meta.properties that was "
+                    + "beside the metadata. Then set log.dirs to that one, and no metadata.log.dir.")
         }
         let path = config.logDirectories[0]
         let backend: any StorageBackend
