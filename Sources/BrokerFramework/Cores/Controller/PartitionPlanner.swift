@@ -270,7 +270,7 @@ extension PartitionImage {
     /// Those whose logs are known to go furthest. However far behind it is, one that has lost nothing has more than an empty disk.
     fileprivate func longest(of some: [NodeID]) -> [NodeID] {
         let most = some.compactMap(logEnd).max() ?? .none
-        let whole = some.filter { logEnd(of: $0) == nil }
+        let whole = some.filter { logEnd(of: $0) ?? .unknown == .unknown }
         return most <= .none && !whole.isEmpty ? whole : some.filter { logEnd(of: $0) == most }
     }
 
