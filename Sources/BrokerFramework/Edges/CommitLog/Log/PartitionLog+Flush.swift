@@ -145,9 +145,18 @@ extension PartitionLog {
         guard work.isDurable else { return }
         if work.metadata { try storage.file(directory + "/" + LogFileName.partitionMetadata).secure() }
         if work.directory || touchesIndexes || work.stale != nil {
+            try checkDirectory()
             try storage.secureDirectory(directory)
             try storage.secureDirectory(storage.parent(of: directory))
         }
+    }
+
+    /// One that is removed comes back with the next segment. After a start the log would begin there, and so would its followers'.
+    private func checkDirectory() throws(StorageError) {
+        guard topicID != nil, hasDirectory.load(ordering: .acquiring) else { return }
+        let file = storage.file(directory + "/" + LogFileName.partitionMetadata)
+        defer { file.close() }
+        if (try? file.size()) == 0 { throw StorageError(.failed, "the directory of \(partition) was removed") }
     }
 
     private func checkIsOpen() throws(StorageError) {

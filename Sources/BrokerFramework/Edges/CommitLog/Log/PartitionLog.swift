@@ -26,7 +26,7 @@ package final class PartitionLog: Sendable {
     private let cleaning = Mutex<Void>(())
     /// Whether somebody found it held who wanted to clean.
     private let isCleaningDue = Atomic(false)
-    private let hasDirectory: Atomic<Bool>
+    let hasDirectory: Atomic<Bool>
     private let committed = Atomic<Offset>(0)
     private let gapOffset: Atomic<Offset>
 

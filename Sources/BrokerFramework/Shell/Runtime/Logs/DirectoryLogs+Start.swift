@@ -88,11 +88,7 @@ extension DirectoryLogs {
                 let ends = log.ends(upTo: min(log.recovery.firstGap ?? .max, log.logEndOffset))
                 if partition.replicas.count > 1 { cutDamagedEnd(of: log) } else { sealGap(of: log) }
                 let countedOn = partition.isr + partition.eligibleLeaderReplicas
-                // Its directory was removed under it, and made again for the next segment. As a leader's, its start would be all others', too.
-                let isHeadless =
-                    log.isNameless && opened.wasClean && log.logStartOffset > opened.logStartOffsets[name] ?? 0
-                    && countedOn.contains { $0 != broker }
-                let isDamaged = isShort(name, endingAt: ends[0].offset) || isHeadless
+                let isDamaged = isShort(name, endingAt: ends[0].offset)
                 // Nobody kept tombstones and markers for a log from before a move away, or for a backup; and what a power cut has
                 // left without its topic's id may be another topic's of that name. It is copied anew when a leader answers, so no
                 // election must count on its records.
@@ -103,7 +99,7 @@ extension DirectoryLogs {
                     && !(countedOn + partition.lastKnownEligibleLeaderReplicas).contains(broker)
                 if (isMoved || isReplaceable && (opened.wasClean || opened.wasRestored || wasReplaced))
                     && isCompacted(topic)
-                    || log.isNameless && (isReplaceable || isLeftOut || isHeadless)
+                    || log.isNameless && (isReplaceable || isLeftOut)
                 {
                     log.openGap(at: log.isNameless ? 0 : log.logStartOffset)
                     return RecoveredLog(topic.id, name.partition, ends: log.toldEnds, isDamaged: isDamaged)
