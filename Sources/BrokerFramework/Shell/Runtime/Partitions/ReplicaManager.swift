@@ -33,6 +33,9 @@ package final class ReplicaManager: Sendable {
         var settings: [TopicID: TopicSettings] = [:]
         /// Those whose logs could not be opened when that was last tried.
         var unopenable: Set<Key> = []
+        /// Topics that wait for a worker: each change of one partition would have all of them looked at once more.
+        var awaitingCopies: Set<TopicID> = []
+        var awaitingRouting: Set<TopicID> = []
         /// The metadata as it was last told, and the replicas that it has taken away and given back in one piece.
         var image = MetadataImage()
         var returned: Set<Key> = []

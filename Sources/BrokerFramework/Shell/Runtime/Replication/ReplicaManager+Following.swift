@@ -92,7 +92,9 @@ extension ReplicaManager {
 
     /// On a worker, since logs are opened.
     private func keepCopiesSoon(of topic: TopicID) {
+        guard state.withLock({ $0.awaitingCopies.insert(topic).inserted }) else { return }
         workers.run { [self] in
+            state.withLock { _ = $0.awaitingCopies.remove(topic) }
             if let newest = metadata.image.topics[topic] { keepCopies(of: newest) }
         }
     }

@@ -51,7 +51,15 @@ extension ReplicaManager {
         let changed = delta.changedTopics.compactMap { image.topics[$0] }.filter { topic in
             TopicName.owner(ofIntake: topic.name) != nil || image.topics.intake(of: topic.id) != nil
         }
-        if !changed.isEmpty { workers.run { for topic in changed { self.resumeRouting(topic, image) } } }
+        let new = state.withLock { state in changed.map(\.id).filter { state.awaitingRouting.insert($0).inserted } }
+        guard !new.isEmpty else { return }
+        workers.run { [self] in
+            for id in new {
+                state.withLock { _ = $0.awaitingRouting.remove(id) }
+                let newest = metadata.image
+                if let topic = newest.topics[id] { resumeRouting(topic, newest) }
+            }
+        }
     }
 
     /// May block.
