@@ -273,3 +273,16 @@ def test_a_topic_whose_name_leads_to_another_ones_directory_leaves_that_alone(st
         assert values(fetch(wire, first)) == [b"mine"]
     CommandLine(broker.executable, broker).ask("topics", "delete", second)
     assert twin.exists()
+
+
+def test_routing_in_the_brokers_file_reaches_an_older_topic_only_when_it_is_set_for_all(start_broker):
+    broker = start_broker({"partitioner": "round-robin"})
+    name, cli = create_topic(broker), CommandLine(broker.executable, broker)
+    broker.overrides["partitioner.mode"] = "route"
+    broker.restart()
+    cli.ask("topics", "alter", name, "-p", "2")
+    with broker.restart().connect() as wire:
+        assert [produce(wire, name).base_offset for _ in range(4)] == [0, 1, 2, 3]
+        assert end_offset(wire, name, 1) == 0
+        cli.ask("configs", "set", "--all-brokers", "partitioner.mode=route")
+        until(lambda: produce(wire, name).error == 0 and end_offset(wire, name, 1) > 0)

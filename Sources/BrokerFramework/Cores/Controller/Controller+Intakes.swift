@@ -90,7 +90,9 @@ extension Controller {
         var concerned: Set<TopicID> = []
         for record in decided {
             switch record {
-            case .partition(let partition): concerned.insert(partition.topicID)
+            // An older topic does not begin to route because it grows.
+            case .partition(let new) where new.partitionID == 0 || image.topics.intake(of: new.topicID) != nil:
+                concerned.insert(new.topicID)
             case .config(let config) where config.name == "partitioner.mode":
                 // A broker's configs are the defaults of every topic.
                 guard config.resourceType == ConfigResource.Kind.topic.rawValue else { return Array(image.topics.all) }

@@ -120,6 +120,13 @@ extension ReplicaManager {
         return tried
     }
 
+    /// Those in use that route from now on, though their configs may say what they said before.
+    func topicsWithNewIntakes(_ delta: MetadataDelta, _ image: MetadataImage) -> [ConfigResource] {
+        delta.changedTopics.compactMap { image.topics[$0].flatMap { TopicName.owner(ofIntake: $0.name) } }
+            .filter { owner in state.withLock { $0.settings[owner]?.hasIntake == false } }
+            .compactMap { image.topics[$0].map { ConfigResource(.topic, $0.name) } }
+    }
+
     /// Hands changed configs to the topics that they concern.
     func configsChanged(of resources: Set<ConfigResource>, _ image: MetadataImage) {
         let topics = topics(concernedBy: resources, image)

@@ -311,7 +311,7 @@ package final class ReplicaManager: Sendable {
     package func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         channels.metadataChanged(delta, image)
         if !delta.removedTopics.isEmpty { storages.delete(delta.removedTopics) }
-        configsChanged(of: delta.configsChanged, image)
+        configsChanged(of: delta.configsChanged.union(topicsWithNewIntakes(delta, image)), image)
         // By then they know how many replicas must have a record, which those who elect leaders go by.
         let before = state.withLock { exchange(&$0.image, with: image) }
         for id in delta.changedTopics { topicChanged(id, image, from: before.topics[id]?.partitions ?? []) }
