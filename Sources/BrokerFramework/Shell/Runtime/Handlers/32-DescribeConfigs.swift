@@ -60,7 +60,10 @@ struct DescribeConfigsHandler: APIHandler {
                 }
                 // Tools ask about all topics at once; these fill about the 100 MB that clients take.
                 let discount = resource.kind == .topic && !request.includeDocumentation ? 3 : 1
-                room -= result.configs.reduce(0) { $0 + $1.approximateByteCount } / discount
+                // Groups need not exist, and take their time even if nothing of them is told.
+                room -= max(
+                    resource.kind == .topic ? 0 : 2048,
+                    result.configs.reduce(0) { $0 + $1.approximateByteCount } / discount)
             } catch {
                 result.errorCode = error.code
                 result.errorMessage = error.message
