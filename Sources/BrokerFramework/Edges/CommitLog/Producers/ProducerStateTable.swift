@@ -1,4 +1,5 @@
 package import BrokerModel
+internal import DequeModule
 
 /// The idempotent and transactional producers of a partition, and its open transactions. A pure value.
 ///
@@ -7,7 +8,7 @@ package import BrokerModel
 package struct ProducerStateTable: Hashable, Sendable {
     package private(set) var producers: [ProducerID: ProducerState] = [:]
     /// Open transactions, by where they begin.
-    private var openTransactions: [OpenTransaction] = []
+    private var openTransactions: Deque<OpenTransaction> = []
     /// Transactions that have ended, but whose marker may still lie above the high watermark.
     private var endedTransactions: [EndedTransaction] = []
     private var verifications: [ProducerID: Verification] = [:]
@@ -60,7 +61,10 @@ package struct ProducerStateTable: Hashable, Sendable {
         let before = producers.updateValue(producer, forKey: producer.producerID)
         if before == nil, producers.count >= sweptCount + Self.maximumCount / 2 { forgetIdlerHalf() }
         if let ended {
-            openTransactions.removeAll { $0.producerID == ended.producerID }
+            let from = openTransactions.partitioningIndex { $0.firstOffset >= ended.firstOffset }
+            if let index = openTransactions[from...].firstIndex(where: { $0.producerID == ended.producerID }) {
+                openTransactions.remove(at: index)
+            }
             endedTransactions.append(ended)
         }
         if let start = producer.transactionStart, before?.transactionStart != start || ended != nil {
