@@ -21,6 +21,8 @@ final class ReplicaFetcher: Sendable {
         var resting: [Key: Int64] = [:]
         /// Those whose logs are being cut, and that are not asked for meanwhile.
         var cutting: Set<Key> = []
+        /// Of the records that wait for those cuts.
+        var cuttingByteCount = 0
         /// For how many milliseconds those have rested last whose last answer was an error.
         var backoffs: [Key: Int64] = [:]
         /// Those that may have records which count only once they are on the disk.
@@ -330,7 +332,7 @@ final class ReplicaFetcher: Sendable {
                 }
             case .none
             where partition.restarts(taking: answer.records?.buffer, leaderStart: answer.logStartOffset, askedAt: asked):
-                cutAside(partition, key) { [self] () throws(LogError) in try append(answer, to: partition, key, asked) }
+                restart(partition, with: answer, key, asked)
             case .none: try append(answer, to: partition, key, asked)
             case .offsetOutOfRange where asked.log == .unknown:
                 cutAside(partition, key) { () throws(LogError) in try partition.mendGap(askedAt: asked) }
@@ -360,14 +362,38 @@ final class ReplicaFetcher: Sendable {
         }
     }
 
+    /// The answer waits for the disk meanwhile; of thousands that are moved, some ask again later.
+    private func restart(
+        _ partition: Partition, with answer: FetchResponse.PartitionData, _ key: Key, _ asked: Partition.FollowedEnd
+    ) {
+        let records = answer.records?.buffer ?? ByteBuffer()
+        guard state.withLock({ $0.cuttingByteCount < 32 << 20 }) else {
+            if isThrottled(partition) { _ = surroundings.throttle.note(records.readableBytes) }
+            return letRest([key], for: surroundings.backoffMilliseconds)
+        }
+        var own = answer
+        // A slice would keep the whole response.
+        own.records = .bytes(ByteBuffer(bytes: records.readableBytesView))
+        cutAside(partition, key, holding: records.readableBytes) { [self, own] () throws(LogError) in
+            try append(own, to: partition, key, asked)
+        }
+    }
+
     /// Each cut waits for the disk, and an election brings hundreds: the other partitions are copied meanwhile.
-    private func cutAside(_ partition: Partition, _ key: Key, _ cut: @escaping @Sendable () throws(LogError) -> Void) {
+    private func cutAside(
+        _ partition: Partition, _ key: Key, holding byteCount: Int = 0,
+        _ cut: @escaping @Sendable () throws(LogError) -> Void
+    ) {
         guard state.withLock({ $0.cutting.insert(key).inserted }) else { return }
+        state.withLock { $0.cuttingByteCount += byteCount }
         surroundings.threads.runLong { [self] in
             do throws(LogError) { if !state.withLock({ $0.isStopped }) { try cut() } } catch {
                 failed(partition, key, error)
             }
-            _ = state.withLock { $0.cutting.remove(key) }
+            state.withLock { state in
+                state.cutting.remove(key)
+                state.cuttingByteCount -= byteCount
+            }
             begin()
         }
     }
