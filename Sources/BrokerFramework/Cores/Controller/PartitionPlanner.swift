@@ -101,7 +101,13 @@ struct PartitionPlanner {
                 // But any other has as much as an empty disk.
                 guard log?.isDamaged == true, log?.ends == [.none] else { return }
                 let others = next.replicasBeforeReassignment.filter { $0 != broker && brokers[$0] != nil }
-                if let other = others.first(where: live.contains) ?? others.first { next.isr = [other] }
+                if let other = others.first(where: live.contains) {
+                    (next.isr, next.leaderRecoveryState) = ([other], 1)
+                } else if let other = others.first, brokers[broker].map(partition.isOnFormerDisk) == true,
+                    joinedDirectory(of: broker) == nil
+                {
+                    next.isr = [other]
+                }
             }
         }
         // An epoch that never was is damage, and makes no log the newest.
@@ -113,9 +119,17 @@ struct PartitionPlanner {
             isDamaged: log?.isDamaged == true,
             // It may be elected again at once, and would write other records where followers have those that it has lost.
             beginsEpoch: log != nil && partition.leader == broker
-        ) {
-            $0.isr.removeAll { $0 == broker }
+        ) { next in
+            next.isr.removeAll { $0 == broker }
+            guard let joined = joinedDirectory(of: broker) else { return }
+            next.directories = zip(next.replicas, next.directories).map { $0 == broker ? joined : $1 }
         }
+    }
+
+    /// The one directory that a registering broker has left of several: the others' logs were moved there, and are on no new disk.
+    private func joinedDirectory(of broker: NodeID) -> KafkaUUID? {
+        guard let former = image.brokers[broker]?.logDirectories, former.count > 1 else { return nil }
+        return brokers[broker]?.onlyDirectory.flatMap { former.contains($0) ? $0 : nil }
     }
 
     private func config(_ name: String, of topic: TopicImage) -> String? {
