@@ -1,5 +1,6 @@
 internal import BrokerMetadata
 internal import BrokerPluginAPI
+internal import BrokerPrimitives
 internal import BrokerRuntime
 internal import BrokerWorld
 
@@ -26,7 +27,7 @@ struct FirstUser {
         }
         guard fields["saltedpassword"] == nil || fields["salt"] != nil else { throw Self.failure("has no salt") }
         var generator = World.system.generator
-        let salt = try Self.bytes(fields["salt"]) ?? (0..<24).map { _ in .random(in: .min ... .max, using: &generator) }
+        let salt = try Self.bytes(fields["salt"]) ?? Array(KafkaUUID.random(using: &generator).description.utf8)
         guard
             let salted = try Self.bytes(fields["saltedpassword"])
                 ?? fields["password"].map({ mechanism.saltedPassword($0, salt: salt, iterations: iterations) })

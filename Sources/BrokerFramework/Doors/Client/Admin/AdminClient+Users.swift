@@ -45,7 +45,8 @@ extension AdminClient {
         var generator = cluster.configuration.world.generator
         var upsertions: [AlterUserScramCredentialsRequest.ScramCredentialUpsertion] = []
         for mechanism in mechanisms {
-            let salt = (0..<24).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
+            // Text, as that of Kafka's tools: some clients take nothing else.
+            let salt = Array(KafkaUUID.random(using: &generator).description.utf8)
             let salted = mechanism.saltedPassword(password, salt: salt, iterations: iterations)
             upsertions.append(
                 .init(
@@ -64,6 +65,14 @@ extension AdminClient {
 
     private func alter(_ request: AlterUserScramCredentialsRequest) async throws(ClientError) {
         let response = try await sendToController(request)
+        // Kafka takes one change of a user at a time.
+        if response.results.first?.errorCode == .duplicateResource,
+            request.upsertions.count + request.deletions.count > 1
+        {
+            for one in request.upsertions { try await alter(AlterUserScramCredentialsRequest(upsertions: [one])) }
+            for one in request.deletions { try await alter(AlterUserScramCredentialsRequest(deletions: [one])) }
+            return
+        }
         for result in response.results { try result.errorCode.check("user '\(result.user)'", result.errorMessage) }
     }
 }
