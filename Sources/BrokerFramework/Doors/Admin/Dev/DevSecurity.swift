@@ -43,6 +43,7 @@ struct DevSecurity: Sendable {
         try openSSL(
             ["req", "-x509"] + curve + [
                 "-keyout", "\(directory)/authority.key", "-out", authority, "-days", "30", "-subj", "/CN=broker dev",
+                "-addext", "keyUsage=critical,keyCertSign",
             ])
         try openSSL(
             ["req"] + curve + [
