@@ -82,7 +82,7 @@ package final class ReplicaManager: Sendable {
     /// Held by the router that works on one.
     let largeBatches = Mutex<Void>(())
     /// How much memory routers hold while they wait.
-    let routedByteCount = Atomic(0)
+    let routed = RoutedMemory()
     /// Whether routers may work.
     let isRouting = Atomic(false)
 

@@ -65,8 +65,6 @@ final class Router: Sendable {
     private static let readByteCount = 128 << 10
     /// What decompresses to more is brought on its way by one router after the other, so that little of it is in memory.
     private static let quickByteCount = 4 << 20
-    /// While all routers together hold so many bytes, none reads on. Those who wait for their intakes keep half of it at most.
-    private static let mostHeld = 128 << 20
     /// A batch on its way counts for so many bytes at least: each may be a request, and all must be answered in time.
     private static let leastWeight = 8 << 10
     private static let pauseMilliseconds: Int64 = 200
@@ -188,13 +186,13 @@ final class Router: Sendable {
         guard !isOver else { return }
         let missing = state.withLock { $0.missing }
         let isInVain = !missing.isEmpty && missing.allSatisfy { partitions?.lacksLeader(topic, $0) == true }
-        guard heldByAll < Self.mostHeld, !isInVain else { return runLater() }
+        guard partitions?.routed.hasRoom(for: topic) != false, !isInVain else { return runLater() }
         do throws(PartitionError) {
             guard let work = try next(room) else { return }
             // What its leader alone has may be lost with that, and decided in another way then.
             if intake.isAcknowledged(below: work.end) { return try bring(work) }
             let byteCount = work.records.memoryByteCount
-            let (kept, held) = heldByAll + byteCount < Self.mostHeld / 2 ? (work, byteCount) : (nil, 0)
+            let (kept, held) = partitions?.routed.mayKeep(byteCount) == true ? (work, byteCount) : (nil, 0)
             hold(held)
             intake.whenAcknowledged(below: work.end, by: .all, within: .max) { [self] error in
                 lane.inTurn { [self] in
@@ -211,9 +209,7 @@ final class Router: Sendable {
         }
     }
 
-    private var heldByAll: Int { partitions?.routedByteCount.load(ordering: .relaxed) ?? 0 }
-
-    private func hold(_ byteCount: Int) { partitions?.routedByteCount.add(byteCount, ordering: .relaxed) }
+    private func hold(_ byteCount: Int) { partitions?.routed.hold(byteCount, for: topic) }
 
     /// Goes on with what is large when it is decompressed, while no other router does.
     private func runAlone() {
