@@ -1,7 +1,7 @@
 """ListOffsets and OffsetForLeaderEpoch."""
 import pytest
 
-from messages import DELETE_RECORDS
+from messages import DELETE_RECORDS, OFFSET_FOR_LEADER_EPOCH
 from records import GZIP, LZ4, Record, batch
 from talk import (UNKNOWN_LEADER_EPOCH, UNKNOWN_TOPIC_OR_PARTITION, UNSUPPORTED_VERSION, epoch_end, leader_epoch,
                   list_offset, produce)
@@ -98,3 +98,8 @@ def test_a_wrong_current_epoch_is_refused(connection, timed):
     epoch = leader_epoch(connection, timed)
     assert epoch_end(connection, timed, epoch, current=epoch + 1).error == UNKNOWN_LEADER_EPOCH
     assert epoch_end(connection, "never-was", 0).error == UNKNOWN_TOPIC_OR_PARTITION
+
+
+def test_a_partition_that_is_named_twice_is_looked_into_once(connection, topic):
+    twice = [{"name": topic(), "partitions": [{"index": 0, "current_epoch": -1, "epoch": 0}] * 2}]
+    assert [row.error for row in connection.call(OFFSET_FOR_LEADER_EPOCH, 4, topics=twice).topics[0].partitions] == [0, 42]

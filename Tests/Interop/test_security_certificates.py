@@ -77,3 +77,9 @@ def test_the_certificates_of_a_client_that_has_left_are_not_kept(secure, authori
             opened.socket = context.wrap_socket(opened.socket, server_hostname="localhost", session=session)
             assert opened.call(API_VERSIONS, 0).error == 0 and not opened.socket.session_reused
             session = opened.socket.session
+
+
+@pytest.mark.parametrize("count, is_in", [(2, True), (40, False)])
+def test_a_name_full_of_commas_is_not_held_against_rules(secure, authority, count, is_in):
+    broker = secure(ssl_client_auth="required", ssl_principal_mapping_rules="RULE:^CN=(.*),(.*),(.*)$/$1/,DEFAULT")
+    assert is_served(broker, authority, authority.issue(f"commas{count}", "/CN=a" + "," * count)) == is_in
