@@ -100,6 +100,7 @@ def test_a_wrong_current_epoch_is_refused(connection, timed):
     assert epoch_end(connection, "never-was", 0).error == UNKNOWN_TOPIC_OR_PARTITION
 
 
-def test_a_partition_that_is_named_twice_is_looked_into_once(connection, topic):
-    twice = [{"name": topic(), "partitions": [{"index": 0, "current_epoch": -1, "epoch": 0}] * 2}]
-    assert [row.error for row in connection.call(OFFSET_FOR_LEADER_EPOCH, 4, topics=twice).topics[0].partitions] == [0, 42]
+def test_a_partition_is_not_looked_into_without_end(connection, topic):
+    often = [{"name": topic(), "partitions": [{"index": 0, "current_epoch": -1, "epoch": 0}] * 2000}]
+    rows = connection.call(OFFSET_FOR_LEADER_EPOCH, 4, topics=often).topics[0].partitions
+    assert (rows[1].error, rows[-1].error) == (0, 42)

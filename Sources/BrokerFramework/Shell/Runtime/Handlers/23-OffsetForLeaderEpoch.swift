@@ -19,15 +19,18 @@ struct OffsetForLeaderEpochHandler: APIHandler {
     func handle(_ request: OffsetForLeaderEpochRequest, _ call: Call<OffsetForLeaderEpochRequest>) {
         let isFollower = request.replicaID >= 0 && call.rights.allows(.cluster(.clusterAction))
         var seen: Set<TopicPartition> = []
+        var repeatCount = 0
         var round = PartitionRound(Answers(request))
         for (topicIndex, topic) in request.topics.enumerated() {
             for (index, wanted) in topic.partitions.enumerated() {
                 round.ask(for: .init(topic: topicIndex, partition: index)) { () throws(PartitionError) in
                     if !isFollower { try call.rights.checkTopic(.describe, topic.topic) }
                     let place = try partitions.place(of: topic.topic, wanted.partition)
-                    guard seen.insert(TopicPartition(topic: topic.topic, partition: wanted.partition)).inserted else {
-                        throw PartitionError(.invalidRequest)
+                    if !seen.insert(TopicPartition(topic: topic.topic, partition: wanted.partition)).inserted {
+                        repeatCount += 1
                     }
+                    // A few epochs of one partition may be asked for together.
+                    guard repeatCount <= 1000 else { throw PartitionError(.invalidRequest) }
                     return (
                         EpochEndLookup(epoch: wanted.leaderEpoch, currentLeaderEpoch: wanted.currentLeaderEpoch), place
                     )
