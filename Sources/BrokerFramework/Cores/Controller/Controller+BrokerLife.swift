@@ -143,14 +143,14 @@ extension Controller {
         let former = Set(known?.logDirectories ?? [])
         let isNewDisk = !request.logDirs.isEmpty && (former.isEmpty || !former.isSubset(of: request.logDirs))
         guard known?.epoch != request.previousBrokerEpoch || isNewDisk else { return request.logs }
-        // Then a broker of ours tells of every log that is left. Kafka's has none if all its directories are new.
+        // Then a broker of ours tells of every log that is left. Kafka's may have none if all its directories are new.
         let isOurs = request.recovered != nil
-        let isEmpty = isNewDisk && !former.isEmpty && former.isDisjoint(with: request.logDirs)
+        let isAllNew = isNewDisk && !former.isEmpty && former.isDisjoint(with: request.logDirs)
         let untold = image.topics.all.flatMap { topic in
             topic.partitions.indices.filter { topic.partitions[$0].replicas.contains(request.brokerID) }
-                .map { RecoveredLog(topic.id, PartitionIndex($0), ends: [isOurs || isEmpty ? .none : .unknown]) }
+                .map { RecoveredLog(topic.id, PartitionIndex($0), ends: [isOurs ? .none : .unknown]) }
         }
-        guard isOurs || isEmpty, isNewDisk || request.previousBrokerEpoch != -1 else { return request.logs + untold }
+        guard isOurs || isAllNew, isNewDisk || request.previousBrokerEpoch != -1 else { return request.logs + untold }
         return (request.logs + untold).map { RecoveredLog($0.topic, $0.partition, ends: $0.ends, isDamaged: true) }
     }
 }
