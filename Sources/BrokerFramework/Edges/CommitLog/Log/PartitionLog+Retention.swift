@@ -127,13 +127,13 @@ extension PartitionLog {
         return deleted
     }
 
-    /// Takes no more calls and writes nothing more: the log's directory is about to go. Waits for who writes now.
+    /// Takes no more calls. A flush of thousands of segments sees it, and ends.
+    package func refuseCalls() { state.withLock { $0.failure = .closed } }
+
+    /// The same, and waits for who writes now: the log's directory is about to go.
     package func abandon() {
-        // A flush of thousands of segments sees it, and ends.
-        let isSecuringRecords = state.withLock { state in
-            state.failure = .closed
-            return state.isSecuringRecords
-        }
+        refuseCalls()
+        let isSecuringRecords = state.withLock { $0.isSecuringRecords }
         // A gigabyte's fsync takes seconds, and this is the controller's thread.
         writer.withLock { _ in if isSecuringRecords { closeFiles() } else { flusher.withLock { _ in closeFiles() } } }
     }

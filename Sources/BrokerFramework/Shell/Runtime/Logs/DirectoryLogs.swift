@@ -194,8 +194,12 @@ package final class DirectoryLogs: Sendable {
         if partitions == nil { state.withLock { $0.deletedTopics.formUnion(topics.map(\.id)) } }
         var hadLogs = false
         for topic in topics {
-            for number in partitions ?? topic.partitions.indices.map({ PartitionIndex($0) }) {
-                let partition = TopicPartition(topic: topic.name, partition: number)
+            let numbers = partitions ?? topic.partitions.indices.map { PartitionIndex($0) }
+            let names = numbers.map { TopicPartition(topic: topic.name, partition: $0) }
+            // All at once, or the next one's flush would begin while this one's is waited for.
+            let entries = state.withLock { state in names.compactMap { state.entries[$0] } }
+            for entry in entries where entry.topicID == topic.id { entry.log?.refuseCalls() }
+            for partition in names {
                 inTurn(partition) {
                     guard let entry = state.withLock({ $0.entries[partition] }), entry.topicID == topic.id else {
                         return
