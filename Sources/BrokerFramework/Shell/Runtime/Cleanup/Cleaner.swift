@@ -38,7 +38,8 @@ package struct Cleaner: Sendable {
     func dirtiness(of partition: Partition) -> Double {
         let policies = partition.settings.plugins.cleanupPolicies.filter(\.looksAtRecords)
         guard let segments = try? partition.log.segments() else { return 0 }
-        let judged = policies.map { partition.logs.firstUncleanedOffset(of: partition.log, by: $0.name) }.min() ?? 0
+        let judged =
+            policies.map { partition.logs.firstUncleanedOffset(of: partition.log, by: $0.checkpointName) }.min() ?? 0
         let dirty = segments.reduce(Int64(0)) { $1.nextOffset > judged ? $0 + $1.size : $0 }
         return Double(dirty) / Double(max(1, partition.log.byteCount))
     }
@@ -101,7 +102,7 @@ package struct Cleaner: Sendable {
             byteCount: segments.reduce(0) { $0 + $1.size }, logStartOffset: log.logStartOffset,
             firstUncleanedOffset: max(
                 partition.settings.plugins.judges(by: policy)
-                    ? partition.logs.firstUncleanedOffset(of: log, by: policy.name) : 0, log.logStartOffset),
+                    ? partition.logs.firstUncleanedOffset(of: log, by: policy.checkpointName) : 0, log.logStartOffset),
             now: world.wallTime(), memoryByteCount: config.current.int("log.cleaner.dedupe.buffer.size"))
     }
 
@@ -178,7 +179,7 @@ package struct Cleaner: Sendable {
         }
         // Not if it has got other options meanwhile, or has gone: what it has judged says nothing then.
         if partition.isCleaned(by: policy) {
-            partition.logs.cleaned(log, below: max(pass.end, view.firstUncleanedOffset), by: policy.name)
+            partition.logs.cleaned(log, below: max(pass.end, view.firstUncleanedOffset), by: policy.checkpointName)
         }
         logger.info(
             "compacted a log",

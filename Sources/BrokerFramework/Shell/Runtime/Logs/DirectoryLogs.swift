@@ -414,7 +414,7 @@ package final class DirectoryLogs: Sendable {
         state.withLock { state in
             state.outdated.subtract(outdated)
             state.recoveryPoints = recovery
-            state.checkpointedPolicies = Set(cleaned.keys)
+            state.checkpointedPolicies = Set(cleaned.filter { !$0.value.isEmpty }.keys)
         }
     }
 

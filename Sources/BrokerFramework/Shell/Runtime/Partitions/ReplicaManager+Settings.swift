@@ -171,7 +171,7 @@ extension ReplicaManager {
         let unchanged = settings.plugins.cleanupPolicies.filter {
             previous?.plugins.judges(by: $0) == true
         }
-        for logs in storages.open { logs.judgeAnew(topic, exceptBy: Set(unchanged.map(\.name))) }
+        for logs in storages.open { logs.judgeAnew(topic, exceptBy: Set(unchanged.map(\.checkpointName))) }
         let partitions = state.withLock { state -> [Partition] in
             guard state.settings[topic.id] != nil else { return [] }
             state.settings[topic.id] = settings

@@ -1,5 +1,6 @@
 internal import BrokerModel
 internal import BrokerPluginAPI
+internal import BrokerPrimitives
 
 /// A topic's cleanup policy; where it fails, everything is kept.
 package struct ContainedCleanupPolicy: Sendable {
@@ -9,6 +10,13 @@ package struct ContainedCleanupPolicy: Sendable {
     let options: [String: String?]
 
     var name: String { use.monitor.name }
+
+    /// Under which it is noted how far it has judged. Its options may change while the broker is down; Kafka's file knows none.
+    var checkpointName: String {
+        guard name != "compact", !options.isEmpty else { return name }
+        let text = options.map { "\($0.key)=\($0.value ?? "")\n" }.sorted().joined()
+        return "\(name)-\(Array(text.utf8).withUnsafeBytes { CRC32C.checksum($0) })"
+    }
 
     package var looksAtRecords: Bool { policy is any RecordCleanupPolicy }
 
