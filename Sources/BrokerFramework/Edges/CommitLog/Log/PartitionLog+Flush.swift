@@ -142,10 +142,10 @@ extension PartitionLog {
                 CheckpointText.encode(epochs), to: files.epochs,
                 durably: work.isDurable)
         }
+        if work.directory || touchesIndexes { try checkDirectory() }
         guard work.isDurable else { return }
         if work.metadata { try storage.file(directory + "/" + LogFileName.partitionMetadata).secure() }
         if work.directory || touchesIndexes || work.stale != nil {
-            try checkDirectory()
             try storage.secureDirectory(directory)
             try storage.secureDirectory(storage.parent(of: directory))
         }
