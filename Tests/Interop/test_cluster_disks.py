@@ -212,3 +212,25 @@ def test_a_restore_that_lacks_the_leaders_copy_keeps_compacted_topics(apart):
         start_together([node])
     in_sync(nodes)
     assert [value for value, _ in read(nodes, "t", 10)] == list(range(10))
+
+
+def test_a_restore_takes_a_compacted_topic_from_the_newest_copy(apart):
+    controller, nodes = apart
+    create(nodes, **{"cleanup.policy": "compact"})
+    everyone = [*nodes.values(), controller]
+    for number, node in enumerate(everyone):
+        write(nodes, [number])
+        node.stop(30)
+        shutil.copytree(node.data, node.directory / "copy")
+        start_together([node])
+        in_sync(nodes)
+    for node in everyone:
+        node.kill()
+        shutil.rmtree(node.data)
+        (node.directory / "copy").rename(node.data)
+    start_together([controller, nodes[3]])
+    until(lambda: leader(nodes, "t") == (-1, set()), 60, 0.1, "the others missed")
+    start_together([nodes[1], nodes[2]])
+    in_sync(nodes)
+    write(nodes, [3])
+    assert [value for value, _ in read(nodes, "t", 3)][:3] == [0, 1, 2]

@@ -329,10 +329,13 @@ package final class PartitionLog: Sendable {
     }
 
     /// What an election is told of this log. One that is only doubted, such as a backup, has less than any other but an empty one.
-    package var toldEnds: [LogEnd] {
-        let ends = ends(upTo: gap ?? logEndOffset)
+    ///
+    /// - Parameter isNeeded: whether no replica is in sync that it could be copied from. It counts with all that it has then.
+    package func toldEnds(isNeeded: Bool = false) -> [LogEnd] {
         let isDoubted = gap != nil && gap != recovery.firstGap && !isNameless
-        return isDoubted && ends[0] == .none ? [LogEnd(epoch: -1, offset: logEndOffset)] : ends
+        if isDoubted, isNeeded { return ends(upTo: min(recovery.firstGap ?? .max, logEndOffset)) }
+        let trusted = ends(upTo: gap ?? logEndOffset)
+        return isDoubted && trusted[0] == .none ? [LogEnd(epoch: -1, offset: logEndOffset)] : trusted
     }
 
     /// Whether it was opened without its topic's id, and so may be another topic's of that name.
