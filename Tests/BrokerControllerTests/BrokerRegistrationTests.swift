@@ -151,4 +151,16 @@ struct BrokerRegistrationTests {
         #expect(partition.isr == [1] && partition.leader == 1)
         #expect(try cluster.topic("u").partitions[0].isr == [2], "the last replica in sync is remembered")
     }
+
+    @Test(arguments: [true, false])
+    func `empty replicas elect one if their directories were joined, and not if they are new`(areJoined: Bool) throws {
+        var cluster = try cluster(
+            PartitionRecord(replicas: [3, 4], isr: [], leader: -1, directories: [id(6), id(6)], lastKnownElr: [3]))
+        for number: NodeID in [3, 4] {
+            try cluster.add(number, fenced: true, directories: areJoined ? [id(5), id(6)] : [id(6)])
+        }
+        let empty = [RecoveredLog(id(1), 0, ends: [.none], isDamaged: true)]
+        _ = try register(3, in: &cluster, recovered: empty)
+        #expect(try register(4, in: &cluster, recovered: empty).leader == (areJoined ? 3 : -1))
+    }
 }
