@@ -245,14 +245,7 @@ import Testing
             fatalError("outside of any plug-in")
         }
         #expect(String(buffer: try file.read(at: 0, count: 1_000)) == text)
-    }
-
-    @Test func `a plug-in that overflows its stack is written down`() async throws {
-        let path = "/tmp/broker-test-crashes-\(UInt32.random(in: 0 ... .max))"
-        let storage = try FileStorage().open(path)
-        let file = storage.file("plugin-crashes")
-        try file.truncate(to: 0)
-        defer { try? storage.remove("") }
+        // One that overflows its stack.
         await #expect(processExitsWith: .failure) { [path = path as String] in
             @Sendable func deeper(_ text: String) -> String { text.isEmpty ? text : deeper(text) + text }
             PluginCrashes.record(in: path)

@@ -32,7 +32,7 @@ actor ProviderKeys {
             private enum Field: CodingKey, CaseIterable { case use, kty, kid, alg, n, e, crv, x, y }
             let known: JWK?
 
-            /// As lenient as Kafka: providers leave fields empty, call the key's type its algorithm, and drop leading zeros.
+            /// Providers leave fields empty, call the key's type its algorithm, and drop leading zeros.
             init(from decoder: any Decoder) throws {
                 let container = try? decoder.container(keyedBy: Field.self)
                 var fields: [String: String] = [:]

@@ -53,6 +53,7 @@ extension GroupShard {
     /// An offset comes, changes or goes: the metadata before and after, nil where there is no offset.
     mutating func account(_ key: OffsetCommitKey, from old: String?, to new: String?) {
         memory.add((new.map(key.byteCount) ?? 0) - (old.map(key.byteCount) ?? 0))
+        // Its topic has one more, or one less.
         guard (old == nil) != (new == nil) else { return }
         let count = offsetCounts[key.topic, default: 0] + (new == nil ? -1 : 1)
         offsetCounts[key.topic] = count > 0 ? count : nil

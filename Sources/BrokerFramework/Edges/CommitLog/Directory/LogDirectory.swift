@@ -15,7 +15,7 @@ package final class LogDirectory: Sendable {
         case cleaner(String)
 
         /// The policy whose file is Kafka's own.
-        private static let kafkasPolicy = "compact"
+        package static let kafkasPolicy = "compact"
         private static let cleanerFileName = "cleaner-offset-checkpoint"
 
         package var fileName: String {

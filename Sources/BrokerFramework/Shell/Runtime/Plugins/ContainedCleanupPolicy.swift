@@ -1,3 +1,4 @@
+internal import BrokerCommitLog
 internal import BrokerModel
 internal import BrokerPluginAPI
 internal import BrokerPrimitives
@@ -13,7 +14,7 @@ package struct ContainedCleanupPolicy: Sendable {
 
     /// Under which it is noted how far it has judged. Its options may change while the broker is down; Kafka's file knows none.
     var checkpointName: String {
-        guard name != "compact", !options.isEmpty else { return name }
+        guard name != LogDirectory.Checkpoint.kafkasPolicy, !options.isEmpty else { return name }
         let text = options.map { "\($0.key)=\($0.value ?? "")\n" }.sorted().joined()
         return "\(name)-\(Array(text.utf8).withUnsafeBytes { CRC32C.checksum($0) })"
     }
