@@ -83,3 +83,9 @@ def test_the_certificates_of_a_client_that_has_left_are_not_kept(secure, authori
 def test_a_name_full_of_commas_is_not_held_against_rules(secure, authority, count, is_in):
     broker = secure(ssl_client_auth="required", ssl_principal_mapping_rules="RULE:^CN=(.*),(.*),(.*)$/$1/,DEFAULT")
     assert is_served(broker, authority, authority.issue(f"commas{count}", "/CN=a" + "," * count)) == is_in
+
+
+@pytest.mark.parametrize("count, is_in", [(12, True), (60, False)])
+def test_nor_is_one_full_of_hyphens(secure, authority, count, is_in):
+    broker = secure(ssl_client_auth="required", ssl_principal_mapping_rules="RULE:^CN=(.*)-(.*)-(.*)-prod$/$1/,DEFAULT")
+    assert is_served(broker, authority, authority.issue(f"hyphens{count}", "/CN=a" + "-" * count)) == is_in

@@ -66,11 +66,16 @@ struct SubjectRule: Sendable {
     /// A longer name could keep a regular expression busy for minutes.
     static let maximumPartCount = 16
     static let maximumByteCount = 512
+    /// Rules cut names at hyphens, dots and blanks, too.
+    static let maximumRepeatCount = 48
 
     /// Whether a name is short enough for rules.
     static func canJudge(_ subject: String) -> Bool {
         subject.utf8.count <= maximumByteCount
-            && "=,".utf8.allSatisfy { mark in subject.utf8.count { $0 == mark } <= maximumPartCount }
+            && Dictionary(grouping: subject.utf8) { Character(Unicode.Scalar($0)) }.allSatisfy { mark, all in
+                !mark.isASCII || mark.isLetter || mark.isNumber
+                    || all.count <= ("=,".contains(mark) ? maximumPartCount : maximumRepeatCount)
+            }
     }
 
     /// Where Swift ignores case it takes the sign for Kelvin for a `k`; Java does not.
