@@ -6,11 +6,12 @@ import pytest
 from confluent_kafka import KafkaError, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic, ResourceType
 
+from broker import until
 from command_line import CommandLine
 from conftest import create_topic
 from messages import FETCH
 from records import Record, batch
-from talk import place, produce
+from talk import list_offset, place, produce
 from test_hostile_leftovers import ticks
 
 
@@ -125,3 +126,11 @@ def test_a_fetch_reads_little_more_from_a_storage_than_it_answers(start_broker):
             return ticks(broker) - before
 
         assert cost(100) < 10 * cost(1) + 50
+
+
+def test_retention_makes_room_in_memory_whatever_the_size_of_segments(start_broker):
+    broker = start_broker({"log.retention.check.interval.ms": "100", "log.initial.task.delay.ms": "0"})
+    topic, large = create_topic(broker, storage="memory", retention_bytes="1000000"), batch([Record(bytes(1_000_000))])
+    with broker.connect() as wire:
+        assert {produce(wire, topic, large).error for _ in range(20)} == {0}
+        until(lambda: list_offset(wire, topic, -2).offset == 16, what="the end of the first segment")

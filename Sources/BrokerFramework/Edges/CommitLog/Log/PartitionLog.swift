@@ -182,12 +182,11 @@ package final class PartitionLog: Sendable {
     }
 
     /// Whether appending this batch would seal the active segment first.
-    package func rolls(before batch: RecordBatch, now: Timestamp) -> Bool {
+    package func rolls(before header: RecordBatchHeader, now: Timestamp) -> Bool {
         state.withLock { state in
             state.mustRoll(
-                byteCount: batch.header.totalByteCount,
-                lastOffset: state.logEndOffset &+ Offset(batch.header.lastOffsetDelta),
-                maxTimestamp: batch.header.maxTimestamp, now: now)
+                byteCount: header.totalByteCount, lastOffset: state.logEndOffset &+ Offset(header.lastOffsetDelta),
+                maxTimestamp: header.maxTimestamp, now: now)
         }
     }
 

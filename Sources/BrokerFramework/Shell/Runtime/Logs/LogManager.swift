@@ -21,6 +21,12 @@ package final class LogManager: Sendable {
         package var isPersistent: Bool
         package var providers: StorageProviders
 
+        /// Whether what a topic keeps in a storage, nil for the broker's own, goes with the process.
+        func isFleeting(_ name: String?) -> Bool {
+            guard let name, name != standard else { return !isPersistent }
+            return providers.isPersistent(name) == false
+        }
+
         /// Why a topic cannot be created in a storage, in words that say what to do; nil if it can.
         package func problem(choosing name: String) -> String? {
             guard name != standard else { return nil }
@@ -139,7 +145,7 @@ package final class LogManager: Sendable {
     /// Where a storage is, as the plug-in is told and as admin clients see it.
     package func path(of name: String?) -> String {
         guard let name, name != choice.standard else { return directory }
-        return choice.providers.isPersistent(name) == false ? "(\(name))" : "\(directory)/storage/\(name)"
+        return choice.isFleeting(name) ? "(\(name))" : "\(directory)/storage/\(name)"
     }
 
     /// The storage that a topic has chosen; nil for the broker's own.
@@ -192,7 +198,7 @@ package final class LogManager: Sendable {
         let topics = Dictionary(grouping: image.topics.all) { chosen(by: $0) }
         for (name, topics) in topics {
             guard let name, let logs = try? logs(in: name) else { continue }
-            let isPersistent = choice.providers.isPersistent(name) != false
+            let isPersistent = !choice.isFleeting(name)
             if isPersistent {
                 lost += await logs.recover(
                     image, of: owner.nodeID, isCurrent: isCurrent, wasReplaced: wasReplaced,

@@ -253,8 +253,12 @@ package final class Partition: Sendable {
         if batch.acks == .all, !hasEnoughInSync { throw tooFewInSync(settings) }
         let now = world.wallTime()
         var admitted: BatchAdmission.Admitted
-        do {
+        do throws(PartitionError) {
             admitted = try admit(batch, settings, now: now, room: &room)
+            // Who seals such a segment flushes it: that is not for a thread whose room is bounded.
+            if settings.config.flushMessages == 1, room < Int32.max, log.rolls(before: admitted.header, now: now) {
+                throw .lackOfRoom
+            }
         } catch {
             // It comes again, and is counted then.
             if error.lacksRoom { state.withLock { $0.traffic.produceRequests &-= 1 } }

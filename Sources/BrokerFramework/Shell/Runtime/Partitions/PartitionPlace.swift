@@ -47,8 +47,7 @@ package enum PartitionPlace: Sendable {
 
 extension PartitionError {
     /// The work is too much for this thread, and is to be done in the partition's lane.
-    static let lackOfRoom = PartitionError(
-        .requestTimedOut, "The batch is large when it is decompressed.", lacksRoom: true)
+    static let lackOfRoom = PartitionError(.requestTimedOut, lacksRoom: true)
 
     /// The topic's storage, or a plug-in that looks at its records, does not come back.
     static let stuck = PartitionError(

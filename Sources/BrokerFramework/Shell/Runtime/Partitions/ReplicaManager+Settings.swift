@@ -195,6 +195,11 @@ extension ReplicaManager {
     func configuration(_ settings: TopicSettings) -> LogConfiguration {
         var log = settings.config.logConfiguration(
             producerExpirationMilliseconds: config.current.long("producer.id.expiration.ms"))
+        // Retention frees whole segments, and one of the usual size is all the memory that there is.
+        if storages.choice.isFleeting(settings.config.storage) {
+            let largest = TopicConfig.intercepted(limit: log.maxMessageBytes)
+            (log.segmentBytes, log.fileDeleteDelayMilliseconds) = (min(log.segmentBytes, max(16 << 20, largest)), 0)
+        }
         // Only sealed segments are cleaned (KIP-354), and a policy has the other half of the time.
         if settings.plugins.rewritesRecords {
             log.segmentMilliseconds = min(

@@ -151,7 +151,7 @@ package final class MetadataLog {
 
     /// A segment is begun when all before it is on the disk: then what is broken in front of another one is damage.
     private func rollIfDue(before batch: RecordBatch, now: Timestamp) throws {
-        guard log.rolls(before: batch, now: now) else { return }
+        guard log.rolls(before: batch.header, now: now) else { return }
         try log.flush(now: now)
         try log.roll(now: now)
     }
