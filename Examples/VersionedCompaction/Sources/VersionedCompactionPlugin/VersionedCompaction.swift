@@ -56,8 +56,8 @@ public struct VersionedCompaction: RecordCleanupPolicy, Plugin {
 
     public func makeFilter(for log: CleanupLog) -> any RecordFilter {
         HighestVersion(
-            header: configuration.by == .header ? configuration.header : nil, firstUnseen: log.firstUncleanedOffset,
-            tombstonesBefore: log.now - configuration.deleteRetentionMilliseconds)
+            header: configuration.by == .header ? configuration.header : nil, now: log.now,
+            deleteHorizon: log.now + configuration.deleteRetentionMilliseconds)
     }
 }
 
@@ -72,15 +72,18 @@ struct HighestVersion: RecordFilter {
 
     /// Nil where the timestamp is the version.
     let header: String?
-    let firstUnseen: Offset
-    let tombstonesBefore: Timestamp
+    let now: Timestamp
+    let deleteHorizon: Timestamp?
+    private var isPastHorizon = false
     private var highest: [ByteBuffer: Rank] = [:]
 
-    init(header: String?, firstUnseen: Offset, tombstonesBefore: Timestamp) {
+    init(header: String?, now: Timestamp, deleteHorizon: Timestamp) {
         self.header = header
-        self.firstUnseen = firstUnseen
-        self.tombstonesBefore = tombstonesBefore
+        self.now = now
+        self.deleteHorizon = deleteHorizon
     }
+
+    mutating func begin(deleteHorizon: Timestamp?) { isPastHorizon = deleteHorizon.map { $0 <= now } ?? false }
 
     mutating func observe(_ record: Record) -> Bool {
         guard let key = record.key else { return true }
@@ -99,7 +102,7 @@ struct HighestVersion: RecordFilter {
         guard let key = record.key, let highest = highest[key] else { return true }
         guard highest.offset == record.offset else { return false }
         // Whoever reads along has had the time since the first pass, which left the tombstone, to see it.
-        return record.value != nil || record.offset >= firstUnseen || record.timestamp >= tombstonesBefore
+        return record.value != nil || !isPastHorizon
     }
 
     private func rank(of record: Record) -> Rank {

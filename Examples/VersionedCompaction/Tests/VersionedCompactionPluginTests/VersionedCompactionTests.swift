@@ -15,8 +15,9 @@ import VersionedCompactionPlugin
         firstUncleanedOffset: 0, now: 1_700_000_000_000)
 
     /// The offsets that are left of records that stand in one log.
-    private func left(_ records: [Record], _ policy: VersionedCompaction, log: CleanupLog = log) -> [Offset] {
-        var filter = policy.makeFilter(for: log)
+    private func left(_ records: [Record], _ policy: VersionedCompaction, horizon: Timestamp? = nil) -> [Offset] {
+        var filter = policy.makeFilter(for: Self.log)
+        filter.begin(deleteHorizon: horizon)
         let hadRoom = records.map { filter.observe($0) }
         #expect(!hadRoom.contains(false))
         return records.filter { filter.keeps($0) }.map(\.offset)
@@ -64,9 +65,8 @@ import VersionedCompactionPlugin
     @Test func `a tombstone stays until it was seen and has had its time`() {
         let tombstone = [record(0, time: 1_000, isTombstone: true)]
         #expect(left(tombstone, policy(.timestamp)) == [0])
-        var seen = Self.log
-        seen.firstUncleanedOffset = 1
-        #expect(left(tombstone, policy(.timestamp), log: seen) == [])
+        #expect(left(tombstone, policy(.timestamp), horizon: Self.log.now + 1) == [0])
+        #expect(left(tombstone, policy(.timestamp), horizon: Self.log.now) == [])
     }
 
     @Test func `records without a key stay`() {

@@ -242,7 +242,13 @@ extension Controller {
 
     private func unknown(_ name: String, _ resource: ConfigResource) -> KafkaError {
         guard resource.kind == .broker else {
-            return KafkaError(.invalidConfig, schema(of: resource.kind).unknown(name))
+            let schema = schema(of: resource.kind)
+            guard resource.kind == .topic, !schema.isAbsent(name) else {
+                return KafkaError(.invalidConfig, schema.unknown(name))
+            }
+            // Programs go by Kafka's words.
+            let hint = schema.nearest(to: name).map { ". Did you mean '\($0)'?" } ?? ""
+            return KafkaError(.invalidConfig, "Unknown topic config name: \(name.excerpt)\(hint)")
         }
         return KafkaError(.invalidRequest, settings.config.schemas.unknownOfBroker(name))
     }

@@ -46,9 +46,15 @@ struct FindHangingCommand: AsyncParsableCommand {
             let newest = World.system.wallTime() - (HumanUnits.milliseconds(olderThan) ?? 0)
             var suspects: [(partition: TopicPartition, producer: ProducerDescription)] = []
             for partition in partitions {
-                for producer in try await admin.describeProducers(of: partition)
-                where producer.transactionStart != nil && producer.lastTimestamp <= newest {
-                    suspects.append((partition, producer))
+                do throws {
+                    for producer in try await admin.describeProducers(of: partition)
+                    where producer.transactionStart != nil && producer.lastTimestamp <= newest {
+                        suspects.append((partition, producer))
+                    }
+                } catch {
+                    guard (error as? ClientError)?.server == .unknownTopicOrPartition, topic.isEmpty else {
+                        throw error
+                    }
                 }
             }
             // Those that a coordinator knows it will end itself.

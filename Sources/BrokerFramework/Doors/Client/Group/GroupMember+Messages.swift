@@ -143,7 +143,12 @@ extension GroupMember {
     private static func member(
         _ member: JoinGroupResponse.JoinGroupResponseMember
     ) throws(WireError) -> GroupSubscription.Member {
-        let subscription = try ConsumerProtocol.decodeSubscription(member.metadata)
+        // kafka-go says version 1, and writes version 0.
+        let oldest = ByteBuffer(bytes: [0, 0] + member.metadata.readableBytesView.dropFirst(2))
+        let subscription: ConsumerProtocolSubscription
+        do { subscription = try ConsumerProtocol.decodeSubscription(member.metadata) } catch {
+            subscription = try ConsumerProtocol.decodeSubscription(oldest)
+        }
         return GroupSubscription.Member(
             id: member.memberID, instanceID: member.groupInstanceID, topics: subscription.topics,
             owned: subscription.owned, generation: subscription.generationID, rack: subscription.rackID,

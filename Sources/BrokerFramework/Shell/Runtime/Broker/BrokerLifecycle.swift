@@ -196,11 +196,12 @@ final class BrokerLifecycle: Sendable {
         let image = metadata.image
         guard isServing, settledOffset.load(ordering: .relaxed) != image.offset else { return }
         // Kafka's controller lets no replica on a new disk lead before it is told.
-        if let request = AssignReplicasToDirsRequest(correcting: image, for: nodeID) {
-            controller.submit(request, within: intervalMilliseconds) { _ in }
-        }
+        let correction = AssignReplicasToDirsRequest(correcting: image, for: nodeID)
+        if let correction { controller.submit(correction, within: intervalMilliseconds) { _ in } }
         let topics = image.topics.all.filter { $0.partitions.contains { $0.awaitsLogEnd(of: nodeID) } }
-        guard !topics.isEmpty else { return settledOffset.store(image.offset, ordering: .relaxed) }
+        guard !topics.isEmpty else {
+            return settledOffset.store(correction == nil ? image.offset : -1, ordering: .relaxed)
+        }
         partitions.workers.run { [self] in
             var request = registration.withLock { $0 }
             request.logs = topics.flatMap(partitions.awaitedLogs)

@@ -253,6 +253,7 @@ final class QuorumController {
         isStopped = true
         timer?.cancel()
         status.hasSurvivors.store(!isAlone, ordering: .sequentiallyConsistent)
+        status.isCutOff.store(!isAlone, ordering: .relaxed)
         status.set(.failed)
         let error = KafkaError(.kafkaStorageError, "The metadata log failed: \(error)")
         resign(error)

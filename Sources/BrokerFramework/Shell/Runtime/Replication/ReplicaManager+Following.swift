@@ -125,7 +125,7 @@ extension ReplicaManager {
         for (number, partition) in topic.partitions.enumerated() where isFollowed(partition) {
             let key = Key(topic: topic.id, partition: PartitionIndex(number))
             do throws(PartitionError) { try follow(key, topic, partition) } catch {
-                guard isFollowing.load(ordering: .acquiring) else { return }
+                guard isFollowing.load(ordering: .acquiring), metadata.image.topics[topic.id] != nil else { return }
                 logger.error(
                     "a replica cannot be kept",
                     metadata: [
