@@ -29,6 +29,8 @@ struct PlaceRecordsHandler: APIHandler {
             partitions.take(
                 RoutedBatch(bytes: batch.buffer, partition: request.partitionIndex), of: request.topicID
             ) { call.respond(PlaceRecordsResponse(errorCode: $0?.code ?? .none, errorMessage: $0?.message)) }
+            // Those of other routers are copied with it.
+            call.letNext()
         } catch {
             call.respond(PlaceRecordsResponse(errorCode: .corruptMessage, errorMessage: error.description))
         }

@@ -106,13 +106,6 @@ extension ReplicaManager {
         }
     }
 
-    /// Whether nobody is there to take a partition's records.
-    func lacksLeader(_ topic: TopicID, _ number: PartitionIndex) -> Bool {
-        let image = metadata.image
-        return image.topics.partition(number, of: topic).map { $0.leader != nodeID && !image.isThere($0.leader) }
-            == true
-    }
-
     /// The same for a partition that this broker leads.
     func take(_ batch: RoutedBatch, of topic: TopicID, then: @escaping @Sendable (PartitionError?) -> Void) {
         OwnAppend(use: .asTheyAre) { partition throws(PartitionError) in
@@ -126,6 +119,14 @@ extension ReplicaManager {
     /// For so many milliseconds other replicas may take to copy what was brought here, before it is brought again: a request that waits
     /// takes one of the few connections between two brokers.
     private static let copyingTime: Int64 = 1000
+
+    /// Whether a partition has no leader to take records, or too few replicas in sync.
+    func takesNothing(_ id: TopicID, _ number: PartitionIndex) -> Bool {
+        let image = metadata.image
+        guard let topic = image.topics[id], let partition = image.topics.partition(number, of: id) else { return false }
+        return partition.leader != nodeID && !image.isThere(partition.leader)
+            || partition.isr.count < partition.requiredInSyncCount(settings(of: topic).config.minInSyncReplicas)
+    }
 
     /// Whether nothing that was sent to the topic is still on its way. May block.
     func areRouted(_ topic: TopicID) -> Bool {

@@ -185,7 +185,7 @@ final class Router: Sendable {
     private func run(room: Int = quickByteCount) {
         guard !isOver else { return }
         let missing = state.withLock { $0.missing }
-        let isInVain = !missing.isEmpty && missing.allSatisfy { partitions?.lacksLeader(topic, $0) == true }
+        let isInVain = !missing.isEmpty && missing.allSatisfy { partitions?.takesNothing(topic, $0) == true }
         guard partitions?.routed.hasRoom(for: topic) != false, !isInVain else { return runLater() }
         do throws(PartitionError) {
             guard let work = try next(room) else { return }
