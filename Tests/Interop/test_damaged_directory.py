@@ -1,4 +1,5 @@
 """What befalls a directory behind its broker's back."""
+import contextlib
 import shutil
 
 import pytest
@@ -7,6 +8,9 @@ from broker import until
 from conftest import create_topic
 from groups import serving
 from messages import OFFSET_COMMIT, OFFSET_FETCH
+from records import Record, batch
+from talk import produce
+from wire import Closed
 
 
 @pytest.mark.parametrize("byte", [4, 9, 80], ids=["offset", "length", "record"])
@@ -31,3 +35,27 @@ def test_a_broker_whose_directory_is_gone_ends(start_broker):
     broker = start_broker()
     shutil.rmtree(broker.data, ignore_errors=True)
     assert broker.process.wait(20) == 1 and "was removed" in broker.log()
+
+
+def test_a_directory_that_takes_the_place_of_a_running_broker_s_is_not_written_to(start_broker):
+    """As a volume does that is mounted late."""
+    volume, broker = start_broker(), start_broker()
+    broker.stop()
+    broker.data.rename(broker.directory / "empty")
+    broker.data.symlink_to("empty")
+    broker.start()
+    for each in (volume, broker):
+        create_topic(each, "t")
+    with volume.connect() as wire:
+        assert produce(wire, "t", batch([Record(b"old")])).error == 0
+    volume.stop()
+
+    def files():
+        return {path: path.read_bytes() for path in volume.data.rglob("*") if path.is_file()}
+
+    before = files()
+    with broker.connect() as wire, contextlib.suppress(Closed, ConnectionError):
+        (broker.directory / "late").symlink_to(volume.data)
+        (broker.directory / "late").replace(broker.data)
+        assert produce(wire, "t", batch([Record(b"new")])).error != 0
+    assert broker.process.wait(20) != 0 and files() == before

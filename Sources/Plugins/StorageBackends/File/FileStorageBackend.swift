@@ -79,6 +79,7 @@ public final class FileStorageBackend: StorageBackend {
     public func file(_ path: String) -> any StorageFile { LocalFile(path: absolute(path), in: directory, cache: cache) }
 
     public func rename(_ path: String, to newPath: String) throws(StorageError) {
+        try directory.verify()
         #if canImport(Glibc)
             let result = Glibc.rename(absolute(path), absolute(newPath))
         #elseif canImport(Musl)
@@ -90,6 +91,7 @@ public final class FileStorageBackend: StorageBackend {
     }
 
     public func remove(_ path: String) throws(StorageError) {
+        try directory.verify()
         let whole = absolute(path)
         if unlink(whole) == 0 || errno == ENOENT { return }
         let failure = storageError("unlink", whole)

@@ -131,6 +131,7 @@ final class LocalFile: StorageFile {
     }
 
     private func openFile(creating: Bool) throws(StorageError) -> Int32 {
+        try root.verify()
         let flags = O_RDWR | O_CLOEXEC | (creating ? O_CREAT : 0)
         var number = retrying { open(path, flags, 0o644) }
         if number < 0 && errno == ENOENT && creating, let slash = path.lastIndex(of: "/") {

@@ -12,7 +12,7 @@ internal import Synchronization
 /// The directory that holds everything.
 ///
 /// It is made once. If its file system is unmounted, or it is moved, while it is in use, nothing is made in its place:
-/// what is written there would be gone as soon as the right one is back.
+/// what is written there would be gone as soon as the right one is back. Nor is one touched that is mounted over it.
 final class RootDirectory: Sendable {
     private struct Identity: Equatable {
         var device: dev_t
@@ -26,15 +26,16 @@ final class RootDirectory: Sendable {
 
     /// Makes a directory within, and those above it that are missing.
     func makeDirectories(_ directory: String) throws(StorageError) {
-        if let known = known.withLock({ $0 }) {
-            guard try identity() == known else {
-                throw StorageError(.failed, "\(path) was moved or unmounted; put it back and restart the broker")
-            }
-            return try makeMissing(directory)
-        }
+        try verify()
         try makeMissing(directory)
-        let identity = try identity()
-        known.withLock { $0 = $0 ?? identity }
+        try known.withLock { known throws(StorageError) in if known == nil { known = try identity() } }
+    }
+
+    /// Throws if the path leads elsewhere by now.
+    func verify() throws(StorageError) {
+        guard let known = known.withLock({ $0 }), try identity() != known else { return }
+        throw StorageError(
+            .failed, "\(path) was moved or unmounted, or mounted over; restart the broker on the right one")
     }
 
     private func identity() throws(StorageError) -> Identity? {

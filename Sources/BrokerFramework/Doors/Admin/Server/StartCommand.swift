@@ -92,14 +92,14 @@ struct StartCommand: AsyncParsableCommand {
             let broker = try await Broker.start(
                 config: config, plugins: plugins, isEphemeral: ephemeral, formatsEmptyDirectories: !noFormat,
                 logger: logger)
-            let hasFiles = !ephemeral && !Self.isGone(config)
+            let home = ephemeral ? nil : Self.home(config)
             ReadyLine(broker).print()
             while !broker.isLost, (try? await Task.sleep(for: .seconds(1))) != nil {
                 // Open files would go on taking records that no start finds.
-                if hasFiles, Self.isGone(config) {
+                if home != nil, Self.home(config, or: home) != home {
                     return (
                         broker,
-                        "\(config.logDirectories[0]) was removed, moved or unmounted. Put it back, and start the broker again."
+                        "\(config.logDirectories[0]) was removed, moved or unmounted, or mounted over. Start the broker again on the right one."
                     )
                 }
             }
@@ -116,7 +116,13 @@ struct StartCommand: AsyncParsableCommand {
         if let whyLost { throw CommandFailure(whyLost) }
     }
 
-    private static func isGone(_ config: BrokerConfig) -> Bool {
-        access("\(config.logDirectories[0])/\(TopicName.clusterMetadata)-0", F_OK) != 0 && errno == ENOENT
+    /// The device and inode of the log directory; nil if it has no metadata, `known` if the system cannot tell just now.
+    private static func home(_ config: BrokerConfig, or known: String? = nil) -> String? {
+        var status = stat()
+        let directory = config.logDirectories[0]
+        guard access("\(directory)/\(TopicName.clusterMetadata)-0", F_OK) == 0, stat(directory, &status) == 0 else {
+            return errno == ENOENT ? nil : known
+        }
+        return "\(status.st_dev) \(status.st_ino)"
     }
 }
