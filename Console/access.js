@@ -1,6 +1,6 @@
 import { salt } from "./cluster.js";
 import { KafkaError } from "./protocol.js";
-import { Table, h, note, propose } from "./view.js";
+import { Table, h, note, propose, uuid } from "./view.js";
 
 const OPERATIONS = ["unknown", "any", "all", "read", "write", "create", "delete", "alter", "describe", "cluster action",
   "describe configs", "alter configs", "idempotent write", "create tokens", "describe tokens", "two-phase commit"];
@@ -71,7 +71,8 @@ export function accessPage(cluster) {
       const results = [];
       // For each mechanism, or the old password would still do for one; a request may name a user once.
       for (const [mechanism, hash] of Object.entries(SCRAM)) {
-        const random = crypto.getRandomValues(new Uint8Array(18));
+        // Text: some clients take no other salt.
+        const random = new TextEncoder().encode(uuid(crypto.getRandomValues(new Uint8Array(18))));
         results.push(...(await cluster.ask("AlterUserScramCredentials", { deletions: [], upsertions: [{
           name: user.value, mechanism, iterations: ITERATIONS, salt: random, saltedPassword: await salt(password.value, hash, random, ITERATIONS),
         }] })).results);

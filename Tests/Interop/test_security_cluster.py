@@ -89,6 +89,7 @@ def log_in_by_scram(port, authority, user, password):
     first = f"n={user},r=nonce"
     challenge = bytes(wire.call(AUTHENTICATE, 1, auth=f"n,,{first}".encode()).auth).decode()
     told = dict(part.split("=", 1) for part in challenge.split(","))
+    assert base64.b64decode(told["s"]).isascii(), "kafka-ts takes no other salt"
     salted = hashlib.pbkdf2_hmac("sha512", password.encode(), base64.b64decode(told["s"]), int(told["i"]))
     key, last = hmac.digest(salted, b"Client Key", "sha512"), f"c=biws,r={told['r']}"
     signature = hmac.digest(hashlib.sha512(key).digest(), f"{first},{challenge},{last}".encode(), "sha512")
