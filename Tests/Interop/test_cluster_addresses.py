@@ -19,7 +19,7 @@ import pytest
 
 from broker import Broker, free_port, until
 from command_line import CommandLine
-from messages import CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS, METADATA
+from messages import CREATE_TOPICS, DESCRIBE_QUORUM, INCREMENTAL_ALTER_CONFIGS, METADATA
 from records import Record, batch
 from talk import end_offset, produce, producer_id
 from test_cluster import PROPERTIES, Node, assert_needs_its_file, leader, start_together, until_known
@@ -372,3 +372,14 @@ def test_nothing_for_localhost_goes_to_whoever_listens_on_its_ipv6_address(execu
         assert subprocess.run([*ask, f"localhost:{stranger.port}"]).returncode != 0
     finally:
         stranger.discard()
+
+
+def test_a_controller_tells_the_first_of_its_listeners_by_their_names(start_broker):
+    admin, nodes, clients = (free_port() for _ in range(3))
+    broker = start_broker({
+        "listeners": f"PLAINTEXT://127.0.0.1:{clients},ADMIN://127.0.0.1:{admin},CONTROLLER://127.0.0.1:{nodes}",
+        "controller.listener.names": "CONTROLLER,ADMIN",
+        "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,ADMIN:PLAINTEXT,CONTROLLER:PLAINTEXT"})
+    with broker.connect() as wire:
+        told = wire.call(DESCRIBE_QUORUM, 2, topics=[{"name": "__cluster_metadata", "partitions": [{"index": 0}]}])
+    assert told.nodes[0].listeners[0].port == nodes

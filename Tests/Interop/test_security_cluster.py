@@ -4,6 +4,7 @@ import hashlib
 import hmac
 import select
 import shutil
+import signal
 import socket
 import ssl
 import time
@@ -171,3 +172,20 @@ def test_nodes_log_in_at_each_other_and_clients_keep_their_rights_when_forwarded
     cluster[1].start()
     until(lambda: len(cli.rows("topics", "describe", "t", "--command-config", node)[0]["partitions"][0]["inSync"]) == 3, 20,
           what="all three in sync again")
+
+
+def test_the_console_takes_little_for_a_broker_that_does_not_shake_hands(scram_nodes):
+    nodes, _ = scram_nodes
+    port = free_port()
+    nodes[0].overrides["http.listener"] = f"127.0.0.1:{port}"
+    nodes[0].restart()
+    nodes[2].process.send_signal(signal.SIGSTOP)
+    with socket.create_connection(("127.0.0.1", port), 10) as page:
+        page.sendall(b"GET /console/kafka?node=3 HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+                     b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n")
+        assert b" 101 " in page.recv(1000)
+        page.settimeout(2)
+        with pytest.raises(TimeoutError):
+            for _ in range(1000):
+                page.sendall(b"\x82\xfe\xff\xff" + bytes(4 + 0xFFFF))
+    nodes[2].kill()

@@ -79,7 +79,7 @@ struct BrokerAssembly {
                 logger: logger)
         }
         if quorum.formerLogins != nil { quorum.controller.trustsLoginsSince.store(.max, ordering: .relaxed) }
-        let controllerListener = try await controllers.listen(protection).first
+        let controllerListener = try await controllers.listen(protection).first { $0.name == config.controllerListener }
         try await quorum.controller.join(logger)
         if let logins = quorum.formerLogins {
             if logins.areOutdated.load(ordering: .sequentiallyConsistent) { await controllers.disconnectAll() }

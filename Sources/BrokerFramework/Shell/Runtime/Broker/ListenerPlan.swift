@@ -82,9 +82,8 @@ struct ListenerPlan: Sendable {
     }
 
     private static func controllerListener(_ config: BrokerConfig) -> Endpoint? {
-        let names = Set(config.list("controller.listener.names").map { $0.uppercased() })
         func first(_ key: String) -> Endpoint? {
-            config.list(key).compactMap(Endpoint.init).first { names.contains($0.name) }
+            config.list(key).compactMap(Endpoint.init).first { $0.name == config.controllerListener }
         }
         return first("listeners").map { first("advertised.listeners") ?? $0 }
     }

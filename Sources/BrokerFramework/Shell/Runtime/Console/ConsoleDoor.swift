@@ -141,6 +141,8 @@ private final class Relay: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     private let other: any Channel
     private let admits: (ByteBuffer) -> Bool
+    /// Counted here: what waits for a TLS handshake leaves a channel writable.
+    private var unsentCount = 0
 
     init(to other: any Channel, admits: @escaping (ByteBuffer) -> Bool = { _ in true }) {
         self.other = other
@@ -150,15 +152,18 @@ private final class Relay: ChannelInboundHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let bytes = unwrapInboundIn(data)
         guard admits(bytes) else { return context.close(promise: nil) }
-        other.write(bytes, promise: nil)
+        // Empty messages take memory, too.
+        let (channel, count) = (context.channel, bytes.readableBytes + 256)
+        note(count, channel)
+        other.write(bytes).assumeIsolated().whenComplete { _ in self.note(-count, channel) }
+    }
+
+    private func note(_ count: Int, _ channel: any Channel) {
+        unsentCount += count
+        try? channel.syncOptions?.setOption(.autoRead, value: unsentCount < 64 << 10)
     }
 
     func channelReadComplete(context: ChannelHandlerContext) { other.flush() }
-
-    func channelWritabilityChanged(context: ChannelHandlerContext) {
-        try? other.syncOptions?.setOption(.autoRead, value: context.channel.isWritable)
-        context.fireChannelWritabilityChanged()
-    }
 
     func channelInactive(context: ChannelHandlerContext) {
         other.close(promise: nil)
