@@ -36,7 +36,7 @@ extension Controller {
         var matchCount = 0
         for filter in request.filters {
             var result = DeleteAclsResponse.DeleteAclsFilterResult(errorMessage: nil)
-            do throws(AclFilterError) {
+            do throws(KafkaError) {
                 let filter = try AclFilter(filter)
                 for entry in image.acls.all where filter.matches(entry) {
                     result.matchingAcls.append(.init(entry))
@@ -46,7 +46,7 @@ extension Controller {
                     }
                 }
             } catch {
-                result.errorCode = .invalidRequest
+                result.errorCode = error.code
                 result.errorMessage = error.message
             }
             // Each filter's answer has all that it means, whether others mean the same or not.
@@ -106,7 +106,7 @@ extension AccessControlEntry {
 }
 
 extension AclFilter {
-    fileprivate init(_ filter: DeleteAclsRequest.DeleteAclsFilter) throws(AclFilterError) {
+    fileprivate init(_ filter: DeleteAclsRequest.DeleteAclsFilter) throws(KafkaError) {
         try self.init(
             resource: filter.resourceTypeFilter, pattern: filter.patternTypeFilter, name: filter.resourceNameFilter,
             principal: filter.principalFilter, host: filter.hostFilter, operation: filter.operation,

@@ -25,15 +25,11 @@ struct DescribeAclsHandler: APIHandler {
     func actions(for request: DescribeAclsRequest) -> [AuthorizableAction] { [.cluster(.describe)] }
 
     func handle(_ request: DescribeAclsRequest, _ call: Call<DescribeAclsRequest>) {
-        guard call.rights.allows(.cluster(.describe)) else {
-            return call.respond(
-                DescribeAclsResponse(errorCode: .clusterAuthorizationFailed, errorMessage: "Not authorized."))
-        }
-        guard keepsAcls else {
-            return call.respond(
-                DescribeAclsResponse(errorCode: KafkaError.noAcls.code, errorMessage: KafkaError.noAcls.message))
-        }
-        do throws(AclFilterError) {
+        do throws(KafkaError) {
+            guard call.rights.allows(.cluster(.describe)) else {
+                throw KafkaError(.clusterAuthorizationFailed, "Not authorized.")
+            }
+            guard keepsAcls else { throw KafkaError.noAcls }
             let filter = try AclFilter(
                 resource: request.resourceTypeFilter, pattern: request.patternTypeFilter,
                 name: request.resourceNameFilter, principal: request.principalFilter, host: request.hostFilter,
@@ -42,7 +38,7 @@ struct DescribeAclsHandler: APIHandler {
                 DescribeAclsResponse(
                     errorMessage: nil, resources: Self.resources(metadata.image.acls.all.filter(filter.matches))))
         } catch {
-            call.respond(DescribeAclsResponse(errorCode: .invalidRequest, errorMessage: error.message))
+            call.respond(DescribeAclsResponse(errorCode: error.code, errorMessage: error.message))
         }
     }
 

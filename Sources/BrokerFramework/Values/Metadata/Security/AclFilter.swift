@@ -1,3 +1,4 @@
+package import BrokerPrimitives
 package import BrokerPluginAPI
 
 /// Which ACLs a request means: those for which everything that is said is true.
@@ -23,7 +24,7 @@ package struct AclFilter: Sendable {
     package init(
         resource: Int8, pattern: Int8, name: String?, principal: String?, host: String?, operation: Int8,
         permission: Int8
-    ) throws(AclFilterError) {
+    ) throws(KafkaError) {
         self.name = name
         self.principal = principal
         self.host = host
@@ -41,9 +42,9 @@ package struct AclFilter: Sendable {
     /// Nil for any value.
     private static func value<Value>(
         _ code: Int8, _ what: String, _ make: (Int8) -> Value?
-    ) throws(AclFilterError) -> Value? {
+    ) throws(KafkaError) -> Value? {
         if code == Code.any { return nil }
-        guard let value = make(code) else { throw AclFilterError(message: "There is no \(what) \(code).") }
+        guard let value = make(code) else { throw KafkaError(.invalidRequest, "There is no \(what) \(code).") }
         return value
     }
 
@@ -64,8 +65,4 @@ package struct AclFilter: Sendable {
         case .prefixed: name.utf8.starts(with: entry.name.utf8)
         }
     }
-}
-
-package struct AclFilterError: Error {
-    package var message: String
 }
