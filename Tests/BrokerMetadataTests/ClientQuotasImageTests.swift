@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import BrokerMetadata
 import BrokerPluginAPI
 import BrokerTestKit
@@ -120,18 +121,12 @@ struct ClientQuotasImageTests {
             ],
         ]
         for components in mistakes {
-            let error = #expect(throws: ClientQuotaFilterError.self) { try matching(components) }
-            guard case .invalid = error else {
-                Issue.record("\(components): \(String(describing: error))")
-                continue
-            }
+            let error = #expect(throws: KafkaError.self) { try matching(components) }
+            #expect(error?.code == .invalidRequest, "\(components)")
         }
-        let unknown = #expect(throws: ClientQuotaFilterError.self) {
+        let unknown = #expect(throws: KafkaError.self) {
             try matching([Component(entityType: "planet", matchType: 2, match: nil)])
         }
-        guard case .unsupported = unknown else {
-            Issue.record("\(String(describing: unknown))")
-            return
-        }
+        #expect(unknown?.code == .unsupportedVersion)
     }
 }

@@ -16,11 +16,8 @@ struct DescribeClientQuotasHandler: APIHandler {
             return refuse(call, .clusterAuthorizationFailed, "Not authorized.")
         }
         let filter: ClientQuotaFilter
-        do throws(ClientQuotaFilterError) { filter = try ClientQuotaFilter(request) } catch {
-            switch error {
-            case .invalid(let message): return refuse(call, .invalidRequest, message)
-            case .unsupported(let message): return refuse(call, .unsupportedVersion, message)
-            }
+        do throws(KafkaError) { filter = try ClientQuotaFilter(request) } catch {
+            return refuse(call, error.code, error.message)
         }
         var response = DescribeClientQuotasResponse()
         response.errorMessage = nil

@@ -1,3 +1,4 @@
+package import BrokerPrimitives
 public import BrokerPluginAPI
 package import BrokerWire
 
@@ -15,34 +16,38 @@ public struct ClientQuotaFilter: Sendable {
     public var isStrict: Bool
 
     /// - Throws: what is wrong with the request.
-    package init(_ request: DescribeClientQuotasRequest) throws(ClientQuotaFilterError) {
+    package init(_ request: DescribeClientQuotasRequest) throws(KafkaError) {
         isStrict = request.strict
         for component in request.components {
             let type = component.entityType
-            guard !type.isEmpty else { throw .invalid("Invalid empty entity type.") }
+            guard !type.isEmpty else { throw KafkaError(.invalidRequest, "Invalid empty entity type.") }
             guard let dimension = ClientQuotaEntity.Dimension(rawValue: type) else {
-                throw .unsupported("Unsupported entity type '\(type.prefix(64))'; there are user, client-id and ip.")
+                throw KafkaError(
+                    .unsupportedVersion,
+                    "Unsupported entity type '\(type.prefix(64))'; there are user, client-id and ip.")
             }
             guard parts[dimension] == nil else {
-                throw .invalid("Entity type \(type) cannot appear more than once in the filter.")
+                throw KafkaError(.invalidRequest, "Entity type \(type) cannot appear more than once in the filter.")
             }
             parts[dimension] = try Self.match(component)
         }
         if parts[.ip] != nil, parts.count > 1 {
-            throw .invalid("An ip filter component cannot be combined with user or client-id components.")
+            throw KafkaError(
+                .invalidRequest, "An ip filter component cannot be combined with user or client-id components.")
         }
     }
 
     private static func match(
         _ component: DescribeClientQuotasRequest.ComponentData
-    ) throws(ClientQuotaFilterError) -> Match {
+    ) throws(KafkaError) -> Match {
         switch (component.matchType, component.match) {
         case (0, let name?): return .name(.exactly(name))
-        case (0, nil): throw .invalid("An exact match of \(component.entityType) needs a name.")
+        case (0, nil): throw KafkaError(.invalidRequest, "An exact match of \(component.entityType) needs a name.")
         case (1, nil): return .name(.anyOther)
         case (2, nil): return .anything
-        case (1, _), (2, _): throw .invalid("Only an exact match of \(component.entityType) may have a name.")
-        default: throw .invalid("Unknown match type \(component.matchType).")
+        case (1, _), (2, _):
+            throw KafkaError(.invalidRequest, "Only an exact match of \(component.entityType) may have a name.")
+        default: throw KafkaError(.invalidRequest, "Unknown match type \(component.matchType).")
         }
     }
 
@@ -53,11 +58,4 @@ public struct ClientQuotaFilter: Sendable {
         }
         return !isStrict || entity.parts.count == parts.count
     }
-}
-
-/// What is wrong with a request for quotas.
-public enum ClientQuotaFilterError: Error, Hashable, Sendable {
-    case invalid(String)
-    /// It names a kind of entity that is not known.
-    case unsupported(String)
 }
