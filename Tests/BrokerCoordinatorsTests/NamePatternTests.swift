@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import BrokerCoordinators
 import BrokerTestKit
 import Foundation
@@ -45,7 +46,7 @@ import Testing
         "[" + (0...200).map { "\\x{\(String(0x100 + 2 * $0, radix: 16))}" }.joined() + "]",
     ])
     func `what is no pattern is refused in words`(pattern: String) {
-        #expect(throws: NamePattern.Problem.self) { try NamePattern(pattern) }
+        #expect(throws: KafkaError.self) { try NamePattern(pattern) }
     }
 
     /// That the system's engine does not know.

@@ -1,10 +1,10 @@
+package import BrokerPrimitives
+
 /// A regular expression for the names of topics or transactional ids, in the syntax of RE2 as far as names need it.
 ///
 /// Matches whole names, in a time that grows with the length of name and pattern only: patterns come from clients, and one such as
 /// `(a+)+$` would hold up everybody in an engine that tries one way after the other.
 package struct NamePattern: Sendable {
-    /// Why a pattern cannot be used, as a sentence.
-    package struct Problem: Error, Hashable, Sendable { package let message: String }
 
     /// A step of the machine that ``NameMatcher`` runs.
     enum Step: Sendable {
@@ -24,7 +24,7 @@ package struct NamePattern: Sendable {
     /// A pattern with repetitions may not become larger than this: each step costs memory, and time for each character of a name.
     static let maximumStepCount = 2_000
 
-    package init(_ pattern: String) throws(Problem) {
+    package init(_ pattern: String) throws(KafkaError) {
         var parser = PatternParser(pattern)
         steps = try parser.parse()
     }

@@ -1,6 +1,7 @@
+internal import BrokerPrimitives
+
 /// Translates a regular expression into steps.
 struct PatternParser {
-    typealias Problem = NamePattern.Problem
     typealias Step = NamePattern.Step
 
     private let pattern: [Unicode.Scalar]
@@ -14,14 +15,14 @@ struct PatternParser {
 
     init(_ pattern: String) { self.pattern = Array(pattern.unicodeScalars) }
 
-    mutating func parse() throws(Problem) -> [Step] {
+    mutating func parse() throws(KafkaError) -> [Step] {
         let steps = try alternatives()
         guard position == pattern.count else { throw problem("there is a ) without its (") }
         return steps + [.match]
     }
 
-    private func problem(_ what: String) -> Problem {
-        Problem(message: "At character \(position + 1) of the pattern \(what).")
+    private func problem(_ what: String) -> KafkaError {
+        KafkaError(.invalidRegularExpression, "At character \(position + 1) of the pattern \(what).")
     }
 
     private var next: Unicode.Scalar? { position < pattern.count ? pattern[position] : nil }
@@ -46,7 +47,7 @@ struct PatternParser {
 
     // MARK: Grammar
 
-    private mutating func alternatives() throws(Problem) -> [Step] {
+    private mutating func alternatives() throws(KafkaError) -> [Step] {
         depth += 1
         defer { depth -= 1 }
         guard depth <= 100 else { throw problem("groups are nested too deeply") }
@@ -67,7 +68,7 @@ struct PatternParser {
         return steps
     }
 
-    private mutating func sequence() throws(Problem) -> [Step] {
+    private mutating func sequence() throws(KafkaError) -> [Step] {
         var steps: [Step] = []
         while next != nil {
             if !isQuoted { isQuoted = takeText("\\Q") }
@@ -83,11 +84,11 @@ struct PatternParser {
         return steps
     }
 
-    private func check(_ steps: [Step]) throws(Problem) {
+    private func check(_ steps: [Step]) throws(KafkaError) {
         guard steps.count <= NamePattern.maximumStepCount else { throw problem("it becomes too large") }
     }
 
-    private mutating func atom() throws(Problem) -> [Step] {
+    private mutating func atom() throws(KafkaError) -> [Step] {
         guard let character = next else { return [] }
         position += 1
         if isQuoted { return [step(CharacterClass(ranges: [character.value...character.value]))] }
@@ -110,7 +111,7 @@ struct PatternParser {
 
     private func step(_ allowed: CharacterClass) -> Step { .character(ignoresCase ? allowed.ignoringCase : allowed) }
 
-    private mutating func group() throws(Problem) -> [Step] {
+    private mutating func group() throws(KafkaError) -> [Step] {
         let outer = ignoresCase
         if take("?") {
             if take("P") || next == "<" {
@@ -146,7 +147,7 @@ struct PatternParser {
 
     // MARK: Repetition
 
-    private mutating func repeated(_ atom: [Step]) throws(Problem) -> [Step] {
+    private mutating func repeated(_ atom: [Step]) throws(KafkaError) -> [Step] {
         guard let steps = try repeatedOnce(atom) else { return atom }
         // Whether as much or as little as possible: the whole name is matched in any case.
         _ = take("?")
@@ -157,7 +158,7 @@ struct PatternParser {
     }
 
     /// Nil if there is no repetition.
-    private mutating func repeatedOnce(_ steps: [Step]) throws(Problem) -> [Step]? {
+    private mutating func repeatedOnce(_ steps: [Step]) throws(KafkaError) -> [Step]? {
         if take("*") { return Self.any(steps) }
         if take("+") { return steps + Self.shifted(Self.any(steps), by: steps.count) }
         if take("?") { return Self.optional(steps) }
@@ -187,7 +188,7 @@ struct PatternParser {
     }
 
     /// `{2}`, `{2,}` or `{2,5}`; anything else is what it says.
-    private mutating func bounds() throws(Problem) -> (Int, Int?)? {
+    private mutating func bounds() throws(KafkaError) -> (Int, Int?)? {
         let begun = position
         guard take("{"), let least = number() else {
             position = begun
@@ -226,7 +227,7 @@ struct PatternParser {
 
     // MARK: Classes
 
-    private mutating func characterClass() throws(Problem) -> CharacterClass {
+    private mutating func characterClass() throws(KafkaError) -> CharacterClass {
         var found = CharacterClass()
         found.isInverted = take("^")
         var isFirst = true
@@ -257,7 +258,7 @@ struct PatternParser {
     }
 
     /// `[:alpha:]` and the like.
-    private mutating func named() throws(Problem) -> CharacterClass {
+    private mutating func named() throws(KafkaError) -> CharacterClass {
         position += 2
         let isInverted = take("^")
         for (name, ranges) in Self.names where takeText(name + ":]") {
@@ -278,7 +279,7 @@ struct PatternParser {
     ]
 
     /// What stands behind a backslash.
-    private mutating func escaped() throws(Problem) -> CharacterClass {
+    private mutating func escaped() throws(KafkaError) -> CharacterClass {
         guard let character = next else { throw problem("nothing stands behind a \\") }
         position += 1
         switch character {
@@ -330,7 +331,7 @@ extension PatternParser {
     }
 
     /// `\pL`, `\p{Lu}`, `\p{^Lu}`.
-    private mutating func category(isInverted: Bool) throws(Problem) -> CharacterClass {
+    private mutating func category(isInverted: Bool) throws(KafkaError) -> CharacterClass {
         var (name, isInverted) = ("", isInverted)
         if take("{") {
             if take("^") { isInverted.toggle() }

@@ -1,3 +1,5 @@
+package import BrokerPrimitives
+
 /// The topics that a pattern stands for, as of a version of the metadata.
 ///
 /// Whoever brings a heartbeat brings this up to date first, by a ``TopicSearch``: groups are not held up for it.
@@ -10,7 +12,7 @@ package struct TopicMatcher: Sendable {
     /// When that was done last, on the monotonic clock. What a member may know of can change without the metadata.
     private var updatedAt: Int64 = .min / 2
 
-    package init(_ pattern: String) throws(NamePattern.Problem) {
+    package init(_ pattern: String) throws(KafkaError) {
         self.pattern = pattern
         compiled = try NamePattern(pattern)
     }

@@ -53,12 +53,8 @@ struct ListTransactionsHandler: APIHandler {
         _ text: String, among all: [ListTransactionsResponse.TransactionState]
     ) throws(KafkaError) -> [ListTransactionsResponse.TransactionState] {
         guard !text.isEmpty else { return all }
-        let pattern: NamePattern
-        do throws(NamePattern.Problem) { pattern = try NamePattern(text) } catch {
-            throw KafkaError(.invalidRegularExpression, error.message)
-        }
         // A pattern may take long. Nobody's transaction waits for it, but other requests wait for the thread.
-        var matcher = NameMatcher(pattern)
+        var matcher = NameMatcher(try NamePattern(text))
         matcher.budget = 5_000_000
         for transaction in all { matcher.budget += transaction.transactionalID.utf8.count + 100 }
         let matching = all.filter { matcher.matches($0.transactionalID) }

@@ -155,9 +155,7 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
 
     private static func matcher(for pattern: String?) throws(KafkaError) -> TopicMatcher? {
         guard let pattern, !pattern.isEmpty else { return nil }
-        do throws(NamePattern.Problem) { return try TopicMatcher(pattern) } catch {
-            throw KafkaError(.invalidRegularExpression, error.message)
-        }
+        return try TopicMatcher(pattern)
     }
 
     /// What the group is configured with itself, or the broker for all.
