@@ -58,7 +58,7 @@ struct BrokerData: Sendable {
             codecs: CodecRegistry(plugins.codecs, plugins: config.schemas.plugins) { config.text($0) },
             flusher: flusher,
             fetchers: ReplicaFetchers(
-                self.config, metadata: metadata, flusher: flusher, threads: threads, world: world, logger: logger),
+                self.config, metadata: metadata, threads: threads, world: world, logger: logger),
             channels: routes, workers: threads.replicas,
             routers: threads.areShared ? threads.workers : containment.routerThreads, containment: containment,
             world: world,
@@ -80,9 +80,7 @@ struct BrokerData: Sendable {
         }
         groupLags = GroupLags(groups: groups, partitions: partitions, channels: channels)
         transactionEnds = TransactionEnds(partitions: partitions, groups: groups)
-        let sender = TransactionMarkerSender(
-            ends: transactionEnds, metadata: metadata, nodeID: config.nodeID, channels: channels,
-            timers: threads.timers, threads: threads.side)
+        let sender = TransactionMarkerSender(ends: transactionEnds, channels: channels, threads: threads.side)
         let transactionSettings = TransactionShard.Settings(config)
         transactionMemory = CoordinatorMemory(of: "transactional ids", config, logger: logger)
         transactions = TransactionCoordinator(

@@ -61,7 +61,7 @@ final class PeriodicTasks: Sendable {
         }
         every(10_000, "following") { $0.partitions.retryFollowing() }
         every(10_000, "routing") { tasks in
-            tasks.clean(tasks.partitions.releaseIntakes(tasks.flusher))
+            tasks.clean(tasks.partitions.releaseIntakes())
         }
         every(1000, "flush") { tasks, logs in
             tasks.flushWhatIsDue(in: logs)

@@ -56,7 +56,7 @@ package final class ReplicaManager: Sendable {
     let config: LiveBrokerConfig
     let containment: PluginContainment
     let codecs: CodecRegistry
-    private let flusher: Flusher
+    let flusher: Flusher
     let world: World
     /// How long requests wait for partitions.
     let timers: Timers

@@ -151,7 +151,7 @@ final class ReplicaFetcher: Sendable {
                 }
                 if gathering.settle({ _ in }) != nil { next() }
             }
-            surroundings.flusher.flush(partition, upTo: end)
+            partition.flusher.flush(partition, upTo: end)
         }
     }
 

@@ -29,7 +29,6 @@ package final class ReplicaFetchers: Sendable {
         let backoffMilliseconds: Int64
         let configuration: OutboundConfiguration
         let threads: any WorkThreads
-        let flusher: Flusher
         let throttle: ReplicationThrottle
         let timers: Timers
         let logger: Logger
@@ -57,7 +56,7 @@ package final class ReplicaFetchers: Sendable {
     private let state = Mutex(State())
 
     init(
-        _ live: LiveBrokerConfig, metadata: MetadataCache, flusher: Flusher, threads: BrokerThreads, world: World,
+        _ live: LiveBrokerConfig, metadata: MetadataCache, threads: BrokerThreads, world: World,
         logger: Logger
     ) {
         let config = live.file
@@ -80,7 +79,7 @@ package final class ReplicaFetchers: Sendable {
                 maxPartitionBytes: Int32(clamping: config.int("replica.fetch.max.bytes"))),
             backoffMilliseconds: config.long("replica.fetch.backoff.ms"),
             configuration: outbound,
-            threads: threads.copying, flusher: flusher,
+            threads: threads.copying,
             throttle: ReplicationThrottle("follower.replication.throttled.rate", live, world: world),
             timers: threads.timers,
             logger: logger)

@@ -25,9 +25,7 @@ extension ReplicaManager {
             guard !state.isGone else { return nil }
             let router =
                 state.reader
-                ?? Router(
-                    from: partition, by: intake, partitions: self, lane: lane, timers: timers, world: world,
-                    logger: logger)
+                ?? Router(from: partition, by: intake, partitions: self, lane: lane)
             state.reader = router
             return router
         }
@@ -137,7 +135,7 @@ extension ReplicaManager {
     }
 
     /// Lets go of what has arrived. Answers the intakes that may have segments to delete. May block.
-    func releaseIntakes(_ flusher: Flusher) -> [Partition] {
+    func releaseIntakes() -> [Partition] {
         let routers = all.compactMap { $0.state.withLock { $0.router } }.filter { $0.intake.log.byteCount > 0 }
         guard !routers.isEmpty else { return [] }
         // First: what has arrived by then lies below the ends that the round finds.

@@ -87,18 +87,15 @@ final class Router: Sendable {
     private let logger: Logger
     private let state = Mutex(State())
 
-    init(
-        from source: Partition, by intake: Partition, partitions: ReplicaManager, lane: SideLane, timers: Timers,
-        world: World, logger: Logger
-    ) {
+    init(from source: Partition, by intake: Partition, partitions: ReplicaManager, lane: SideLane) {
         self.source = source.topic
         self.intake = intake
         topic = source.id
         self.partitions = partitions
         self.lane = lane
-        self.timers = timers
-        self.world = world
-        self.logger = logger
+        timers = partitions.timers
+        world = partitions.world
+        logger = partitions.logger
     }
 
     // MARK: Asking

@@ -1,9 +1,9 @@
 package import BrokerCoordinators
 import BrokerMetadata
-package import BrokerModel
+internal import BrokerModel
 internal import BrokerPrimitives
 internal import BrokerWire
-package import BrokerWorld
+internal import BrokerWorld
 
 /// Brings the markers of decided transactions to all their partitions, here and on other brokers, and tries until each has its
 /// own. Safe on any thread.
@@ -11,10 +11,7 @@ package final class TransactionMarkerSender: Sendable {
     package typealias Errand = CoordinatorErrand<TransactionShard>
 
     private let ends: TransactionEnds
-    private let metadata: MetadataCache
-    private let nodeID: NodeID
     private let channels: BrokerChannels
-    private let timers: Timers
     /// Wide transactions take turns: many may end at once, and would have all threads for minutes.
     private let wide: SideLane
     /// So do further attempts, which may go on for as long as a partition is offline.
@@ -22,15 +19,9 @@ package final class TransactionMarkerSender: Sendable {
     /// A transaction with more partitions is wide.
     static let mostNarrow = 500
 
-    package init(
-        ends: TransactionEnds, metadata: MetadataCache, nodeID: NodeID, channels: BrokerChannels, timers: Timers,
-        threads: any WorkThreads
-    ) {
+    package init(ends: TransactionEnds, channels: BrokerChannels, threads: any WorkThreads) {
         self.ends = ends
-        self.metadata = metadata
-        self.nodeID = nodeID
         self.channels = channels
-        self.timers = timers
         wide = SideLane(threads)
         retries = SideLane(threads)
     }
@@ -48,7 +39,7 @@ package final class TransactionMarkerSender: Sendable {
     private static let longestPause: Int64 = 1_000
 
     private func send(_ errand: Errand, to partitions: Set<TopicPartition>, pause: Int64) {
-        let image = metadata.image
+        let image = ends.partitions.metadata.image
         // What was deleted needs no marker.
         let there = partitions.filter { image.topics.partition($0) != nil }
         let places = Dictionary(grouping: there) { image.topics.partition($0)?.leader ?? -1 }
@@ -60,7 +51,7 @@ package final class TransactionMarkerSender: Sendable {
         }
         let markers = errand.wanted
         for (leader, wanted) in places {
-            if leader == nodeID {
+            if leader == ends.partitions.nodeID {
                 let end = TransactionEnd(
                     producerID: markers.producerID, epoch: markers.epoch, commits: markers.commits,
                     coordinatorEpoch: errand.epoch, version: markers.version)
@@ -98,7 +89,7 @@ package final class TransactionMarkerSender: Sendable {
     private func finish(_ errand: Errand, _ rest: Set<TopicPartition>, pause: Int64) {
         let markers = errand.wanted
         if rest.isEmpty { return errand.report { shard, now in shard.delivered(markers, at: now) } }
-        _ = timers.schedule(afterMilliseconds: pause) { [weak self] in
+        _ = ends.partitions.timers.schedule(afterMilliseconds: pause) { [weak self] in
             self?.retries.inTurn { [weak self] in
                 guard let renewed = errand.renewed else { return }
                 self?.send(renewed, to: rest, pause: min(pause * 2, Self.longestPause))
