@@ -8,13 +8,8 @@ import Synchronization
 /// What a broker does from time to time: flushes that are due, checkpoints, retention, removals.
 final class PeriodicTasks: Sendable {
     private let config: BrokerConfig
-    private let live: LiveBrokerConfig
-    private let metadata: MetadataCache
-    private let partitions: ReplicaManager
-    private let storages: LogManager
+    private let data: BrokerData
     private let inSync: InSyncReplicas
-    private let flusher: Flusher
-    private let cleaner: Cleaner
     private let reserve: DiskReserve?
     private let threads: BrokerThreads
     private let world: World
@@ -27,41 +22,38 @@ final class PeriodicTasks: Sendable {
 
     init(_ basis: BrokerBasis, _ data: BrokerData, _ inSync: InSyncReplicas) {
         (config, threads, world, logger) = (basis.config, basis.threads, basis.world, basis.logger)
-        live = data.config
-        metadata = data.metadata
-        partitions = data.partitions
-        storages = data.storages
+        self.data = data
         self.inSync = inSync
-        flusher = data.flusher
-        cleaner = data.cleaner
         reserve = basis.directory.reserve
     }
 
     func start() {
         every(config.long("log.flush.offset.checkpoint.interval.ms"), "checkpoint") { tasks, logs in
             try logs.checkpoint()
-            if logs === tasks.storages.main { tasks.keepReserve() }
+            if logs === tasks.data.storages.main { tasks.keepReserve() }
         }
         every(config.long("replica.high.watermark.checkpoint.interval.ms"), "high watermarks") { tasks, logs in
             // A lone replica serves all that it finds.
-            if tasks.metadata.image.brokers.count > 1 { try logs.checkpointHighWatermarks() }
+            if tasks.data.metadata.image.brokers.count > 1 { try logs.checkpointHighWatermarks() }
         }
-        begin("reserve", in: storages.main) { $0.keepReserve() }
+        begin("reserve", in: data.storages.main) { $0.keepReserve() }
         let retain: @Sendable () -> Void = { [weak self] in self?.beginRetention() }
         let first = threads.timers.schedule(afterMilliseconds: config.long("log.initial.task.delay.ms"), retain)
         let later = threads.timers.every(milliseconds: config.long("log.retention.check.interval.ms"), retain)
         tasks.withLock { $0 += [first, later] }
         if config.flag("log.cleaner.enable") {
-            live.onChange { [weak self] config in self?.scheduleCleaning(every: config.long("log.cleaner.backoff.ms")) }
+            data.config.onChange { [weak self] config in
+                self?.scheduleCleaning(every: config.long("log.cleaner.backoff.ms"))
+            }
         }
         every(1000, "replicas", on: threads.replicas) { tasks in
-            for partition in tasks.partitions.all {
+            for partition in tasks.data.partitions.all {
                 if let proposal = partition.passed() { tasks.inSync.propose(proposal, for: partition) }
             }
         }
-        every(10_000, "following") { $0.partitions.retryFollowing() }
+        every(10_000, "following") { $0.data.partitions.retryFollowing() }
         every(10_000, "routing") { tasks in
-            tasks.clean(tasks.partitions.releaseIntakes())
+            tasks.clean(tasks.data.partitions.releaseIntakes())
         }
         every(1000, "flush") { tasks, logs in
             tasks.flushWhatIsDue(in: logs)
@@ -85,7 +77,7 @@ final class PeriodicTasks: Sendable {
     }
 
     private func beginRetention() {
-        for logs in storages.open {
+        for logs in data.storages.open {
             begin("retention", in: logs) { tasks in
                 tasks.touchForgotten(in: logs)
                 tasks.cleanAside(in: logs, looksAtRecords: false)
@@ -94,12 +86,12 @@ final class PeriodicTasks: Sendable {
     }
 
     private func beginCleaning() {
-        for logs in storages.open { begin("cleaning", in: logs) { $0.cleanAside(in: logs, looksAtRecords: true) } }
+        for logs in data.storages.open { begin("cleaning", in: logs) { $0.cleanAside(in: logs, looksAtRecords: true) } }
     }
 
     private func keepReserve() {
-        guard storages.choice.isPersistent else { return }
-        reserve?.fill(partitionCount: metadata.image.topics.partitionCount)
+        guard data.storages.choice.isPersistent else { return }
+        reserve?.fill(partitionCount: data.metadata.image.topics.partitionCount)
     }
 
     /// Begins nothing more; a round under way ends soon.
@@ -128,7 +120,7 @@ final class PeriodicTasks: Sendable {
         guard milliseconds > 0 else { return }
         let task = threads.timers.every(milliseconds: milliseconds) { [weak self] in
             guard let self else { return }
-            for logs in storages.open { begin(name, in: logs) { try work($0, logs) } }
+            for logs in data.storages.open { begin(name, in: logs) { try work($0, logs) } }
         }
         tasks.withLock { $0.append(task) }
     }
@@ -156,29 +148,29 @@ final class PeriodicTasks: Sendable {
 
     private func flushWhatIsDue(in logs: DirectoryLogs) {
         let now = world.wallTime()
-        for partition in partitions.all where partition.logs === logs {
+        for partition in data.partitions.all where partition.logs === logs {
             if let end = partition.unflushedEnd {
-                flusher.flush(partition, upTo: end)
+                data.flusher.flush(partition, upTo: end)
             } else if partition.log.isFlushDue(now: now) {
-                flusher.flushAside(partition, upTo: partition.log.logEndOffset)
+                data.flusher.flushAside(partition, upTo: partition.log.logEndOffset)
             } else if partition.log.hasUnflushedSegments {
                 // So that a crash does not make them be read again.
-                flusher.flushAside(partition, upTo: partition.log.activeBaseOffset)
+                data.flusher.flushAside(partition, upTo: partition.log.activeBaseOffset)
             }
         }
     }
 
     /// Does what cleanup policies want done. May block, for long.
     func clean() {
-        for logs in storages.open { touchForgotten(in: logs) }
-        clean(partitions.all)
+        for logs in data.storages.open { touchForgotten(in: logs) }
+        clean(data.partitions.all)
     }
 
     /// The same aside, the partitions of each policy apart: one that holds up its round holds up no other.
     ///
     /// - Parameter looksAtRecords: whether those policies are asked that take longer, or only the others.
     private func cleanAside(in logs: DirectoryLogs, looksAtRecords: Bool) {
-        let wanted = partitions.all.filter {
+        let wanted = data.partitions.all.filter {
             $0.logs === logs && (!looksAtRecords || $0.settings.plugins.rewritesRecords)
         }
         let rounds = Dictionary(grouping: wanted) { partition in
@@ -197,13 +189,13 @@ final class PeriodicTasks: Sendable {
     }
 
     private func dirtiestFirst(_ partitions: [Partition]) -> [Partition] {
-        partitions.map { ($0, cleaner.dirtiness(of: $0)) }.sorted { $0.1 > $1.1 }.map(\.0)
+        partitions.map { ($0, data.cleaner.dirtiness(of: $0)) }.sorted { $0.1 > $1.1 }.map(\.0)
     }
 
     private func clean(_ partitions: [Partition], looksAtRecords: Bool = true) {
         for partition in partitions where !isStopped.load(ordering: .relaxed) {
             do {
-                try cleaner.clean(partition, looksAtRecords: looksAtRecords)
+                try data.cleaner.clean(partition, looksAtRecords: looksAtRecords)
                 partition.log.removeExpiredProducers(now: world.wallTime())
                 partition.log.dropIndexes()
             } catch { cleaningFailed(partition.topic, error) }
@@ -212,10 +204,10 @@ final class PeriodicTasks: Sendable {
 
     /// Records grow old in partitions that nobody uses, too. One without records goes on costing nothing. May block.
     private func touchForgotten(in logs: DirectoryLogs) {
-        for partition in partitions.forgotten(in: logs) where !isStopped.load(ordering: .relaxed) {
+        for partition in data.partitions.forgotten(in: logs) where !isStopped.load(ordering: .relaxed) {
             do {
                 guard try logs.size(of: partition) > 0 else { continue }
-                _ = try partitions.leading(partition.topic, partition.partition)
+                _ = try data.partitions.leading(partition.topic, partition.partition)
             } catch { cleaningFailed(partition, error) }
         }
     }
