@@ -181,21 +181,12 @@ struct PartitionQueue<Waiter: Sendable>: Sendable {
 
     // MARK: Answers
 
-    /// What becomes of a batch after its answer.
-    enum Verdict {
-        case over(BatchDelivery<Waiter>)
-        /// It will be sent again.
-        case again
-        /// The request is not one of this queue's.
-        case unknown
-    }
-
-    /// Takes in the answer for the batch that went with `request`.
+    /// Takes in the answer for the batch that went with `request`. Answers the batch if it is over, and not to be sent again.
     mutating func complete(
         request: Int, _ outcome: BatchOutcome, now: Int64, backoff: (Int) -> Int64
-    ) -> Verdict {
+    ) -> BatchDelivery<Waiter>? {
         guard let index = unacknowledged.firstIndex(where: { $0.attempt == .inFlight(request: request) }) else {
-            return .unknown
+            return nil
         }
         guard case .failed(let error) = outcome else {
             settled(index)
@@ -210,7 +201,7 @@ struct PartitionQueue<Waiter: Sendable>: Sendable {
             case .outOfOrderSequenceNumber where index > 0:
                 // One before it is missing and will be sent again first.
                 unacknowledged[index].attempt = .failed
-                return .again
+                return nil
             case .outOfOrderSequenceNumber, .unknownProducerId, .invalidProducerEpoch, .invalidProducerIdMapping:
                 guard !isTransactional else { break }
                 isRefused = true
@@ -223,7 +214,7 @@ struct PartitionQueue<Waiter: Sendable>: Sendable {
             unacknowledged[index].batch.records.count > 1
         {
             split(index)
-            return .again
+            return nil
         }
         leaveGap(after: unacknowledged[index].batch)
         return over(index, outcome)
@@ -250,16 +241,15 @@ struct PartitionQueue<Waiter: Sendable>: Sendable {
 
     private mutating func retry(
         _ index: Int, _ error: ClientError, now: Int64, backoff: (Int) -> Int64
-    ) -> Verdict {
+    ) -> BatchDelivery<Waiter>? {
         trouble = error
         unacknowledged[index].attempt = .failed
         retryAt = max(retryAt, now.later(by: backoff(unacknowledged[index].batch.attempts)))
-        return .again
+        return nil
     }
 
-    private mutating func over(_ index: Int, _ outcome: BatchOutcome) -> Verdict {
-        let batch = unacknowledged.remove(at: index).batch
-        return .over(BatchDelivery(batch: batch, outcome: outcome))
+    private mutating func over(_ index: Int, _ outcome: BatchOutcome) -> BatchDelivery<Waiter> {
+        BatchDelivery(batch: unacknowledged.remove(at: index).batch, outcome: outcome)
     }
 
     // MARK: Giving up

@@ -262,10 +262,10 @@ struct ProducerCore<Waiter: Sendable>: Sendable {
                 queues[place].leader = nil
             }
             let backoff = backoff
-            let verdict = queues[place].complete(request: id, outcome, now: now) { attempts in
+            let delivery = queues[place].complete(request: id, outcome, now: now) { attempts in
                 backoff.wait(afterFailures: attempts, random: random)
             }
-            if case .over(let delivery) = verdict {
+            if let delivery {
                 reservedByteCount -= delivery.batch.reservedByteCount
                 deliveries.append(delivery)
                 if case .failed(let error) = delivery.outcome { lose(error) }
