@@ -233,7 +233,7 @@ final class GroupSimulation {
     private func expectSameGroups(_ before: GroupShard) {
         let known = bench.shard.list(states: [])
         // Ids that were given out and have not come back make a group that nobody writes down.
-        let resting = before.list(states: ["Empty", "Stable"]).filter {
+        let resting = before.list(states: ["empty", "stable"]).filter {
             !$0.protocolType.isEmpty || before.offsets[$0.groupID] != nil
         }
         #expect(

@@ -4,9 +4,8 @@ internal import NIOCore
 internal import OrderedCollections
 
 extension GroupShard {
-    /// All groups in one of `states`, or in any if there are none; names are compared without regard to case.
-    package func list(states: [String]) -> [ListGroupsResponse.ListedGroup] {
-        let wanted = Set(states.map { $0.lowercased() })
+    /// All groups in one of `states`, or in any if there are none; their names are in small letters.
+    package func list(states: Set<String>) -> [ListGroupsResponse.ListedGroup] {
         var all: [ListGroupsResponse.ListedGroup] = consumerGroups.values.sorted { $0.id.precedesByBytes($1.id) }.map {
             .init(groupID: $0.id, protocolType: "consumer", groupState: $0.state.rawValue, groupType: "consumer")
         }
@@ -15,7 +14,7 @@ extension GroupShard {
             let type = group.protocolType ?? ""
             all.append(.init(groupID: id, protocolType: type, groupState: group.state.rawValue, groupType: "classic"))
         }
-        return all.filter { wanted.isEmpty || wanted.contains($0.groupState.lowercased()) }
+        return all.filter { states.isEmpty || states.contains($0.groupState.lowercased()) }
     }
 
     /// What DescribeGroups answers, the operations apart; nil if there is no such group.

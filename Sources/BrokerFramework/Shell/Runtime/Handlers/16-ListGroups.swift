@@ -25,12 +25,8 @@ struct ListGroupsHandler: APIHandler {
 
     private func list(_ request: ListGroupsRequest) throws(KafkaError) -> [ListGroupsResponse.ListedGroup] {
         let types = Set(request.typesFilter.lazy.map { $0.lowercased() })
-        let known = Set(
-            ClassicGroup.State.allCases.map { $0.rawValue.lowercased() }
-                + ConsumerGroup.State.allCases.map { $0.rawValue.lowercased() })
-        let states = known.intersection(request.statesFilter.lazy.map { $0.lowercased() })
-        guard request.statesFilter.isEmpty || !states.isEmpty else { return [] }
-        return try groups.askAll { shard, _ in shard.list(states: Array(states)) }.flatMap { $0 }
+        let states = Set(request.statesFilter.lazy.map { $0.lowercased() })
+        return try groups.askAll { shard, _ in shard.list(states: states) }.flatMap { $0 }
             .filter { types.isEmpty || types.contains($0.groupType) }
     }
 }
