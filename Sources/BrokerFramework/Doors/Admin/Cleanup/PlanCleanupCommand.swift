@@ -56,8 +56,8 @@ struct PlanCleanupCommand: AsyncParsableCommand {
             for (partition, forecast) in removing {
                 table.append([
                     "\(partition)", forecast.policy, "\(forecast.segmentCount)", "\(forecast.recordCount)",
-                    HumanUnits.size(forecast.byteCount), forecast.oldest.map(Timestamps.format) ?? "-",
-                    forecast.newest.map(Timestamps.format) ?? "-",
+                    HumanUnits.size(forecast.byteCount), forecast.oldest.map(Timestamps.format),
+                    forecast.newest.map(Timestamps.format),
                 ])
             }
             table.write(to: &out)

@@ -75,8 +75,9 @@ struct DescribeGroupCommand: AsyncParsableCommand {
             var table = TextTable(["TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "MEMBER"])
             for (partition, lag) in lags.sorted(by: { $0.key < $1.key }) {
                 table.append([
-                    partition.topic, "\(partition.partition)", text(lag.committed?.offset), text(lag.endOffset),
-                    text(lag.lag), owners[partition]?.id ?? "-",
+                    partition.topic, "\(partition.partition)", lag.committed?.offset.description,
+                    lag.endOffset?.description,
+                    lag.lag?.description, owners[partition]?.id,
                 ])
             }
             table.write(to: &out, indent: 2)
@@ -92,8 +93,8 @@ struct DescribeGroupCommand: AsyncParsableCommand {
         var table = TextTable(["MEMBER", "INSTANCE", "CLIENT", "HOST", "PARTITIONS"])
         for member in group.members {
             table.append([
-                member.id, member.instanceID ?? "-", member.clientID, member.host,
-                member.assignment.map { "\($0.count)" } ?? "-",
+                member.id, member.instanceID, member.clientID, member.host,
+                member.assignment.map { "\($0.count)" },
             ])
         }
         table.write(to: &out, indent: 2)
@@ -123,8 +124,6 @@ struct DescribeGroupCommand: AsyncParsableCommand {
             lags.allSatisfy { $0.key.topic != topic || $0.value.endOffset == nil }
         }.sorted()
     }
-
-    private func text(_ offset: Offset?) -> String { offset.map { "\($0)" } ?? "-" }
 
     private func json(_ group: GroupDescription, _ lags: Lags) -> JSONValue {
         let owners = owners(group)

@@ -73,7 +73,7 @@ struct DescribeTopicCommand: AsyncParsableCommand {
             let count = start.flatMap { start in end.map { "\($0 &- start)" } }
             table.append([
                 "\(partition.index)", partition.leader.map { "\($0)" } ?? "none", list(partition.replicas),
-                list(partition.inSyncReplicas), start.map { "\($0)" } ?? "-", end.map { "\($0)" } ?? "-", count ?? "-",
+                list(partition.inSyncReplicas), start.map { "\($0)" }, end.map { "\($0)" }, count,
             ])
         }
         table.write(to: &out, indent: 2)
