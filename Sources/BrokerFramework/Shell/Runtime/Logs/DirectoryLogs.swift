@@ -61,7 +61,7 @@ package final class DirectoryLogs: Sendable {
         var isClosed = false
     }
 
-    /// Held over I/O by whoever opens a partition's log or lets go of it.
+    /// A lock that is held over I/O.
     final class Turn: Sendable {
         let mutex = Mutex(())
     }

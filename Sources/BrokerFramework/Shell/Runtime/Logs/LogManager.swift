@@ -52,12 +52,8 @@ package final class LogManager: Sendable {
     private let world: World
     private let logger: Logger
     private let places = Mutex<[String: Result<DirectoryLogs, LogError>]>([:])
-    private let openings: [String: Opening]
-
-    /// Held over I/O by whoever opens a storage.
-    private final class Opening: Sendable {
-        let mutex = Mutex(())
-    }
+    /// Held by whoever opens a storage.
+    private let openings: [String: DirectoryLogs.Turn]
 
     /// - Parameters:
     ///   - directory: the path of the broker's log directory, in which other storages have one of their own.
@@ -74,7 +70,7 @@ package final class LogManager: Sendable {
         self.containment = containment
         self.world = world
         self.logger = logger
-        openings = Dictionary(uniqueKeysWithValues: choice.providers.names.map { ($0, Opening()) })
+        openings = Dictionary(uniqueKeysWithValues: choice.providers.names.map { ($0, DirectoryLogs.Turn()) })
     }
 
     /// The threads on which alone a topic's logs are to be used; nil if any will do.
