@@ -15,7 +15,7 @@ extension Consumer {
     ///   - onRebalance: told of every change of the consumer's partitions, one at a time.
     /// - Throws: `.invalidArgument` if the consumer has no group, or its configuration makes no sense.
     public func subscribe(_ topics: [String], onRebalance: RebalanceHandler? = nil) throws(ClientError) {
-        try begin(.topics(topics), onRebalance)
+        try begin(.topics, onRebalance)
         step(.subscribed(topics, followsNewTopics: false))
     }
 

@@ -4,7 +4,7 @@ import BrokerWorld
 /// A consumer's place in its group: the member that decides, and what it takes to carry out what it asks for.
 struct GroupSession: Sendable {
     enum Choice: Sendable {
-        case topics([String])
+        case topics
         case rule(@Sendable (String) -> Bool)
     }
 

@@ -58,7 +58,7 @@ extension GroupMember {
         case .illegalGeneration:
             lose(keepsID: true)
         case .fencedInstanceId:
-            fence(error)
+            fence()
         case .rebalanceInProgress where phase == .syncing:
             // The group has begun anew; what the member holds is still its own.
             phase = .wantsJoin
@@ -88,7 +88,7 @@ extension GroupMember {
             wantRejoin("the group rebalances")
         case .success(.unknownMemberId): lose(keepsID: false)
         case .success(.illegalGeneration): lose(keepsID: true)
-        case .success(.fencedInstanceId): fence(.fencedInstanceId)
+        case .success(.fencedInstanceId): fence()
         // Whatever else is wrong, joining again brings it to light.
         case .success(let error) where !error.isRetriable: wantRejoin("a heartbeat was refused: \(error)")
         case .success, .failure: break
@@ -104,7 +104,7 @@ extension GroupMember {
         case .unknownMemberId where phase == .joining, .illegalGeneration where phase == .joining: break
         case .unknownMemberId: lose(keepsID: false)
         case .illegalGeneration: lose(keepsID: true)
-        case .fencedInstanceId: fence(error)
+        case .fencedInstanceId: fence()
         case .rebalanceInProgress where phase == .stable: wantRejoin("a commit met a rebalance")
         default: break
         }
@@ -135,8 +135,8 @@ extension GroupMember {
     }
 
     /// Another process has the member's place.
-    mutating func fence(_ error: ErrorCode) {
+    mutating func fence() {
         lose(keepsID: false)
-        phase = .fenced(error)
+        phase = .fenced
     }
 }

@@ -44,7 +44,7 @@ struct GroupMember: Sendable {
         case givingUp([TopicPartition], for: [TopicPartition])
         case stable
         /// Another process has this static member's place: nothing goes on.
-        case fenced(ErrorCode)
+        case fenced
     }
 
     enum Coordinator: Equatable {
@@ -171,12 +171,12 @@ struct GroupMember: Sendable {
             if gone.isEmpty { return take(assignment, now: now, &effects) }
             phase = .givingUp(gone, for: assignment)
             effects.append(.revoke(gone))
-        case .fenced(let error):
+        case .fenced:
             if !owned.isEmpty {
                 effects.append(.lose(owned))
                 owned = []
             }
-            effects.append(.fail(Self.explained(error, "group '\(settings.groupID)'")))
+            effects.append(.fail(Self.explained(.fencedInstanceId, "group '\(settings.groupID)'")))
         default: break
         }
     }
