@@ -19,13 +19,15 @@ struct ReassignmentThrottle {
     ///   - targets: where partitions are to be.
     func begin(_ rate: Int64, for targets: [(partition: TopicPartition, replicas: [NodeID]?)]) async throws {
         var brokers: Set<NodeID> = []
+        // A move may run already, without a limit or with another.
+        var adding: [TopicPartition: [NodeID]] = [:]
+        for move in try await admin.listReassignments() { adding[move.partition] = move.adding }
         for (name, targets) in Dictionary(grouping: targets, by: \.partition.topic).sorted(by: { $0.key < $1.key }) {
             let partitions = try await admin.describeTopic(name).partitions
             var copied: [Side: [String]] = [:]
             for (partition, replicas) in targets {
                 let now = partitions.first { $0.index == partition.partition }?.replicas ?? []
-                let new = (replicas ?? []).filter { !now.contains($0) }
-                // Also of a move that runs already, which so gets another rate.
+                let new = (replicas ?? []).filter { !now.contains($0) || adding[partition, default: []].contains($0) }
                 brokers.formUnion(now + new)
                 guard !new.isEmpty else { continue }
                 copied[.leader, default: []] += now.map { "\(partition.partition):\($0)" }
