@@ -91,17 +91,6 @@ struct ServerConfiguration {
     }
 
     private static func key(_ name: Substring) -> String {
-        var key = ""
-        var underscores = 0
-        for character in name.lowercased() + "." {
-            if character == "_" {
-                underscores += 1
-                continue
-            }
-            key += underscores == 0 ? "" : underscores == 1 ? "." : underscores == 2 ? "_" : "-"
-            underscores = 0
-            key.append(character)
-        }
-        return String(key.dropLast())
+        name.lowercased().replacing("_", with: ".").replacing("...", with: "-").replacing("..", with: "_")
     }
 }
