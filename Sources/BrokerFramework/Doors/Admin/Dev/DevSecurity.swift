@@ -1,5 +1,6 @@
 internal import BrokerClient
 internal import BrokerMetadata
+internal import BrokerPrimitives
 internal import BrokerWorld
 internal import NIOCore
 
@@ -19,7 +20,8 @@ struct DevSecurity: Sendable {
     init(host: String) throws(CommandFailure) {
         place = try TemporaryDirectory(for: "dev")
         var generator = World.system.generator
-        passwords = Dictionary(uniqueKeysWithValues: Self.users.map { ($0, Self.password(&generator)) })
+        passwords = Dictionary(
+            uniqueKeysWithValues: Self.users.map { ($0, KafkaUUID.random(using: &generator).description) })
         do throws(CommandFailure) {
             try makeCertificates(host)
             for user in Self.users { try WholeTextFile.write(client(user), to: clientFile(of: user)) }
@@ -27,11 +29,6 @@ struct DevSecurity: Sendable {
             remove()
             throw error
         }
-    }
-
-    private static func password(_ generator: inout some RandomNumberGenerator) -> String {
-        let characters = Array("abcdefghijkmnpqrstuvwxyzABCDEFGHJKLMNPQRSTUVWXYZ23456789")
-        return String((0..<20).map { _ in characters[Int.random(in: characters.indices, using: &generator)] })
     }
 
     private func makeCertificates(_ host: String) throws(CommandFailure) {
