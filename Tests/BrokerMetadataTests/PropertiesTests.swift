@@ -1,4 +1,5 @@
 import BrokerMetadata
+import BrokerPrimitives
 import Testing
 
 /// Java's rules for `.properties`, by examples worked out from its documentation.

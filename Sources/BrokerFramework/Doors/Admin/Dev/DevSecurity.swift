@@ -1,5 +1,4 @@
 internal import BrokerClient
-internal import BrokerMetadata
 internal import BrokerPrimitives
 internal import BrokerWorld
 internal import NIOCore

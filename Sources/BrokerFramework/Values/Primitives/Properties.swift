@@ -1,8 +1,8 @@
 /// The text form of a configuration: Java's `.properties`.
-public enum Properties {
+package enum Properties {
     /// Reads `key=value` lines; `#` and `!` begin comments, `\` at a line's end continues it, `\n`, `\t`, `\uXXXX` and
     /// `\` before any other character are escapes. A key given twice keeps its last value.
-    public static func parse(_ text: some StringProtocol) -> [String: String] {
+    package static func parse(_ text: some StringProtocol) -> [String: String] {
         var result: [String: String] = [:]
         for line in logicalLines(of: text) {
             let (key, value) = split(line)
