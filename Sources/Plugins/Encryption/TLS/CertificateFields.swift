@@ -24,6 +24,7 @@ struct CertificateFields {
 
     var issuer: ArraySlice<UInt8> { fields[2].encodedBytes }
     var subject: ArraySlice<UInt8> { fields[4].encodedBytes }
+    var subjectParts: [ASN1Node]? { fields[4].children }
 
     /// Whether it sets conditions for the policies of its chain (section 4.2.1.11).
     var constrainsPolicies: Bool { entry([2, 5, 29, 36]) != nil }

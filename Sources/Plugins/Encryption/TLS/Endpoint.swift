@@ -77,7 +77,7 @@ struct Endpoint: TLSEndpoint {
         if let certificate = handler?.peerCertificate {
             // A name that cannot be read is no principal's; without a certificate the client would be User:ANONYMOUS.
             let der = (try? certificate.toDERBytes()) ?? []
-            peer.certificate = ClientCertificate(subject: SubjectName.text(ofCertificate: der) ?? "", der: der)
+            peer.certificate = ClientCertificate(subject: SubjectName.text(of: certificate) ?? "", der: der)
         }
         return peer
     }

@@ -1,3 +1,4 @@
+import NIOSSL
 import SwiftASN1
 
 /// The name a certificate is for, as Java and so Kafka writes it (RFC 2253): mapping rules and ACLs are made for that.
@@ -9,15 +10,9 @@ enum SubjectName {
         [0, 9, 2342, 19_200_300, 100, 1, 1]: "UID",
     ]
 
-    /// Nil for what is no certificate.
-    static func text(ofCertificate der: [UInt8]) -> String? {
-        guard let certificate = try? DER.parse(der), let signed = certificate.children?.first,
-            let fields = signed.children
-        else { return nil }
-        // A version, which may be left out, the serial number, the algorithm, the issuer and the time come before it.
-        let isVersioned = fields.first?.identifier.tagClass == .contextSpecific
-        let position = isVersioned ? 5 : 4
-        guard fields.count > position, let names = fields[position].children else { return nil }
+    /// Nil for one that cannot be read.
+    static func text(of certificate: NIOSSLCertificate) -> String? {
+        guard let names = CertificateFields(certificate)?.subjectParts else { return nil }
         return names.reversed().map { name in
             (name.children ?? []).map(text).joined(separator: "+")
         }.joined(separator: ",")
