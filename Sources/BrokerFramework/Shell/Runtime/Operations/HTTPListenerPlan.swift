@@ -20,7 +20,7 @@ package struct HTTPListenerPlan: Hashable, Sendable {
             endpoints = []
             return
         }
-        guard var wanted = Endpoint("HTTP://" + text.drop(prefix: "https://")) else {
+        guard var wanted = Endpoint("HTTP://" + String(text.trimmingPrefix("https://"))) else {
             throw BrokerStartError(
                 "http.listener is '\(text)'; it must be host:port, such as 127.0.0.1:9644, https://host:port, or 'off'."
             )
@@ -35,8 +35,4 @@ package struct HTTPListenerPlan: Hashable, Sendable {
         let usesFreePorts = config.list("listeners").compactMap { Endpoint($0) }.contains { $0.port == 0 }
         endpoints = usesFreePorts ? [free] : [wanted, free]
     }
-}
-
-extension String {
-    fileprivate func drop(prefix: String) -> Substring { hasPrefix(prefix) ? dropFirst(prefix.count) : self[...] }
 }
