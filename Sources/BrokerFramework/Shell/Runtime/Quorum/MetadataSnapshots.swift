@@ -60,9 +60,7 @@ package struct MetadataSnapshots: Sendable {
     }
 
     private static func controlTypes(_ batch: RecordBatch) -> [ControlRecordType] {
-        guard batch.header.attributes.contains(.control) else { return [] }
-        var records = batch.records
-        return ((try? records.collect()) ?? []).compactMap { $0.key.flatMap { ControlRecordType(key: $0) } }
+        ((try? QuorumMembership.controlRecords(batch)) ?? []).map { $0.0 }
     }
 
     /// Brings `loader` to where the snapshot stands.

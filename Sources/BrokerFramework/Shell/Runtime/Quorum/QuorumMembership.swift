@@ -45,7 +45,7 @@ package struct QuorumMembership: Sendable {
         return VoterSet(try ControlRecordBody.decode(VotersRecord.self, record.1))
     }
 
-    private static func controlRecords(_ batch: RecordBatch) throws -> [(ControlRecordType, ByteBuffer)] {
+    static func controlRecords(_ batch: RecordBatch) throws -> [(ControlRecordType, ByteBuffer)] {
         guard batch.header.attributes.contains(.control) else { return [] }
         var (records, all) = (batch.records, [(ControlRecordType, ByteBuffer)]())
         while let record = try records.next() {
