@@ -28,7 +28,7 @@ struct SessionTests {
         for securityProtocol in SecurityProtocol.allCases {
             var session = session(securityProtocol)
             var isIn = false
-            if securityProtocol != .plaintext { session.identified(as: "User:early") }
+            if securityProtocol != .plaintext { session.identified() }
             if securityProtocol.usesTLS {
                 #expect(session.stage == .handshaking)
                 isIn = session.loggedIn(alice, until: nil)
@@ -38,7 +38,7 @@ struct SessionTests {
             }
             if securityProtocol.usesSASL {
                 #expect(session.stage == .authenticating)
-                session.identified(as: "User:early")
+                session.identified()
                 #expect(session.stage == .authenticating)
                 isIn = session.loggedIn(alice, until: nil)
                 #expect(isIn)
@@ -48,8 +48,8 @@ struct SessionTests {
                 #expect(!isIn)
             }
             #expect(session.stage == .authenticated)
-            session.identified(as: "User:alice")
-            #expect(session.stage == .open(principal: "User:alice"))
+            session.identified()
+            #expect(session.stage == .open)
         }
     }
 
@@ -58,12 +58,12 @@ struct SessionTests {
         var isIn = false
         isIn = session.loggedIn(alice, until: 100)
         #expect(isIn)
-        session.identified(as: "User:alice")
+        session.identified()
         #expect(!session.isOver(at: 99))
         #expect(session.isOver(at: 100))
         isIn = session.loggedIn(SASLLogin(mechanism: "PLAIN", user: "bob"), until: 900)
         #expect(!isIn)
-        #expect(session.stage == .open(principal: "User:alice"))
+        #expect(session.stage == .open)
         isIn = session.loggedIn(alice, until: 200)
         #expect(isIn)
         #expect(session.stage == .authenticated)

@@ -116,7 +116,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     func openSession() -> Bool {
         guard session.stage == .authenticated else { return true }
         guard let principal = identify(session.facts) else { return false }
-        session.identified(as: principal)
+        session.identified()
         let peer = Peer(id: id, principal: principal, session.facts, loginEnd: session.end)
         // What is known of a connection outlasts the renewal of its login.
         if let known = self.peer, known.principal.utf8.elementsEqual(principal.utf8), known.hasProof == peer.hasProof {

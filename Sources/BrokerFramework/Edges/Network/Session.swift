@@ -1,6 +1,6 @@
 import BrokerPluginAPI
 
-/// How far a connection has come with its client: what is to be done next, and for whom it is served. A pure value.
+/// How far a connection has come with its client: what is to be done next. A pure value.
 struct Session: Sendable {
     enum Stage: Hashable, Sendable {
         /// The client and the listener agree on keys; there are no requests yet.
@@ -9,8 +9,8 @@ struct Session: Sendable {
         case authenticating
         /// The client has shown all that the listener wants to see: a principal is to be found for it.
         case authenticated
-        /// Every request is served, as one of this principal.
-        case open(principal: String)
+        /// Every request is served.
+        case open
     }
 
     private(set) var stage: Stage
@@ -48,8 +48,8 @@ struct Session: Sendable {
     }
 
     /// The principal builder has answered.
-    mutating func identified(as principal: String) {
-        if stage == .authenticated { stage = .open(principal: principal) }
+    mutating func identified() {
+        if stage == .authenticated { stage = .open }
     }
 
     /// Whether the client has not logged in again in time.
