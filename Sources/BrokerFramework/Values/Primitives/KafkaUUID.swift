@@ -31,47 +31,21 @@ public struct KafkaUUID: Hashable, Sendable, Comparable, CustomStringConvertible
     /// Reads 22 characters of URL-safe base64; nil for anything else.
     public init?(_ text: some StringProtocol) {
         guard text.utf8.count == 22 else { return nil }
-        var high: UInt64 = 0
-        var low: UInt64 = 0
+        let values: [Int] = text.utf8.compactMap { Self.alphabet.firstIndex(of: $0) }
         // 22 characters carry 132 bits, of which the last four are padding and must be zero.
-        let characters = Array(text.utf8)
-        for (position, character) in characters.enumerated() {
-            guard let value = Self.value(of: character) else { return nil }
-            if position == 21 {
-                guard value & 0xF == 0 else { return nil }
-                high = high << 2 | low >> 62
-                low = low << 2 | UInt64(value >> 4)
-            } else {
-                high = high << 6 | low >> 58
-                low = low << 6 | UInt64(value)
-            }
-        }
-        self.init(high: high, low: low)
-    }
-
-    private static func value(of character: UInt8) -> UInt8? {
-        switch character {
-        case UInt8(ascii: "A")...UInt8(ascii: "Z"): character - UInt8(ascii: "A")
-        case UInt8(ascii: "a")...UInt8(ascii: "z"): character - UInt8(ascii: "a") + 26
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): character - UInt8(ascii: "0") + 52
-        case UInt8(ascii: "-"): 62
-        case UInt8(ascii: "_"): 63
-        default: nil
-        }
+        guard values.count == 22, values[21] & 0xF == 0 else { return nil }
+        var bits: UInt128 = 0
+        for value in values.dropLast() { bits = bits << 6 | UInt128(value) }
+        bits = bits << 2 | UInt128(values[21] / 16)
+        self.init(high: UInt64(truncatingIfNeeded: bits >> 64), low: UInt64(truncatingIfNeeded: bits))
     }
 
     public var description: String {
-        var characters: [UInt8] = []
-        characters.reserveCapacity(22)
-        for position in 0..<21 {
-            let shift = 122 - position * 6
-            let value: UInt64 =
-                if shift >= 64 { high >> UInt64(shift - 64) } else if shift + 6 <= 64 { low >> UInt64(shift) } else {
-                    high << UInt64(64 - shift) | low >> UInt64(shift)
-                }
-            characters.append(Self.alphabet[Int(value & 63)])
+        let bits: UInt128 = UInt128(high) << 64 | UInt128(low)
+        // The last shift is to the left, and makes the padding.
+        let characters = stride(from: 122, through: -4, by: -6).map { (shift: Int) -> UInt8 in
+            Self.alphabet[Int(truncatingIfNeeded: bits >> shift) & 63]
         }
-        characters.append(Self.alphabet[Int(low & 3) << 4])
         return String(decoding: characters, as: UTF8.self)
     }
 
