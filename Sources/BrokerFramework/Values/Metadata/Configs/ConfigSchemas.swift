@@ -81,27 +81,32 @@ public struct ConfigSchemas: Sendable {
         plugins.all(.codec).filter { CompressionType(name: $0.name) == nil }
     }
 
+    /// A key that chooses among plug-ins: one, the first by default, or several. None if there are none.
+    private static func choosing(
+        _ name: String, among all: [PluginRegistration], takesSeveral: Bool = false, synonyms: [ConfigSynonym] = [],
+        updateMode: ConfigUpdateMode = .clusterWide, _ what: String
+    ) -> [ConfigDefinition] {
+        guard let standard = all.first else { return [] }
+        let names = all.map(\.name)
+        var choice = ConfigDefinition(
+            name, takesSeveral ? .list : .string, takesSeveral ? "" : standard.name,
+            takesSeveral ? .listOf(names) : .oneOf(names), synonyms: synonyms, updateMode: updateMode,
+            documentation: "\(what): " + all.map { "'\($0.name)': \($0.summary)" }.joined(separator: " "))
+        choice.examples = names
+        return [choice]
+    }
+
     private static func customCompression(_ plugins: PluginSet) -> [ConfigDefinition] {
-        let codecs = customCodecs(plugins)
-        guard !codecs.isEmpty else { return [] }
-        var custom = ConfigDefinition(
-            "compression.custom", .list, "", .listOf(codecs.map(\.name)),
-            documentation:
-                "The codecs beyond Kafka's that producers, and compression.type, may use. Only clients that have the "
-                + "same codec can read such batches; stock Kafka clients have none of them: "
-                + codecs.map { "'\($0.name)': \($0.summary)" }.joined(separator: " "))
-        custom.examples = codecs.map(\.name)
-        return [custom]
+        choosing(
+            "compression.custom", among: customCodecs(plugins), takesSeveral: true,
+            "The codecs beyond Kafka's that producers, and compression.type, may use. Only clients that have the "
+                + "same codec can read such batches; stock Kafka clients have none of them")
     }
 
     private static func choices(_ plugins: PluginSet) -> [ConfigDefinition] {
-        let partitioners = plugins.all(.partitioner)
-        guard let standard = partitioners.first else { return [] }
-        var partitioner = ConfigDefinition(
-            PluginKind.partitioner.prefix, .string, standard.name, .oneOf(partitioners.map(\.name)),
-            documentation: "What chooses the partition of a record, in clients that ask: "
-                + partitioners.map { "'\($0.name)': \($0.summary)" }.joined(separator: " "))
-        partitioner.examples = partitioners.map(\.name)
+        let partitioner = choosing(
+            PluginKind.partitioner.prefix, among: plugins.all(.partitioner),
+            "What chooses the partition of a record, in clients that ask")
         var mode = ConfigDefinition(
             "partitioner.mode", .string, PartitionerMode.clients.rawValue,
             .oneOf(PartitionerMode.allCases.map(\.rawValue)),
@@ -110,7 +115,7 @@ public struct ConfigSchemas: Sendable {
                 + "would: 'clients' lets them be, 'count' counts them, 'reject' refuses them, and 'route' brings every "
                 + "record to the partition that the partitioner chooses, whoever has sent it.")
         mode.examples = PartitionerMode.allCases.map(\.rawValue)
-        return [partitioner, mode]
+        return partitioner.isEmpty ? [] : partitioner + [mode]
     }
 
     /// Also there when the broker has none, so that its absence can be told.
@@ -132,18 +137,11 @@ public struct ConfigSchemas: Sendable {
 
     /// Chosen once, when a topic is created.
     private static func topicStorage(_ plugins: PluginSet) -> [ConfigDefinition] {
-        let storages = plugins.all(.storage)
-        guard let standard = storages.first else { return [] }
         let name = PluginKind.storage.prefix
-        var storage = ConfigDefinition(
-            name, .string, standard.name, .oneOf(storages.map(\.name)), synonyms: [ConfigSynonym(name)],
-            updateMode: .readOnly,
-            documentation:
-                "Where the topic's records are kept, the broker's storage where nothing is set. Chosen when the topic is "
-                + "created and fixed from then on: "
-                + storages.map { "'\($0.name)': \($0.summary)" }.joined(separator: " "))
-        storage.examples = storages.map(\.name)
-        return [storage]
+        return choosing(
+            name, among: plugins.all(.storage), synonyms: [ConfigSynonym(name)], updateMode: .readOnly,
+            "Where the topic's records are kept, the broker's storage where nothing is set. Chosen when the topic is "
+                + "created and fixed from then on")
     }
 
     /// What is chosen once, when the broker starts.
@@ -160,16 +158,8 @@ public struct ConfigSchemas: Sendable {
             (.replicaSelector, false, "What chooses the replica that consumers with a client.rack read from"),
             (.quotaPolicy, false, "What says which quota limits a client, and who is measured together"),
         ]
-        return kinds.compactMap { kind, takesSeveral, what in
-            let all = plugins.all(kind)
-            guard let standard = all.first else { return nil }
-            let names = all.map(\.name)
-            var choice = ConfigDefinition(
-                kind.prefix, takesSeveral ? .list : .string, takesSeveral ? "" : standard.name,
-                takesSeveral ? .listOf(names) : .oneOf(names), updateMode: .readOnly,
-                documentation: "\(what): " + all.map { "'\($0.name)': \($0.summary)" }.joined(separator: " "))
-            choice.examples = names
-            return choice
+        return kinds.flatMap { kind, takesSeveral, what in
+            choosing(kind.prefix, among: plugins.all(kind), takesSeveral: takesSeveral, updateMode: .readOnly, what)
         }
     }
 
