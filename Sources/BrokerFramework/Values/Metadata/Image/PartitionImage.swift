@@ -7,35 +7,27 @@ public struct PartitionImage: Hashable, Sendable {
     public var replicas: [NodeID]
     /// The in-sync replicas.
     public var isr: [NodeID]
-    public var removingReplicas: [NodeID]
-    public var addingReplicas: [NodeID]
+    public var removingReplicas: [NodeID] = []
+    public var addingReplicas: [NodeID] = []
     /// −1 for none.
     public var leader: NodeID
     /// 1 while the leader recovers from an unclean election.
-    public var leaderRecoveryState: Int8
-    public var leaderEpoch: LeaderEpoch
-    public var partitionEpoch: Int32
+    public var leaderRecoveryState: Int8 = 0
+    public var leaderEpoch: LeaderEpoch = 0
+    public var partitionEpoch: Int32 = 0
     /// The log directory of each replica, in the order of `replicas`; empty if none was told.
     public var directories: [KafkaUUID]
-    public var eligibleLeaderReplicas: [NodeID]
-    public var lastKnownEligibleLeaderReplicas: [NodeID]
+    public var eligibleLeaderReplicas: [NodeID] = []
+    public var lastKnownEligibleLeaderReplicas: [NodeID] = []
     /// Replicas that may have lost records and were not in sync since, with an entry for each end that they told, latest first.
-    package var fallenReplicas: [FallenReplica]
+    package var fallenReplicas: [FallenReplica] = []
 
     /// A new partition, led by its first replica, with all replicas in sync.
     public init(replicas: [NodeID], leader: NodeID, directories: [KafkaUUID]) {
         self.replicas = replicas
         isr = replicas
-        removingReplicas = []
-        addingReplicas = []
         self.leader = leader
-        leaderRecoveryState = 0
-        leaderEpoch = 0
-        partitionEpoch = 0
         self.directories = directories
-        eligibleLeaderReplicas = []
-        lastKnownEligibleLeaderReplicas = []
-        fallenReplicas = []
     }
 
     init(_ record: PartitionRecord) {
