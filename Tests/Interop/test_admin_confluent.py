@@ -87,6 +87,7 @@ def test_a_misspelt_config_is_answered_with_the_name_that_was_meant(admin, ours)
     error = failure(admin.create_topics([NewTopic(fresh(), 1, 1, config={"retension.ms": "1"})]))
     assert error.code() == KafkaError.INVALID_CONFIG
     if ours:
+        assert error.str().startswith("Unknown topic config name: ")
         assert "did you mean" in error.str().lower() and "retention.ms" in error.str()
 
 

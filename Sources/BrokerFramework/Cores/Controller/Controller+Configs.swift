@@ -240,7 +240,7 @@ extension Controller {
 
     private func schema(of kind: ConfigResource.Kind) -> ConfigSchema { settings.config.schemas[kind] }
 
-    private func unknown(_ name: String, _ resource: ConfigResource) -> KafkaError {
+    func unknown(_ name: String, _ resource: ConfigResource) -> KafkaError {
         guard resource.kind == .broker else {
             let schema = schema(of: resource.kind)
             guard resource.kind == .topic, !schema.isAbsent(name) else {

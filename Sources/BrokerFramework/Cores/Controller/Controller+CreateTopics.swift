@@ -121,9 +121,10 @@ extension Controller {
                 throw KafkaError(
                     .invalidConfig, "Null value not supported for topic configs: \(config.name.excerpt)")
             }
-            if let problem = settings.config.schemas.topic.problem(setting: config.name, to: value) {
-                throw KafkaError(.invalidConfig, problem)
+            guard let key = settings.config.schemas.topic[config.name] else {
+                throw unknown(config.name, ConfigResource(.topic, topic.name))
             }
+            if let problem = key.problem(with: value) { throw KafkaError(.invalidConfig, problem) }
         }
         let configs = Self.configs(of: topic)
         if let conflict = TopicConfig.conflict(

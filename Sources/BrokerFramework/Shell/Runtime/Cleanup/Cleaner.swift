@@ -112,7 +112,7 @@ package struct Cleaner: Sendable {
         logger.info(
             "deleted old segments",
             metadata: ["partition": "\(partition.topic)", "below": "\(offset)", "bytes": "\(files.byteCount)"])
-        partition.logs.unlinkLater(files, of: partition.log, config: partition.settings.config)
+        partition.logs.unlinkLater(files, of: partition.log)
         try partition.log.removeOldSnapshots()
     }
 
@@ -147,7 +147,7 @@ package struct Cleaner: Sendable {
     private func rewrite(
         _ range: Range<Offset>, of partition: Partition, _ view: CleanupLog, _ policy: ContainedCleanupPolicy
     ) throws {
-        let (log, config) = (partition.log, partition.settings.config)
+        let (log, config) = (partition.log, partition.log.configuration)
         guard let filter = policy.makeFilter(for: view),
             case (var pass, let chosen)? = try observe(range, of: partition, view, policy, filter),
             let last = chosen.last
@@ -175,7 +175,7 @@ package struct Cleaner: Sendable {
             guard !files.isEmpty else { return }
             before += files.byteCount
             after += try log.segments().first { $0.baseOffset == group[0].baseOffset }?.size ?? 0
-            partition.logs.unlinkLater(files, of: log, config: config)
+            partition.logs.unlinkLater(files, of: log)
         }
         // Not if it has got other options meanwhile, or has gone: what it has judged says nothing then.
         if partition.isCleaned(by: policy) {

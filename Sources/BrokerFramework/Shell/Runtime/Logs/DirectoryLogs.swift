@@ -332,8 +332,8 @@ package final class DirectoryLogs: Sendable {
     }
 
     /// Unlinks files that were taken out of a log, after the delay for readers that still use them.
-    package func unlinkLater(_ files: DeletedFiles, of log: PartitionLog, config: TopicConfig) {
-        pendingDeletes.add(after: config.fileDeleteDelayMilliseconds) { try log.unlink(files) }
+    package func unlinkLater(_ files: DeletedFiles, of log: PartitionLog) {
+        pendingDeletes.add(after: log.configuration.fileDeleteDelayMilliseconds) { try log.unlink(files) }
     }
 
     // MARK: Checkpoints and stopping
