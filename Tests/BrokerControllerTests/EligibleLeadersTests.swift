@@ -198,6 +198,34 @@ struct EligibleLeadersTests {
         }
     }
 
+    /// 2 leads, and is the only one that has everything; 3 runs and lags.
+    private func lagging(_ configs: [(String, String?)] = []) throws -> Cluster {
+        var cluster = try cluster(configs)
+        var change = PartitionChangeRecord(partitionID: 0, topicID: try cluster.topic("t").id)
+        (change.isr, change.leader) = ([2], 2)
+        try cluster.commit([.partitionChange(change)])
+        try cluster.commit(cluster.controller.fence(1))
+        return cluster
+    }
+
+    @Test func `an unclean election waits for the end of the leader's session`() throws {
+        var cluster = try lagging([("unclean.leader.election.enable", "true")])
+        try cluster.commit(cluster.controller.fence(2, isHasty: true))
+        #expect(try partition(cluster).leader == -1)
+        try cluster.commit(cluster.controller.fence(2))
+        #expect(try partition(cluster).leader == 3)
+    }
+
+    @Test func `to unregister the only one that has everything is no unclean election`() throws {
+        var cluster = try lagging()
+        try cluster.commit(cluster.controller.fence(2))
+        for broker: NodeID in [1, 2] {
+            _ = try cluster.decide { controller, _ in controller.unregister(UnregisterBrokerRequest(brokerID: broker)) }
+        }
+        try register(3, end: LogEnd(epoch: 0, offset: 5), &cluster)
+        #expect(try partition(cluster).leader == -1)
+    }
+
     @Test func `fewer replicas in sync by configuration end the rights of those that could have led`() throws {
         var cluster = try cluster()
         for broker: NodeID in [3, 1] { try cluster.commit(cluster.controller.fence(broker)) }

@@ -65,14 +65,18 @@ extension Controller {
     }
 
     /// Decides that a broker is not there any more: it stops, or has been silent for too long.
-    package func fence(_ broker: NodeID) -> [MetadataRecord] {
+    ///
+    /// - Parameter isHasty: whether its session has yet to end. Unclean elections wait for that, and the next call.
+    package func fence(_ broker: NodeID, isHasty: Bool = false) -> [MetadataRecord] {
         guard let registered = image.brokers[broker] else { return [] }
         var planner = PartitionPlanner(self)
         planner.live.remove(broker)
+        planner.isHasty = isHasty
         // One that has registered anew is fenced, and has kept its partitions.
         return (registered.isFenced ? [] : [change(of: registered, isFenced: true)])
             + partitionChanges { topic, number, partition in
-                if partition.awaitsLogEnd(of: broker) { return planner.change(number, of: topic) }
+                let isAwaited = partition.leader == -1 && partition.eligibleLeaderReplicas.contains(broker)
+                if isAwaited || partition.awaitsLogEnd(of: broker) { return planner.change(number, of: topic) }
                 guard partition.isr.contains(broker) || partition.leader == broker else { return nil }
                 return planner.withdrawal(of: broker, from: number, of: topic)
             }

@@ -21,7 +21,13 @@ extension Controller {
         }
         let planner = PartitionPlanner(self)
         decision.records = partitionChanges { topic, number, partition in
-            // Nobody waits for it any more.
+            // To give up what it alone has takes an unclean election.
+            if partition.lastKnownEligibleLeaderReplicas == [broker.id],
+                partition.eligibleLeaderReplicas.allSatisfy({ $0 == broker.id })
+            {
+                return nil
+            }
+            // Otherwise nobody waits for it any more.
             if partition.eligibleLeaderReplicas.contains(broker.id)
                 || partition.isr.isEmpty && partition.replicas.contains(broker.id)
             {

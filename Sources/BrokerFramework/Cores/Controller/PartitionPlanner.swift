@@ -22,6 +22,8 @@ struct PartitionPlanner {
     var live: Set<NodeID>
     /// Whether live replicas get time to tell where their logs end. Kafka's never do, nor those that cannot be opened.
     var isPatient = true
+    /// Whether a broker may be gone by a false alarm, which is not worth an unclean election.
+    var isHasty = false
     /// With one that registers just now.
     var brokers: [NodeID: BrokerImage]
     private let image: MetadataImage
@@ -218,7 +220,7 @@ struct PartitionPlanner {
                 && next.replicas.contains { live.contains($0) && next.awaitsLogEnd(of: $0) }
             return isEarly && isPatient && election != .unclean ? nil : leader
         }
-        guard election == .unclean || allowsUnclean(topic) else { return nil }
+        guard election == .unclean || allowsUnclean(topic) && !isHasty else { return nil }
         let there = next.replicas.filter(live.contains)
         return there.first { next.logEnd(of: $0) == nil } ?? next.longest(of: there).first
     }

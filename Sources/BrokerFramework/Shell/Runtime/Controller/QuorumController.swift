@@ -163,7 +163,7 @@ final class QuorumController {
         tell { try $0.tick() }
         guard !isStopped, let deadline = active?.nextDeadline, deadline <= now() else { return }
         let own = hasBroker ? settings.config.nodeID : nil
-        for broker in active?.sessions.silent(at: now()) ?? [] where broker != own { fence(broker, "it is silent") }
+        for broker in active?.sessions.silent(at: now()) ?? [] where broker != own { fence(broker, isHasty: false) }
         guard let elections = active?.elections(at: now()), !elections.isEmpty else { return }
         decide(elections, "leaders could not be elected")
     }
@@ -174,8 +174,9 @@ final class QuorumController {
         tell { _ in }
     }
 
-    private func fence(_ broker: NodeID, _ reason: String) {
-        guard let records = active?.controller.fence(broker), !records.isEmpty else { return }
+    private func fence(_ broker: NodeID, isHasty: Bool) {
+        guard let records = active?.controller.fence(broker, isHasty: isHasty), !records.isEmpty else { return }
+        let reason = isHasty ? "its process has ended, or does not answer" : "it is silent"
         logger.warning("a broker counts as gone", metadata: ["broker": "\(broker)", "reason": "\(reason)"])
         decide(records, "a broker that is gone could not be fenced")
     }
@@ -183,7 +184,7 @@ final class QuorumController {
     /// The processes of brokers have ended: nobody waits until they are missed.
     func fence(_ gone: some Sequence<BrokerWatch.Life>) {
         for life in gone where active?.controller.image.brokers[life.broker]?.epoch == life.epoch {
-            fence(life.broker, "its process has ended, or does not answer")
+            fence(life.broker, isHasty: true)
         }
     }
 
