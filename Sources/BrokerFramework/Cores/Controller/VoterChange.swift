@@ -44,7 +44,7 @@ package struct QuorumMembers: Sendable {
 }
 
 /// Where a voter is said to be found.
-package typealias VoterClaim = (id: Int32, directoryID: KafkaUUID, endpoint: Endpoint)
+package typealias VoterClaim = (id: Int32, directoryID: KafkaUUID, endpoints: [Endpoint])
 
 /// A change of who votes in the metadata quorum (KIP-853). It is a record of the quorum's own, not of the metadata.
 package protocol VoterChange: ControllerRequest {
@@ -65,7 +65,7 @@ extension VoterChange {
 
 extension AddRaftVoterRequest: VoterChange {
     package var claim: VoterClaim? {
-        listeners.first.map { (voterID, voterDirectoryID, Endpoint(name: $0.name, host: $0.host, port: Int($0.port))) }
+        (voterID, voterDirectoryID, listeners.map { Endpoint(name: $0.name, host: $0.host, port: Int($0.port)) })
     }
 
     package func voters(after quorum: QuorumMembers) throws(KafkaError) -> [VotersRecord.Voter] {
@@ -118,7 +118,7 @@ extension RemoveRaftVoterRequest: VoterChange {
 
 extension UpdateRaftVoterRequest: VoterChange {
     package var claim: VoterClaim? {
-        listeners.first.map { (voterID, voterDirectoryID, Endpoint(name: $0.name, host: $0.host, port: Int($0.port))) }
+        (voterID, voterDirectoryID, listeners.map { Endpoint(name: $0.name, host: $0.host, port: Int($0.port)) })
     }
 
     package func voters(after quorum: QuorumMembers) throws(KafkaError) -> [VotersRecord.Voter] {
@@ -130,7 +130,7 @@ extension UpdateRaftVoterRequest: VoterChange {
         let known = next.compactMap(\.endpoints.first).map {
             Endpoint(name: $0.name, host: $0.host, port: Int($0.port))
         }
-        if claim?.endpoint.isLoopback == true, known.count > 1, !known.contains(where: \.isLoopback) {
+        if claim?.endpoints.allSatisfy(\.isLoopback) == true, known.count > 1, !known.contains(where: \.isLoopback) {
             throw KafkaError(.invalidRequest, "The other voters would not find one at localhost.")
         }
         next[index].endpoints = listeners.map { .init(name: $0.name, host: $0.host, port: $0.port) }

@@ -39,3 +39,8 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
 
     public var description: String { "\(name)://\(address)" }
 }
+
+extension [Endpoint] {
+    /// Only that of a listener, if it is among them: Kafka writes them down in any order.
+    package func preferring(_ listener: String) -> Self { first { $0.name == listener }.map { [$0] } ?? self }
+}

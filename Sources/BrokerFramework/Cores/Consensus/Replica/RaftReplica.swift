@@ -153,19 +153,21 @@ extension RaftReplica {
 
     mutating func send(_ request: RaftRequest, to node: Int32, endpoints: [Endpoint]) {
         let correlation = outbound.begin(with: node, deadline: now + configuration.requestTimeoutMilliseconds)
-        emit(.send(correlation, to: node, endpoints: endpoints, request))
+        emit(.send(correlation, to: node, endpoints: endpoints.preferring(configuration.listener), request))
     }
 
     /// The leader of the present epoch as told to others. A leader that resigned names nobody: it is of no use to them.
     package var knownLeader: KnownLeader? {
-        switch role {
-        case .leader: KnownLeader(id: local.id, endpoints: endpoints(of: local.id))
-        case .follower(let follower): follower.leader
-        case .prospective(let prospective): prospective.leader.flatMap { $0.id == local.id ? nil : $0 }
-        case .unattached(let unattached):
-            unattached.leaderID.map { KnownLeader(id: $0, endpoints: endpoints(of: $0)) }
-        case .candidate, .resigned: nil
-        }
+        let leader: KnownLeader? =
+            switch role {
+            case .leader: KnownLeader(id: local.id, endpoints: endpoints(of: local.id))
+            case .follower(let follower): follower.leader
+            case .prospective(let prospective): prospective.leader.flatMap { $0.id == local.id ? nil : $0 }
+            case .unattached(let unattached):
+                unattached.leaderID.map { KnownLeader(id: $0, endpoints: endpoints(of: $0)) }
+            case .candidate, .resigned: nil
+            }
+        return leader.map { KnownLeader(id: $0.id, endpoints: $0.endpoints.preferring(configuration.listener)) }
     }
 
     func endpoints(of node: Int32) -> [Endpoint] { voters[node]?.endpoints ?? [] }

@@ -145,6 +145,7 @@ extension BrokerConfig {
 
     fileprivate var raftConfiguration: RaftConfiguration {
         var raft = RaftConfiguration()
+        raft.listener = controllerListener
         raft.electionTimeoutMilliseconds = long("controller.quorum.election.timeout.ms")
         raft.electionBackoffMaxMilliseconds = long("controller.quorum.election.backoff.max.ms")
         raft.fetchTimeoutMilliseconds = long("controller.quorum.fetch.timeout.ms")

@@ -317,16 +317,17 @@ final class QuorumController {
         if !context.isVoterThere, let change = command as? any VoterChange, let voter = change.claim,
             context.rights.allows(.cluster(.alter)), let channel, (try? voters(after: change)) != nil,
             voter.id != settings.config.nodeID,
-            quorum.voters[voter.id]?.endpoints.first?.address != voter.endpoint.address
+            let endpoint = voter.endpoints.preferring(settings.config.controllerListener).first,
+            quorum.voters[voter.id]?.endpoints.contains(where: { $0.address == endpoint.address }) != true
         {
-            return find(voter, channel) { controller, isThere in
+            return find(voter, at: endpoint, channel) { controller, isThere in
                 guard isThere else {
                     return then(
                         .failure(
                             KafkaError(
                                 .requestTimedOut,
                                 "The controller of node \(voter.id) with directory \(voter.directoryID) does not "
-                                    + "answer at \(voter.endpoint.address); it has not become a voter.")))
+                                    + "answer at \(endpoint.address); it has not become a voter.")))
                 }
                 var context = context
                 context.isVoterThere = true
@@ -380,7 +381,7 @@ final class QuorumController {
 
     /// A voter that cannot be reached would count, and never vote (KIP-853).
     private func find(
-        _ voter: VoterClaim, _ channel: ControllerChannel,
+        _ voter: VoterClaim, at endpoint: Endpoint, _ channel: ControllerChannel,
         then: @escaping @Sendable (QuorumController, Bool) -> Void
     ) {
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
@@ -389,7 +390,7 @@ final class QuorumController {
             candidate: ReplicaKey(id: settings.config.nodeID, directoryID: .zero),
             epoch: quorum.status.description.leader.epoch,
             logEnd: OffsetAndEpoch(offset: 0, epoch: 0), isPreVote: true)
-        channel.find(voter.endpoint.host, voter.endpoint.port, asking: BrokerWire.VoteRequest(vote)) { isThere in
+        channel.find(endpoint.host, endpoint.port, asking: BrokerWire.VoteRequest(vote)) { isThere in
             bound.eventLoop.execute { then(bound.value, isThere) }
         }
     }

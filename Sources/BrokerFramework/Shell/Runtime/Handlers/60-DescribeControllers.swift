@@ -1,4 +1,5 @@
 import BrokerConsensus
+import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
@@ -35,7 +36,7 @@ struct DescribeControllersHandler: APIHandler {
             var response = response
             response.controllerID = quorum.description.leader.leaderID ?? -1
             response.brokers = quorum.voters.voters.compactMap { voter in
-                voter.endpoints.first.map {
+                voter.endpoints.preferring(call.peer.listener).first.map {
                     .init(brokerID: voter.key.id, host: $0.host, port: Int32(clamping: $0.port))
                 }
             }

@@ -20,7 +20,7 @@ extension BrokerKeys {
         key("inter.broker.listener.name", .string, nil, "The listener that brokers use among themselves."),
         key(
             "security.inter.broker.protocol", .string, "PLAINTEXT",
-            "The security protocol between brokers, where inter.broker.listener.name is not set.",
+            "The security protocol between brokers, where inter.broker.listener.name is not set. With neither set, a first listener that is protected counts.",
             .oneOf(["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"])),
         key("controller.listener.names", .list, "CONTROLLER", "The listeners of the controller."),
         inert(
