@@ -31,7 +31,7 @@ extension ConnectionHandler {
         guard let login else { return false }
         guard belongsToLogin(frame) else {
             if peer == nil {
-                login.greet(Peer(id: id, principal: PrincipalName.anonymous, session.facts))
+                login.greet(Peer(id: id, principal: PrincipalName.anonymous, session.facts, isGuest: true))
                 return false
             }
             guard isLoginOver else { return false }

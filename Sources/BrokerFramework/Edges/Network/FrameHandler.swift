@@ -48,6 +48,8 @@ package final class Peer: Sendable {
     package let principal: String
     /// Whether it has proved that itself, and not by a delegation token: only then it may have such tokens made (KIP-48).
     package let hasProof: Bool
+    /// Whether it has yet to log in, and may only ask for the versions.
+    package let isGuest: Bool
     /// When its login is over, in monotonic milliseconds; `.max` for never.
     package let loginEnd: Atomic<Int64>
     /// The address and port by which the client reached this process.
@@ -64,8 +66,8 @@ package final class Peer: Sendable {
     /// Whether the connection is gone, for other threads than its own.
     package let hasLeft = Atomic<Bool>(false)
 
-    init(id: UInt64, principal: String, _ facts: AuthenticationContext, loginEnd: Int64? = nil) {
-        self.id = id
+    init(id: UInt64, principal: String, _ facts: AuthenticationContext, loginEnd: Int64? = nil, isGuest: Bool = false) {
+        (self.id, self.isGuest) = (id, isGuest)
         self.principal = principal
         self.loginEnd = Atomic(loginEnd ?? .max)
         hasProof = facts.login.map { !$0.isDelegated } ?? (facts.certificate != nil)

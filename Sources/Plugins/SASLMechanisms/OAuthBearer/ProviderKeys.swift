@@ -141,6 +141,8 @@ actor ProviderKeys {
 
     /// Gets new keys, because somebody has shown a token of one that is not known.
     private func search(at time: Timestamp) async {
+        // Those who have left wait, too.
+        guard waiting?.count ?? 0 < 1000 else { return }
         guard waiting == nil else { return await withCheckedContinuation { waiting?.append($0) } }
         guard time - searchedAt >= Self.millisecondsBetweenSearches else { return }
         (searchedAt, waiting) = (time, [])

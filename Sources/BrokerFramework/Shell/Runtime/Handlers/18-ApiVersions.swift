@@ -11,6 +11,9 @@ struct ApiVersionsHandler: APIHandler {
     let controller: ControllerDriver
     let served: [APIKey: ClosedRange<Int16>]
 
+    /// A client id alone may have half of it.
+    static var largestByteCount: Int { 64 << 10 }
+
     func isQuick(_ request: ApiVersionsRequest) -> Bool { true }
 
     func handle(_ request: ApiVersionsRequest, _ call: Call<ApiVersionsRequest>) {

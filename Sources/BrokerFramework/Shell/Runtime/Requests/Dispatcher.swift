@@ -250,7 +250,10 @@ package final class Dispatcher: FrameHandler {
     ) {
         let begun = quotas.isActive(.requestPercentage) ? world.monotonicNanoseconds() : nil
         let rights = rights(of: arrival) { handler.actions(for: request) }
-        let isCharged = quotas.isActive && !(handler.isFromNode(request) && rights.allows(.cluster(.clusterAction)))
+        // Who has not logged in can ask for versions under anybody's client id.
+        let isCharged =
+            quotas.isActive && !arrival.peer.isGuest
+            && !(handler.isFromNode(request) && rights.allows(.cluster(.clusterAction)))
         let call = Call<Handler.Request>(
             arrival, rights: rights, isCharged: isCharged, dispatcher: self, metrics: metrics)
         if let interceptor {
