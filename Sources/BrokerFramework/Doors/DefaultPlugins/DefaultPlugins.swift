@@ -15,7 +15,7 @@ public import BrokerPluginAPI
 
 /// The plug-ins that the reference broker has, as one component of a composition.
 ///
-/// Of each kind the first is what is used where nothing is configured.
+/// Of each kind the first is what is used where nothing is configured; cleanup policies and group assignors keep Kafka's defaults.
 public struct DefaultPlugins: PluginComponent {
     public init() {}
 

@@ -8,7 +8,7 @@ struct ListPluginsCommand: AsyncParsableCommand {
         commandName: "list", abstract: "List the plug-ins.",
         discussion: """
             Of each kind the first is what is used where nothing is configured; of interceptors and topic policies, of \
-            which there can be several, none is.
+            which there can be several, none is. Cleanup policies and group assignors keep Kafka's defaults.
 
             EXAMPLES
               broker plugins list

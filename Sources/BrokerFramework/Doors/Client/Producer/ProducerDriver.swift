@@ -209,9 +209,12 @@ final class ProducerDriver: Sendable {
             if isOld(known.time, at: now) { refresh(name) }
             return known.metadata
         }
+        var topic = try await cluster.topic(name, timeoutMilliseconds: configuration.maximumBlockMilliseconds)
         // The topic may have grown since.
-        if known != nil { try await cluster.refresh([name]) }
-        let topic = try await cluster.topic(name, timeoutMilliseconds: configuration.maximumBlockMilliseconds)
+        if let partition, topic[partition] == nil {
+            try await cluster.refresh([name])
+            topic = try await cluster.topic(name, timeoutMilliseconds: configuration.maximumBlockMilliseconds)
+        }
         learn(topic)
         return topic
     }
