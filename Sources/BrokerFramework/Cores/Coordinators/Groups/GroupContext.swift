@@ -42,6 +42,13 @@ struct GroupContext: Sendable {
         case replacement(group: String, memberID: String, previous: ClassicMember, call: CallToken, version: Int16)
         /// A group without members. In memory it is so already, unless a deletion came before it in the log.
         case empty(group: String, GroupCoordinatorRecord)
+
+        /// The group that it deletes, if that has offsets.
+        fileprivate var deleted: String? {
+            guard case .removal(let records, .deleteGroup?, _) = self, case .offsetCommit(let key, _)? = records.first
+            else { return nil }
+            return key.group
+        }
     }
 
     /// What one request, or time, does to a group of the newer protocol.
@@ -70,6 +77,8 @@ struct GroupContext: Sendable {
     private var changing: [String: [Waiting]] = [:]
     /// How many commits of each group are under way.
     private var commitCounts: [String: Int] = [:]
+    /// The groups with offsets whose deletion is under way.
+    private(set) var deleting: Set<String> = []
     /// How many rebalances were completed, for the metrics.
     var rebalanceCount = 0
     private var nextWrite: UInt64 = 1
@@ -83,6 +92,7 @@ struct GroupContext: Sendable {
     ) {
         let token = begin(write)
         if case .commit(let group, _, _, _) = write { commitCounts[group, default: 0] += 1 }
+        if let group = write.deleted { deleting.insert(group) }
         effects.append(.write(records, transaction, token))
     }
 
@@ -131,6 +141,7 @@ struct GroupContext: Sendable {
             let count = (commitCounts[group] ?? 1) - 1
             commitCounts[group] = count > 0 ? count : nil
         }
+        if let group = write?.deleted { deleting.remove(group) }
         return write
     }
 
@@ -152,6 +163,7 @@ struct GroupContext: Sendable {
         defer {
             writes = [:]
             commitCounts = [:]
+            deleting = []
             changing = [:]
         }
         return Array(writes.values)

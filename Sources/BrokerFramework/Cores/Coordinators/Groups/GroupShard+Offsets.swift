@@ -180,6 +180,8 @@ extension GroupShard {
     /// Deletes a group that has no members, with its offsets; answers later, with `.deleteGroup`.
     package mutating func delete(group id: String, _ call: CallToken, at now: CoordinatorTime) {
         context.now = now
+        // Each of hundreds would write, and keep, all its tombstones.
+        if context.deleting.contains(id) { return context.reply(call, .deleteGroup(.coordinatorLoadInProgress)) }
         if let group = consumerGroups[id] {
             guard group.members.isEmpty, !context.isChanging(id) else {
                 return context.reply(call, .deleteGroup(.nonEmptyGroup))

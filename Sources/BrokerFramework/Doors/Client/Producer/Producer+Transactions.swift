@@ -19,7 +19,7 @@ extension Producer {
     }
 
     /// Polls a consumer once, and sends what comes of the records in one transaction with the consumer's progress: each record is
-    /// processed exactly once, whatever fails (KIP-447).
+    /// processed exactly once, whatever fails (KIP-447). Before its first commit that takes `offsetReset = .earliest`.
     ///
     /// If the transaction is aborted, the next poll gives out the same records again. The consumer must not commit by itself: set
     /// `autoCommitIntervalMilliseconds` to nil. If the records come from transactions themselves, set its `isolation` to

@@ -5,6 +5,7 @@ package import BrokerMetadata
 internal import BrokerModel
 package import BrokerPrimitives
 internal import BrokerWire
+internal import Synchronization
 
 /// The topic of a coordinator, which is made when somebody first asks for the coordinator.
 package struct CoordinatorTopic: Sendable {
@@ -17,6 +18,12 @@ package struct CoordinatorTopic: Sendable {
     private let configs: [String: String]
     private let controller: ControllerDriver
     private let metadata: MetadataCache
+    private let creation = Creation()
+
+    /// Who waits for the topic; the first of them has asked for it.
+    private final class Creation: Sendable {
+        let waiting = Mutex<[@Sendable (KafkaError?) -> Void]>([])
+    }
 
     /// `__consumer_offsets`.
     package static func groups(
@@ -58,6 +65,13 @@ package struct CoordinatorTopic: Sendable {
     /// Calls `then` when the topic is there, with what is to be answered if it cannot be made; from any thread.
     package func ensure(then: @escaping @Sendable (KafkaError?) -> Void) {
         if metadata.image.topics[name] != nil { return then(nil) }
+        let place = creation.waiting.withLock { waiting -> Int? in
+            guard waiting.count < 1_000 else { return nil }
+            waiting.append(then)
+            return waiting.count
+        }
+        guard let place else { return then(KafkaError(.coordinatorNotAvailable)) }
+        guard place == 1 else { return }
         controller.describeQuorum { [self] quorum in
             // Fewer than Kafka's three are kept where there are fewer brokers, or no group could begin on a single one. Those of a cluster whose
             // other nodes are away, or have not come yet, would stay too few for ever.
@@ -66,7 +80,10 @@ package struct CoordinatorTopic: Sendable {
                 name: name, numPartitions: partitionCount,
                 replicationFactor: Int16(clamping: replicationFactor ?? max(1, min(3, nodeCount))),
                 configs: configs.sorted { $0.key < $1.key }.map { .init(name: $0.key, value: $0.value) })
-            controller.submit(CreateTopicsRequest(topics: [topic])) { then(failure(of: $0)) }
+            controller.submit(CreateTopicsRequest(topics: [topic])) { result in
+                let failure = failure(of: result)
+                for then in creation.waiting.withLock({ exchange(&$0, with: []) }) { then(failure) }
+            }
         }
     }
 

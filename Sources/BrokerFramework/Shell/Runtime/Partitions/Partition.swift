@@ -242,9 +242,12 @@ package final class Partition: Sendable {
     ///
     /// - Throws: an error that `lacksRoom` if it does not.
     package func append(_ batch: ProducedBatch, room: inout Int) throws(PartitionError) -> AppendedBatch {
-        let (settings, isGone, hasEnoughInSync) = state.withLock { state in
+        let (settings, isGone, hasEnoughInSync, waiterCount) = state.withLock { state in
             state.traffic.produceRequests &+= 1
-            return (state.settings, state.isGone, state.replica.hasEnoughInSync)
+            return (
+                state.settings, state.isGone, state.replica.hasEnoughInSync,
+                state.waiters.count &+ state.followers.count
+            )
         }
         guard !isGone else { throw PartitionError(.notLeaderOrFollower) }
         if isInternal {
@@ -254,6 +257,11 @@ package final class Partition: Sendable {
         let now = world.wallTime()
         var admitted: BatchAdmission.Admitted
         do throws(PartitionError) {
+            // To tell a fetch of the batch takes about as long as to decompress so many bytes.
+            if waiterCount > 16 {
+                guard room > 0 else { throw .lackOfRoom }
+                room -= min(room, 64 * waiterCount)
+            }
             admitted = try admit(batch, settings, now: now, room: &room)
             // Who seals such a segment flushes it: that is not for a thread whose room is bounded.
             if settings.config.flushMessages == 1, room < Int32.max, log.rolls(before: admitted.header, now: now) {

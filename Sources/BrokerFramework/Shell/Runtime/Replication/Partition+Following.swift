@@ -125,9 +125,9 @@ extension Partition {
         try log.advanceLogStart(to: offset)
         state.withLock { $0.formerStarts.append(former) }
         logs.needCheckpoint()
-        flusher.threads(of: self).run { [self] in
+        flusher.threads(of: self).run { [self, moved = world.monotonicNanoseconds()] in
             // What fails is tried again each second, and told then. To delete is how a full disk gets room.
-            try? logs.checkpointIfNeeded()
+            try? logs.checkpoint(after: moved)
             _ = state.withLock { $0.formerStarts.removeFirst() }
         }
     }
