@@ -15,11 +15,11 @@ from command_line import CommandLine
 from groups import commit, fresh
 from messages import (ALTER_CLIENT_QUOTAS, ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, DELETE_RECORDS, ELECT_LEADERS,
                       DELETE_TOPICS, FETCH, FIND_COORDINATOR, LIST_OFFSETS, LIST_PARTITION_REASSIGNMENTS, OFFSET_FETCH, PRODUCE,
-                      WRITE_TXN_MARKERS)
+                      METADATA, WRITE_TXN_MARKERS)
 from records import ZSTD, Record, batch
 from talk import OFFSET_OUT_OF_RANGE, epoch_end, fetch, list_offset, place, produce, values
 from test_cluster import PROPERTIES, Node, cluster, leader, nodes_of, start_together, until_known  # noqa: F401
-from wire import framed, request_bytes
+from wire import Connection, framed, request_bytes
 
 
 def create(cluster, replicas, configs):
@@ -725,3 +725,14 @@ def test_a_high_watermark_is_written_down_within_seconds(cluster):
     noted = cluster[1].data / "replication-offset-checkpoint"
     until(lambda: noted.exists() and f"{topic} 0 1" in noted.read_text(), 30, 0.2)
     assert f"{topic} 0 0" in noted.with_name("recovery-point-offset-checkpoint").read_text(), "or it would pass for flushed"
+
+
+def test_no_leader_is_named_that_lacks_the_client_s_listener(cluster):
+    port, node = free_port(), cluster[1]
+    node.properties.write_text(node.properties.read_text().replace("listeners=", f"listeners=NEW://127.0.0.1:{port},")
+                               .replace("map=", "map=NEW:PLAINTEXT,"))
+    topics = [{"name": create(cluster, [each], {})} for each in (2, 3)]
+    node.restart()
+    with Connection("127.0.0.1", port) as wire:
+        told = wire.call(METADATA, 9, topics=topics).topics
+    assert [(each.partitions[0].error, each.partitions[0].leader) for each in told] == [(72, -1)] * 2

@@ -249,3 +249,10 @@ def test_too_many_topics_are_not_deleted_at_once(connection, ours):
 def test_a_listener_that_is_bound_to_a_name_is_told_by_that_name(start_broker):
     with start_broker({"listeners": "PLAINTEXT://localhost:0"}).connect() as wire:
         assert [row.host for row in wire.call(METADATA, 9, topics=[]).brokers] == ["localhost"]
+
+
+def test_who_waits_for_a_deleted_topic_to_be_unknown_hears_that_though_asking_makes_it_anew(connection, topic):
+    name = topic()
+    assert connection.call(DELETE_TOPICS, 4, names=[name]).topics[0].error == 0
+    for error in (UNKNOWN_TOPIC_OR_PARTITION, 0):
+        until(lambda: connection.call(METADATA, 3, topics=[{"name": name}]).topics[0].error == error, what=f"error {error}")

@@ -57,6 +57,8 @@ struct MetadataHandler: APIHandler {
         let creation = CreateTopicsRequest(
             topics: missing.map { .init(name: $0, numPartitions: partitionCount, replicationFactor: replicationFactor) }
         )
+        // Programs ask until a topic that they have deleted is unknown, and make it anew by that.
+        let before = missing.contains(where: metadata.wasDeleted) ? metadata.image : nil
         // No version knows the error for what is over the quota.
         let quota = call.mutationQuota(strictSince: .max)
         // Another node may be away for long, and answers about topics that are well wait behind this one.
@@ -68,9 +70,8 @@ struct MetadataHandler: APIHandler {
                 policyReview.refusedSilently(topic.name, topic.errorMessage ?? "")
             }
             let wait = max(quota?.throttleMilliseconds ?? 0, (try? result.get())?.toldMilliseconds ?? 0)
-            // Whatever came of it, the answer tells what exists now.
             let answer: @Sendable () -> Void = {
-                call.respond(response(request, call), throttleMilliseconds: wait) {
+                call.respond(response(request, call, before ?? metadata.image), throttleMilliseconds: wait) {
                     // What was given up on may still be made.
                     (decided.isEmpty ? missing : decided.filter { $0.errorCode == .none }.map(\.name)).map {
                         "topic \($0)"
@@ -94,7 +95,7 @@ struct MetadataHandler: APIHandler {
     /// of no leader, or of one that is gone, asks again only after a second.
     private func respond(_ request: MetadataRequest, _ call: Call<MetadataRequest>, by deadline: Int64) {
         guard watch.isAnyoneAway, timers.now() < deadline, awaitsElection(request) else {
-            return call.respond(response(request, call))
+            return call.respond(response(request, call, metadata.image))
         }
         _ = timers.schedule(afterMilliseconds: 5) { goOn(with: request) { respond(request, call, by: deadline) } }
     }
@@ -129,8 +130,9 @@ struct MetadataHandler: APIHandler {
         call.rights.allows(.cluster(.create)) || call.rights.allows(.topic(.create, name))
     }
 
-    private func response(_ request: MetadataRequest, _ call: Call<MetadataRequest>) -> MetadataResponse {
-        let image = metadata.image
+    private func response(_ request: MetadataRequest, _ call: Call<MetadataRequest>, _ image: MetadataImage)
+        -> MetadataResponse
+    {
         let reachable = image.liveBrokers.first { endpoints.address(of: $0, for: call.peer) != nil }
         var response = MetadataResponse(clusterID: cluster.clusterID, controllerID: reachable?.id ?? -1)
         // Who asks for the brokers alone is about to ask each of them.
@@ -163,6 +165,9 @@ struct MetadataHandler: APIHandler {
                 guard call.rights.allows(.topic(.describe, name)), let topic = image.topics[name] else { return nil }
                 return describe(topic, image, call, asksOperations: asksOperations)
             }
+        }
+        if response.brokers.count < mentioned.count {
+            response.forgetUnlistedLeaders(call.version < 6 ? .leaderNotAvailable : .listenerNotFound)
         }
         if request.includeClusterAuthorizedOperations {
             response.clusterAuthorizedOperations = call.rights.bits(of: AuthorizedOperations.actionsOnCluster)
@@ -233,6 +238,22 @@ extension MetadataRequest {
         guard var topics else { return nil }
         for index in topics.indices where topics[index].topicID != .zero { topics[index].name = nil }
         return topics.count == 1 ? topics : topics.once { [$0.name ?? "", $0.name == nil ? "\($0.topicID)" : ""] }
+    }
+}
+
+extension MetadataResponse {
+    /// A broker may lack the client's listener, as while one is brought in node by node.
+    fileprivate mutating func forgetUnlistedLeaders(_ code: ErrorCode) {
+        let listed = Set(brokers.map(\.nodeID) + [-1])
+        for index in topics.indices {
+            topics[index].partitions = topics[index].partitions.map { partition in
+                var told = partition
+                if !listed.contains(told.leaderID) {
+                    (told.errorCode, told.leaderID, told.leaderEpoch) = (code, -1, -1)
+                }
+                return told
+            }
+        }
     }
 }
 

@@ -12,6 +12,7 @@ package final class MetadataCache: Sendable {
 
     private let box = Mutex(Box(MetadataImage()))
     private let news = Mutex<(since: Int64, topics: [(name: String, offset: Int64)])>((0, []))
+    private let deleted = Mutex<Set<String>>([])
     /// Of this process's registration; −1 before it. The image has that of whichever process has the node's id now.
     let brokerEpoch = Atomic<Int64>(-1)
 
@@ -28,8 +29,15 @@ package final class MetadataCache: Sendable {
             // Who has looked at this very image may have asked the authorizer before that had them.
             if !delta.addedAcls.isEmpty || !delta.removedAcls.isEmpty { news = (image.offset + 1, []) }
         }
+        deleted.withLock { names in
+            if names.count > 5000 { names = [] }
+            names.formUnion(delta.removedTopics.map(\.name))
+        }
         box.withLock { $0 = Box(image) }
     }
+
+    /// Whether a topic of that name was among the last to be deleted.
+    func wasDeleted(_ name: String) -> Bool { deleted.withLock { $0.contains(name) } }
 
     /// The topics that were made after the image of an offset; nil if that is long ago, or if ACLs may have shown others since.
     package func topicsMade(after offset: Int64) -> [String]? {
