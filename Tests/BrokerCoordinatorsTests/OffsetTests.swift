@@ -191,6 +191,18 @@ struct OffsetTests {
         #expect(try bench.reloaded().offsets.isEmpty)
     }
 
+    @Test func `deletions of a group that come together write its tombstones once`() {
+        let bench = GroupBench()
+        bench.commit("g", 1)
+        bench.holdsWrites = true
+        let first = bench.delete("g")
+        #expect(bench.deleted(bench.delete("g")) == .coordinatorLoadInProgress)
+        bench.holdsWrites = false
+        bench.decide(nil)
+        #expect(bench.deleted(first) == ErrorCode.none)
+        #expect(bench.deleted(bench.delete("g")) == .groupIdNotFound)
+    }
+
     @Test func `subscriptions of many megabytes are not read, and count for all topics`() {
         let bench = GroupBench { $0.initialRebalanceDelay = 1_000 }
         for _ in 0..<80 { _ = bench.join(protocols: [("range", String(repeating: "t", count: 30_000))], version: 3) }

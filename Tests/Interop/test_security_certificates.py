@@ -89,3 +89,11 @@ def test_a_name_full_of_commas_is_not_held_against_rules(secure, authority, coun
 def test_nor_is_one_full_of_hyphens(secure, authority, count, is_in):
     broker = secure(ssl_client_auth="required", ssl_principal_mapping_rules="RULE:^CN=(.*)-(.*)-(.*)-prod$/$1/,DEFAULT")
     assert is_served(broker, authority, authority.issue(f"hyphens{count}", "/CN=a" + "-" * count)) == is_in
+
+
+def test_no_attribute_of_a_name_is_left_out(secure, authority, tmp_path, monkeypatch):
+    """Or two users would be one."""
+    broker = secure(ssl_client_auth="required", ssl_principal_mapping_rules="RULE:^CN=app,#[0-9a-f]+61$/a/")
+    (tmp_path / "config").write_text(f"oid_section=odd\n[odd]\nunit=2.25.{2 ** 100}\n[req]\ndistinguished_name=odd\n")
+    monkeypatch.setenv("OPENSSL_CONF", str(tmp_path / "config"))
+    assert [is_served(broker, authority, authority.issue(unit, f"/unit={unit}/CN=app")) for unit in "ab"] == [True, False]

@@ -15,6 +15,8 @@ public import BrokerPluginAPI
 public struct ClientSecurity: Sendable {
     let outbound: OutboundSecurity
 
+    package var mechanism: String? { outbound.login?.mechanism }
+
     /// As a broker does it.
     package init(_ outbound: OutboundSecurity) { self.outbound = outbound }
 

@@ -85,7 +85,8 @@ package final class HTTPServer: Sendable {
             open.heard(channel)
             return silent?.value.channel
         }
-        silent?.close(promise: nil)
+        // Past TLS, whose farewell would keep the descriptor for seconds. All are on this thread.
+        silent?._channelCore.close0(error: ChannelError.ioOnClosedChannel, mode: .all, promise: nil)
         channel.closeFuture.whenComplete { [self] _ in open.withLock { $0.channels[key] = nil } }
         return channel.eventLoop.makeCompletedFuture {
             try protect(channel)

@@ -21,7 +21,7 @@ enum SubjectName {
     private static func text(_ attribute: ASN1Node) -> String {
         guard let parts = attribute.children, parts.count == 2,
             let type = try? ASN1ObjectIdentifier(derEncoded: parts[0])
-        else { return "" }
+        else { return "#" + attribute.encodedBytes.map(hex).joined() }
         // What is no text, or in an encoding of old, is written byte by byte, so that no two names look the same.
         guard let word = words[type], case .primitive(let value) = parts[1].content,
             [.utf8String, .printableString, .teletexString, .ia5String].contains(parts[1].identifier),

@@ -45,7 +45,9 @@ struct CreateTokenCommand: AsyncParsableCommand {
             switch output {
             case .text:
                 out.line("# Logs in as \(token.owner) until \(Timestamps.format(token.expiry)).")
-                out.line("sasl.mechanism=SCRAM-SHA-512")
+                out.line(
+                    "sasl.mechanism=SCRAM-SHA-\(cluster.configuration.security.mechanism == "SCRAM-SHA-256" ? 256 : 512)"
+                )
                 out.line(
                     "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required "
                         + #"username="\#(token.id)" password="\#(Base64.encode(token.secret))" tokenauth="true";"#)

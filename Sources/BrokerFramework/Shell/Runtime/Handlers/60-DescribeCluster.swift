@@ -26,7 +26,6 @@ struct DescribeClusterHandler: APIHandler {
         }
         response.clusterID = cluster.clusterID
         let image = metadata.image
-        response.controllerID = image.liveBrokers.first?.id ?? -1
         let brokers =
             request.includeFencedBrokers
             ? image.brokers.values.sorted { $0.id < $1.id } : image.liveBrokers
@@ -36,6 +35,7 @@ struct DescribeClusterHandler: APIHandler {
                 brokerID: broker.id, host: address.host, port: Int32(address.port), rack: broker.rack,
                 isFenced: broker.isFenced)
         }
+        response.controllerID = response.brokers.first { !$0.isFenced }?.brokerID ?? -1
         if request.includeClusterAuthorizedOperations {
             response.clusterAuthorizedOperations = call.rights.bits(of: AuthorizedOperations.actionsOnCluster)
         }
