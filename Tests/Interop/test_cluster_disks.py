@@ -9,6 +9,8 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from broker import PROMPT, free_port, until
 from clients import Confluent
+from records import Record, batch
+from talk import fetch, list_offset, produce
 from test_cluster import PROPERTIES, Everyone, Node, cluster, leader, nodes_of, read, start_together, until_known  # noqa: F401
 
 
@@ -234,3 +236,24 @@ def test_a_restore_takes_a_compacted_topic_from_the_newest_copy(apart):
     in_sync(nodes)
     write(nodes, [3])
     assert [value for value, _ in read(nodes, "t", 3)][:3] == [0, 1, 2]
+
+
+def test_a_compacted_log_without_its_checkpoints_is_as_long_as_it_was(apart):
+    _, nodes = apart
+    nodes[1].overrides["log.cleaner.backoff.ms"] = 50
+    nodes[1].restart()
+    create(nodes, least=1, **{"cleanup.policy": "compact", "segment.bytes": 1 << 20, "min.cleanable.dirty.ratio": 0})
+    with nodes[1].connect() as wire:
+        for key, size in [(b"a", 700_000), (b"same", 200_000), (b"b", 700_000), (b"same", 200_000), (b"c", 700_000)]:
+            assert produce(wire, "t", batch([Record(bytes(size), key)])).error == 0
+        until(lambda: b"same" not in fetch(wire, "t", fields={"max_bytes": 1 << 20}).records, 30, what="a hole at a segment's end")
+        for node in (3, 2):
+            nodes[node].stop(30)
+        assert produce(wire, "t", batch([Record(b"late", b"d")])).base_offset == 5
+    nodes[1].stop(30)
+    subprocess.run("rm ./*-checkpoint", shell=True, cwd=nodes[1].data, check=True)
+    for node in (2, 3, 1):
+        nodes[node].start()
+    in_sync(nodes)
+    with nodes[leader(nodes, "t")[0]].connect() as wire:
+        until(lambda: list_offset(wire, "t", -1).offset == 6, what="the last record")

@@ -13,15 +13,17 @@ extension Controller {
     ///   - recovered: partitions whose log was recovered after a crash. They get a new leader epoch, so that readers
     ///     can tell what was written after the crash from what may have been lost in it.
     ///   - isCaughtUp: whether the broker knows all of the metadata, so that it may be told to clients at once.
+    ///   - keepsItsDisk: whether its directory is the one that it has last stopped on, whatever its id.
     package func register(
         _ broker: BrokerImage, nextOffset: Offset, recovered: [RecoveredLog],
-        isCaughtUp: Bool = true
+        isCaughtUp: Bool = true, keepsItsDisk: Bool = false
     ) -> Decision<Int64> {
         var broker = broker
         broker.epoch = nextOffset
         broker.isFenced = true
         var planner = PartitionPlanner(self)
         planner.brokers[broker.id] = broker
+        planner.keepsItsDisk = keepsItsDisk
         if isCaughtUp { planner.live.insert(broker.id) } else { planner.live.remove(broker.id) }
         var records: [MetadataRecord] = [.registerBroker(broker.record)]
         if isCaughtUp { records.append(change(of: broker, isFenced: false)) }
@@ -201,7 +203,7 @@ extension BrokerRegistrationRequest: ControllerCommand {
         let registration = input.controller.register(
             BrokerImage(self), nextOffset: input.controller.image.offset + 1,
             recovered: input.controller.recovered(by: self),
-            isCaughtUp: input.context.isLocal)
+            isCaughtUp: input.context.isLocal, keepsItsDisk: recovered != nil && known?.epoch == previousBrokerEpoch)
         return Decision(
             records: registration.records, reply: BrokerRegistrationResponse(brokerEpoch: registration.reply))
     }

@@ -26,6 +26,8 @@ struct PartitionPlanner {
     var isHasty = false
     /// With one that registers just now.
     var brokers: [NodeID: BrokerImage]
+    /// Whether that one has the directory in which it has last stopped in order, whatever its id is now.
+    var keepsItsDisk = false
     private let image: MetadataImage
     private let usesEligibleLeaders: Bool
     private let standard: ConfigLookup
@@ -130,8 +132,10 @@ struct PartitionPlanner {
 
     /// The one directory that a registering broker has left of several: the others' logs were moved there, and are on no new disk.
     private func joinedDirectory(of broker: NodeID) -> KafkaUUID? {
-        guard let former = image.brokers[broker]?.logDirectories, former.count > 1 else { return nil }
-        return brokers[broker]?.onlyDirectory.flatMap { former.contains($0) ? $0 : nil }
+        guard let former = image.brokers[broker]?.logDirectories, let only = brokers[broker]?.onlyDirectory else {
+            return nil
+        }
+        return (former.contains(only) ? former.count > 1 : keepsItsDisk) ? only : nil
     }
 
     private func config(_ name: String, of topic: TopicImage) -> String? {

@@ -85,7 +85,10 @@ extension DirectoryLogs {
                 let partition = topic.partitions[Int(name.partition)]
                 let wasFlushed = log.logEndOffset <= opened.recoveryPoints[name] ?? 0
                 if !opened.wasClean, partition.replicas.count > 1 || !wasFlushed { cutEmptyEnd(of: log) }
-                let ends = log.ends(upTo: min(log.recovery.firstGap ?? .max, log.logEndOffset))
+                // Who removes the checkpoints makes what cleaning has left out look like a loss.
+                let isCleaned =
+                    opened.recoveryPoints.isEmpty && isCompacted(topic) && log.recovery.damage.isEmpty
+                let ends = log.ends(upTo: min(isCleaned ? .max : log.recovery.firstGap ?? .max, log.logEndOffset))
                 if partition.replicas.count > 1 { cutDamagedEnd(of: log) } else { sealGap(of: log) }
                 let countedOn = partition.isr + partition.eligibleLeaderReplicas
                 let isDamaged = isShort(name, endingAt: ends[0].offset)
@@ -97,8 +100,11 @@ extension DirectoryLogs {
                 let isLeftOut =
                     !wasInOrder && !countedOn.isEmpty
                     && !(countedOn + partition.lastKnownEligibleLeaderReplicas).contains(broker)
-                if (isMoved || isReplaceable && (opened.wasClean || opened.wasRestored || wasReplaced))
-                    && isCompacted(topic)
+                // One that was joined from several has another id, but its broker's last epoch.
+                let isBackup =
+                    (opened.wasClean || opened.wasRestored || wasReplaced)
+                    && (isDamaged || image.brokers[broker]?.epoch != opened.vouchedEpoch)
+                if (isMoved || isReplaceable && isBackup) && isCompacted(topic)
                     || log.isNameless && (isReplaceable || isLeftOut)
                 {
                     log.openGap(at: log.isNameless ? 0 : log.logStartOffset)
