@@ -25,7 +25,7 @@ struct SegmentFiles: Sendable {
         snapshots: [Offset]
     ) throws(StorageError) -> Segment {
         if let loaded = try readIndexes(of: segment) { return try withoutRemains(loaded) }
-        return try rebuildIndexes(of: segment, behind: earlier(), configuration: configuration, snapshots: snapshots)
+        return try rebuildIndexes(of: segment, behind: earlier, configuration: configuration, snapshots: snapshots)
     }
 
     /// Whether the segment has its other indexes and none of transactions, which is written before them.
@@ -85,7 +85,7 @@ struct SegmentFiles: Sendable {
     }
 
     private func rebuildIndexes(
-        of segment: Segment, behind earlier: [Segment], configuration: LogConfiguration, snapshots: [Offset]
+        of segment: Segment, behind earlier: () -> [Segment], configuration: LogConfiguration, snapshots: [Offset]
     ) throws(StorageError) -> Segment {
         let base = segment.baseOffset
         let file = log(of: segment)
@@ -93,7 +93,7 @@ struct SegmentFiles: Sendable {
         // Without a snapshot this reads all earlier segments, and only markers need it.
         if try mayHaveMarkers(file, size: segment.size) {
             producers = try ProducerReplay(files: self, configuration: configuration, now: nil).run(
-                fromSnapshotUpTo: base, snapshots: snapshots, pending: [], segments: earlier
+                fromSnapshotUpTo: base, snapshots: snapshots, pending: [], segments: earlier()
             ).producers
         }
         var scan = SegmentScan(

@@ -35,8 +35,12 @@ extension Partition {
             }
             world.pause(1_000_000)
         }
-        state.withLock { $0.isSettling = false }
         settings.settlingDeadline.store(.max, ordering: .relaxed)
+    }
+
+    /// Nothing that the topic's partitioner has placed is on its way any more.
+    func settled() {
+        guard state.withLock({ exchange(&$0.isSettling, with: false) }) else { return }
         lane.setWanted(settings.plugins.seeRecords || logs.threads != nil)
     }
 

@@ -129,9 +129,11 @@ extension ReplicaManager {
     /// Whether nothing that was sent to the topic is still on its way. May block.
     func areRouted(_ topic: TopicID) -> Bool {
         let count = metadata.image.topics[topic]?.partitions.count ?? 0
-        return (0..<count).allSatisfy { number in
-            (try? leading(topic, PartitionIndex(number)).router())?.isIdle ?? true
-        }
+        let led = (0..<count).lazy.compactMap { try? self.leading(topic, PartitionIndex($0)) }
+        guard led.allSatisfy({ (try? $0.router())?.isIdle ?? true }) else { return false }
+        // Or each of them would ask all.
+        for partition in led { partition.settled() }
+        return true
     }
 
     /// Lets go of what has arrived. Answers the intakes that may have segments to delete. May block.
