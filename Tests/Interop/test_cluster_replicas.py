@@ -2,6 +2,7 @@
 import os
 import pathlib
 import random
+import re
 import shutil
 import signal
 import subprocess
@@ -736,3 +737,12 @@ def test_no_leader_is_named_that_lacks_the_client_s_listener(cluster):
     with Connection("127.0.0.1", port) as wire:
         told = wire.call(METADATA, 9, topics=topics).topics
     assert [(each.partitions[0].error, each.partitions[0].leader) for each in told] == [(72, -1)] * 2
+
+
+def test_idle_connections_between_nodes_are_kept_alive_within_a_minute(cluster):
+    """Firewalls forget them after four."""
+    def timers():
+        told = subprocess.run(["ss", "-tno", "dst", cluster[1].address], capture_output=True, text=True, check=True).stdout
+        return re.findall(r"keepalive,([^,]*)", told)
+
+    assert all(re.match(r"1min|[\d.]+(sec|ms)", left) for left in until(timers, what="a connection"))

@@ -15,6 +15,12 @@ final class OutboundLink: Sendable {
     private let nextCorrelationID = Atomic<Int32>(0)
     let configuration: OutboundConfiguration
 
+    #if os(Linux)
+        private static let keepAliveSecondsOption = TCP_KEEPIDLE
+    #else
+        private static let keepAliveSecondsOption = TCP_KEEPALIVE
+    #endif
+
     private init(
         address: String, channel: any Channel, handler: NIOLoopBound<OutboundHandler>,
         configuration: OutboundConfiguration
@@ -41,6 +47,8 @@ final class OutboundLink: Sendable {
             .connectTimeout(.limited(milliseconds: configuration.connectTimeoutMilliseconds))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.socketOption(.so_keepalive), value: 1)
+            // Firewalls forget idle connections after minutes, and tell nobody.
+            .channelOption(.tcpOption(.init(rawValue: keepAliveSecondsOption)), value: 60)
             .channelOption(
                 .recvAllocator,
                 value: AdaptiveRecvByteBufferAllocator(minimum: 4096, initial: 16_384, maximum: 1 << 20)

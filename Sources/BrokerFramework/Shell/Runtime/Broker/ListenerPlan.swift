@@ -14,7 +14,7 @@ struct ListenerPlan: Sendable {
     private let config: BrokerConfig
 
     init(_ config: BrokerConfig) throws(BrokerStartError) {
-        let controllerNames = Set(config.list("controller.listener.names").map { $0.uppercased() })
+        let controllerNames = config.controllerListeners
         let all = try Self.protected(try Self.parse(config.list("listeners"), key: "listeners"), config)
         brokerListeners = all.filter { !controllerNames.contains($0.name) }
         controllerListeners = all.filter { controllerNames.contains($0.name) }

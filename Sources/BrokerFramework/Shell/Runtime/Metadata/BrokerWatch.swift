@@ -95,8 +95,13 @@ package final class BrokerWatch: Sendable {
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         guard delta.brokersChanged else { return }
         var watched: [Life: Endpoint] = [:]
+        let isStranger = configuration.security.login == nil && configuration.security.encryption == nil
         for broker in image.liveBrokers where broker.id != nodeID {
-            watched[Life(broker: broker.id, epoch: broker.epoch)] = broker.endpoint(on: listener)
+            // A controller that has no login for brokers would wait among all strangers, and take that for silence.
+            guard let endpoint = broker.endpoint(on: listener), endpoint.securityProtocol == 0 || !isStranger else {
+                continue
+            }
+            watched[Life(broker: broker.id, epoch: broker.epoch)] = endpoint
         }
         let new = state.withLock { state in
             // The metadata may still change while the broker ends.

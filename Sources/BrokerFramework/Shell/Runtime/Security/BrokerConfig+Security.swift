@@ -15,7 +15,9 @@ extension BrokerConfig {
         if let name = text("inter.broker.listener.name"), !name.isEmpty { return name.uppercased() }
         guard let wanted = values["security.inter.broker.protocol"] else { return nil }
         let names = list("listeners").compactMap { $0.split(separator: ":").first?.uppercased() }
-        let fitting = names.filter { $0 != controllerListener && (try? securityProtocol(of: $0))?.name == wanted }
+        let fitting = names.filter {
+            !controllerListeners.contains($0) && (try? securityProtocol(of: $0))?.name == wanted
+        }
         return fitting.contains(wanted) ? wanted : fitting.first
     }
 
@@ -27,8 +29,10 @@ extension BrokerConfig {
         return ScramHash.allCases.contains { mechanisms.contains($0.mechanism) }
     }
 
+    var controllerListeners: [String] { list("controller.listener.names").map { $0.uppercased() } }
+
     /// The listener of controllers that other nodes use.
-    var controllerListener: String { list("controller.listener.names").first?.uppercased() ?? "CONTROLLER" }
+    var controllerListener: String { controllerListeners.first ?? "CONTROLLER" }
 
     /// What the `ssl.` configs say for a listener.
     func tlsSettings(of listener: String) -> TLSSettings {

@@ -47,7 +47,7 @@ struct NodeSecurity: Sendable {
             self.servers = servers
             var clients: [Encryption] = []
             var brokers = try Self.outbound(
-                config.interBrokerListener ?? listeners.first { $0 != config.controllerListener },
+                config.interBrokerListener ?? listeners.first { !config.controllerListeners.contains($0) },
                 "sasl.mechanism.inter.broker.protocol", config, plugins, &clients)
             let isAlone =
                 config.isController && !listeners.contains(config.controllerListener)

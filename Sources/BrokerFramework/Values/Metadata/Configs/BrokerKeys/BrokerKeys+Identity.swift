@@ -30,10 +30,11 @@ extension BrokerKeys {
             "initial.broker.registration.timeout.ms", .int, "60000",
             "How long a starting broker tries to register with the controller."),
         key(
-            "broker.heartbeat.interval.ms", .int, "2000", "How often a broker tells the controller that it is alive."),
+            "broker.heartbeat.interval.ms", .int, "2000", "How often a broker tells the controller that it is alive.",
+            .positive),
         key(
             "broker.session.timeout.ms", .int, "9000",
-            "How long a broker may be silent before the controller fences it."),
+            "How long a broker may be silent before the controller fences it.", .positive),
         inert(
             "controlled.shutdown.enable", .boolean, "true", "Whether a stopping broker hands its partitions over first."
         ),

@@ -17,7 +17,9 @@ extension BrokerKeys {
         inert(
             "controller.quorum.append.linger.ms", .int, "25",
             "How long records of the metadata are gathered before they are written."),
-        key("controller.quorum.request.timeout.ms", .int, "2000", "How long a request to another voter may take."),
+        key(
+            "controller.quorum.request.timeout.ms", .int, "2000", "How long a request to another voter may take.",
+            .positive),
         key(
             "controller.quorum.retry.backoff.ms", .int, "20", "How long a voter rests before it repeats a request."),
         key(

@@ -20,7 +20,7 @@ extension BrokerKeys {
         key(
             "replica.fetch.backoff.ms", .int, "1000", "How long a follower rests after a fetch that failed.",
             .notNegative),
-        key("replica.socket.timeout.ms", .int, "30000", "How long a follower's request may take."),
+        key("replica.socket.timeout.ms", .int, "30000", "How long a follower's request may take.", .positive),
         inert("replica.socket.receive.buffer.bytes", .int, "65536", "SO_RCVBUF of a follower's connections."),
         key(
             "replica.selector.class", .string, nil,
@@ -35,7 +35,7 @@ extension BrokerKeys {
         key(
             "unclean.leader.election.interval.ms", .long, "300000",
             "How often the controller looks for partitions that only an unclean election can bring back.", .positive),
-        key("controller.socket.timeout.ms", .int, "30000", "How long a request to the controller may take."),
+        key("controller.socket.timeout.ms", .int, "30000", "How long a request to the controller may take.", .positive),
         inert(
             "follower.fetch.last.tiered.offset.enable", .boolean, "false",
             "Whether an empty follower begins behind what is in remote storage (KIP-1023).", changes: .clusterWide),
