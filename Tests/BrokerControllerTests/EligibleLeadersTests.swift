@@ -210,8 +210,11 @@ struct EligibleLeadersTests {
 
     @Test func `an unclean election waits for the end of the leader's session`() throws {
         var cluster = try lagging([("unclean.leader.election.enable", "true")])
-        try cluster.commit(cluster.controller.fence(2, isHasty: true))
+        cluster.controller.suspects = [2]
+        try cluster.commit(cluster.controller.fence(2))
+        try register(3, end: nil, &cluster)
         #expect(try partition(cluster).leader == -1)
+        cluster.controller.suspects = []
         try cluster.commit(cluster.controller.fence(2))
         #expect(try partition(cluster).leader == 3)
     }
@@ -219,11 +222,15 @@ struct EligibleLeadersTests {
     @Test func `to unregister the only one that has everything is no unclean election`() throws {
         var cluster = try lagging()
         try cluster.commit(cluster.controller.fence(2))
+        let gone = try #require(cluster.controller.image.brokers[2])
         for broker: NodeID in [1, 2] {
             _ = try cluster.decide { controller, _ in controller.unregister(UnregisterBrokerRequest(brokerID: broker)) }
         }
         try register(3, end: LogEnd(epoch: 0, offset: 5), &cluster)
         #expect(try partition(cluster).leader == -1)
+        let log = RecoveredLog(try cluster.topic("t").id, 0, ends: [LogEnd(epoch: 0, offset: 9)], isDamaged: true)
+        _ = try cluster.decide { controller, _ in controller.register(gone, nextOffset: 600, recovered: [log]) }
+        #expect(try partition(cluster).leader == 2)
     }
 
     @Test func `fewer replicas in sync by configuration end the rights of those that could have led`() throws {

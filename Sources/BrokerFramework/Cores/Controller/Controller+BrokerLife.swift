@@ -67,13 +67,10 @@ extension Controller {
     }
 
     /// Decides that a broker is not there any more: it stops, or has been silent for too long.
-    ///
-    /// - Parameter isHasty: whether its session has yet to end. Unclean elections wait for that, and the next call.
-    package func fence(_ broker: NodeID, isHasty: Bool = false) -> [MetadataRecord] {
+    package func fence(_ broker: NodeID) -> [MetadataRecord] {
         guard let registered = image.brokers[broker] else { return [] }
         var planner = PartitionPlanner(self)
         planner.live.remove(broker)
-        planner.isHasty = isHasty
         // One that has registered anew is fenced, and has kept its partitions.
         return (registered.isFenced ? [] : [change(of: registered, isFenced: true)])
             + partitionChanges { topic, number, partition in

@@ -12,6 +12,8 @@ package import BrokerWire
 package struct Controller: Sendable {
     /// What is decided on.
     package var image: MetadataImage
+    /// The brokers that were fenced before the end of their sessions: a false alarm is worth no unclean election.
+    package var suspects: Set<NodeID> = []
     package let settings: Settings
 
     package init(image: MetadataImage, settings: Settings) {

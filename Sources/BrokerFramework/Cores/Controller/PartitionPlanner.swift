@@ -22,19 +22,19 @@ struct PartitionPlanner {
     var live: Set<NodeID>
     /// Whether live replicas get time to tell where their logs end. Kafka's never do, nor those that cannot be opened.
     var isPatient = true
-    /// Whether a broker may be gone by a false alarm, which is not worth an unclean election.
-    var isHasty = false
     /// With one that registers just now.
     var brokers: [NodeID: BrokerImage]
     /// Whether that one has the directory in which it has last stopped in order, whatever its id is now.
     var keepsItsDisk = false
     private let image: MetadataImage
+    private let suspects: Set<NodeID>
     private let usesEligibleLeaders: Bool
     private let standard: ConfigLookup
 
     init(_ controller: Controller) {
         image = controller.image
         brokers = image.brokers
+        suspects = controller.suspects
         live = Set(image.liveBrokers.map(\.id))
         usesEligibleLeaders = controller.usesEligibleLeaders
         standard = controller.settings.config.topicLookup("", image: image)
@@ -224,7 +224,8 @@ struct PartitionPlanner {
                 && next.replicas.contains { live.contains($0) && next.awaitsLogEnd(of: $0) }
             return isEarly && isPatient && election != .unclean ? nil : leader
         }
-        guard election == .unclean || allowsUnclean(topic) && !isHasty else { return nil }
+        let isDue = suspects.isDisjoint(with: next.isr + next.eligibleLeaderReplicas)
+        guard election == .unclean || allowsUnclean(topic) && isDue else { return nil }
         let there = next.replicas.filter(live.contains)
         return there.first { next.logEnd(of: $0) == nil } ?? next.longest(of: there).first
     }
@@ -232,7 +233,7 @@ struct PartitionPlanner {
     /// Who has most of what was committed, when every replica may have lost some: the last one that had all, or those whose logs are
     /// known to go further. Nobody while one that may have much more is still to be heard.
     private func heirs(of last: NodeID?, in partition: PartitionImage) -> [NodeID] {
-        let others = partition.replicas.filter { $0 != last && image.brokers[$0] != nil }
+        let others = partition.replicas.filter { $0 != last && brokers[$0] != nil }
         guard let last else {
             // Brokers may have started without their volumes, which an empty leader would have them erase when they are back.
             let areAllNew = others.allSatisfy {

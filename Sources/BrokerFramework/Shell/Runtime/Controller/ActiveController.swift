@@ -38,6 +38,12 @@ struct ActiveController {
         leaderlessDue = now.later(by: config.long("unclean.leader.election.interval.ms"))
     }
 
+    /// Notes whether a broker that is still there goes before the end of its session.
+    mutating func note(_ broker: NodeID, isSuspect: Bool) {
+        if !isSuspect { controller.suspects.remove(broker) }
+        if isSuspect, controller.image.isThere(broker) { controller.suspects.insert(broker) }
+    }
+
     private static func balanceInterval(_ config: BrokerConfig) -> Int64 {
         config.long("leader.imbalance.check.interval.seconds").multipliedCapped(by: 1000)
     }

@@ -175,7 +175,8 @@ final class QuorumController {
     }
 
     private func fence(_ broker: NodeID, isHasty: Bool) {
-        guard let records = active?.controller.fence(broker, isHasty: isHasty), !records.isEmpty else { return }
+        active?.note(broker, isSuspect: isHasty)
+        guard let records = active?.controller.fence(broker), !records.isEmpty else { return }
         let reason = isHasty ? "its process has ended, or does not answer" : "it is silent"
         logger.warning("a broker counts as gone", metadata: ["broker": "\(broker)", "reason": "\(reason)"])
         decide(records, "a broker that is gone could not be fenced")
@@ -336,6 +337,7 @@ final class QuorumController {
         }
         if let broker = command.sender(in: active.controller.image), !context.isLocal {
             self.active?.sessions.heard(from: broker, at: now())
+            self.active?.note(broker, isSuspect: false)
         }
         var unjudged: [TopicChange] = []
         let judge: TopicJudge = { change in
