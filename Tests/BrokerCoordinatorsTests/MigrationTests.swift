@@ -49,6 +49,18 @@ import Testing
         }
     }
 
+    @Test func `classic members that join a large group together bring no assignment each`() throws {
+        let bench = GroupBench()
+        var crowd = Crowd(new: (0..<101).map { BenchConsumer(id: "m\($0)") })
+        settle(&crowd, bench, rounds: 6)
+        crowd.old = (0..<10).map { _ in ClassicConsumer(isCooperative: true) }
+        settle(&crowd, bench, rounds: 3)
+        let group = try #require(bench.shard.consumerGroups["g"])
+        #expect(group.members.count == 111 && group.state == .assigning)
+        settle(&crowd, bench, rounds: 15)
+        #expect(bench.shard.consumerGroups["g"]?.state == .stable && crowd.owned.reduce(0, +) == 6)
+    }
+
     @Test func `who joins in the classic way while an empty group of the newer one is deleted is answered`() {
         let bench = GroupBench()
         var consumer = BenchConsumer(id: "a")

@@ -58,8 +58,9 @@ package struct ConsumerGroup: Sendable {
     /// How long the group waits before it shares out its partitions again, in milliseconds: a thousand members that come together
     /// need no thousand assignments. Where few members are, nobody is kept waiting.
     func pause(of interval: Int64, at now: Int64) -> Int64 {
-        guard let sharedAt, members.count > 100 else { return 0 }
-        return max(0, sharedAt + interval - now)
+        guard let sharedAt, members.count > 100, interval > 0 else { return 0 }
+        // That is when the last began, which takes some milliseconds for a thousand partitions.
+        return max(0, sharedAt + max(interval, Int64(heldCount / 20)) - now)
     }
 
     /// How many partitions the members have, or have not let go of.

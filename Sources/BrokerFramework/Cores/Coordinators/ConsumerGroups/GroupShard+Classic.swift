@@ -16,7 +16,8 @@ extension GroupShard {
             }
             let heartbeat = try group.heartbeat(for: join)
             let decision = try group.heartbeat(
-                heartbeat, assignors: assignors, maximumSize: context.settings.maximumConsumerGroupSize)
+                heartbeat, assignors: assignors, maximumSize: context.settings.maximumConsumerGroupSize,
+                pause: group.pause(of: context.settings.assignmentInterval, at: context.now.monotonic))
             try reserve(decision.byteCount, for: id)
             consumerGroups[id]?.checkedVersion = heartbeat.topics.version
             let records = turnedBack(group, by: decision.records, heartbeat.topics)

@@ -6,6 +6,8 @@ package struct GroupSettings: Sendable {
     package var sessionTimeouts: ClosedRange<Int32> = 6_000...1_800_000
     /// `group.max.size`
     package var maximumSize = Int(Int32.max)
+    /// `group.consumer.assignment.interval.ms`, for members of the older protocol.
+    package var assignmentInterval: Int64 = 1_000
     /// `group.consumer.max.size`
     package var maximumConsumerGroupSize = Int(Int32.max)
     /// `group.consumer.session.timeout.ms`, for members that were there before the log was loaded.

@@ -10,6 +10,7 @@ extension GroupSettings {
         let shortest = integer("group.min.session.timeout.ms")
         sessionTimeouts = shortest...max(shortest, integer("group.max.session.timeout.ms"))
         maximumSize = config.int("group.max.size")
+        assignmentInterval = config.long("group.consumer.assignment.interval.ms")
         maximumConsumerGroupSize = config.int("group.consumer.max.size")
         consumerSessionTimeout = config.long("group.consumer.session.timeout.ms")
         ownSessionTimeout = { group in
