@@ -22,6 +22,18 @@ import Testing
         #expect(replica.hasEnoughInSync, "there cannot be more than one")
     }
 
+    @Test func `while replicas are added nothing is committed without one that the controller takes for eligible`() {
+        var replica = replica([1, 2, 3], minInSyncReplicas: 2)
+        var partition = replica.partition
+        (partition.isr, partition.addingReplicas) = ([1], [2, 3])
+        for eligible: [NodeID] in [[], [2]] {
+            partition.eligibleLeaderReplicas = eligible
+            partition.partitionEpoch += 1
+            replica.assigned(partition, at: 1)
+            #expect(replica.hasEnoughInSync == eligible.isEmpty)
+        }
+    }
+
     @Test func `what must be flushed is committed when it is, and holds back what comes behind it`() {
         var replica = replica([1])
         replica.appended(to: 1, mustFlush: true)

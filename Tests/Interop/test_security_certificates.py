@@ -97,3 +97,11 @@ def test_no_attribute_of_a_name_is_left_out(secure, authority, tmp_path, monkeyp
     (tmp_path / "config").write_text(f"oid_section=odd\n[odd]\nunit=2.25.{2 ** 100}\n[req]\ndistinguished_name=odd\n")
     monkeypatch.setenv("OPENSSL_CONF", str(tmp_path / "config"))
     assert [is_served(broker, authority, authority.issue(unit, f"/unit={unit}/CN=app")) for unit in "ab"] == [True, False]
+
+
+def test_as_many_authorities_as_a_system_has_are_named_to_clients(secure, authority, tmp_path):
+    """Java chooses among its keys by them."""
+    (tmp_path / "trusted").write_text(authority.certificate.read_text() * 150)
+    broker = secure(ssl_truststore_location=tmp_path / "trusted", ssl_client_auth="required")
+    told = subprocess.run(["openssl", "s_client", "-connect", f"127.0.0.1:{broker.ports['SSL']}"], input=b"", capture_output=True)
+    assert b"Acceptable client certificate CA names" in told.stdout

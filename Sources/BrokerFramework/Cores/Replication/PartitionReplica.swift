@@ -65,7 +65,12 @@ package struct PartitionReplica: Sendable {
 
     /// Whether a record may be taken that all replicas in sync are to have: there are as many as `min.insync.replicas` asks
     /// for, or as there can be.
-    package var hasEnoughInSync: Bool { partition.isr.count >= partition.requiredInSyncCount(minInSyncReplicas) }
+    package var hasEnoughInSync: Bool {
+        // Kafka's controller counts replicas that are being added, too, and takes those that it lists to have everything.
+        partition.isr.count >= minInSyncReplicas
+            || partition.isr.count >= partition.requiredInSyncCount(minInSyncReplicas)
+                && (partition.addingReplicas.isEmpty || partition.eligibleLeaderReplicas.isEmpty)
+    }
 
     /// Whether a leader knows of all that was committed before it: its followers have told how far they are.
     package var knowsCommitted: Bool { highWatermark >= epochStart || role != .leader }

@@ -128,7 +128,8 @@ struct Material {
                 case .required: .noHostnameVerification
                 }
             // Java chooses among its keys by these names, and takes 32 KiB of them at most.
-            configuration.sendCANameList = authorities.count <= 100
+            configuration.sendCANameList =
+                authorities.reduce(0) { $0 + 2 + (CertificateFields($1)?.subject.count ?? 0) } <= 30_000
             guard settings.clientAuthentication == .none || !authorities.isEmpty else {
                 throw .reject(
                     "ssl.client.auth=\(settings.clientAuthentication.rawValue) needs the authorities that clients' certificates "

@@ -211,6 +211,8 @@ final class BrokerLifecycle: Sendable {
 
     /// Somebody has unregistered it.
     private func registerAnew() {
+        // Its logs are not those of its start any more: it is asked where that matters.
+        registration.withLock { $0.recovered = nil }
         Task {
             do throws(KafkaError) { try await register() } catch {
                 logger.error("this broker could not register again", metadata: ["error": "\(error.message)"])
