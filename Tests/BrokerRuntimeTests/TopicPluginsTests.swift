@@ -294,6 +294,22 @@ struct RecordPoliciesTests {
         await broker.stop()
     }
 
+    @Test func `options that have changed while the broker was down reach what was judged before`() async throws {
+        var brokers = TestBroker()
+        brokers.plugins = [Use(Forget.self)]
+        for (word, left) in [("gone", ["order", "last"]), ("order", ["last"])] {
+            let broker = try await brokers.start(["cleanup.policy.forget.word": word])
+            let client = try await TestClient(broker)
+            if word == "gone" {
+                try await client.create("t", configs: [("segment.bytes", "1048576"), ("cleanup.policy", "forget")])
+                try await produce(["gone", "order", "last"], client)
+            }
+            await broker.applyRetention()
+            #expect(try await keys(client) == left)
+            await broker.stop()
+        }
+    }
+
     @Test func `changed options reach what was judged before, and others make no new instance`() async throws {
         let (broker, client) = try await start()
         try await client.create("t", configs: [("segment.bytes", "1048576"), ("cleanup.policy", "forget")])

@@ -1,5 +1,6 @@
 """What operators do to the disks of a cluster, and what its nodes keep all the same."""
 import os
+import re
 import shutil
 import subprocess
 
@@ -257,3 +258,25 @@ def test_a_compacted_log_without_its_checkpoints_is_as_long_as_it_was(apart):
     in_sync(nodes)
     with nodes[leader(nodes, "t")[0]].connect() as wire:
         until(lambda: list_offset(wire, "t", -1).offset == 6, what="the last record")
+
+
+def test_directories_that_were_joined_under_another_id_are_neither_new_nor_backups(apart):
+    _, nodes = apart
+    create(nodes, **{"cleanup.policy": "compact"})
+    client = admin(nodes)
+    client.create_topics([NewTopic("idle", 1, replica_assignment=[[1, 2, 3]])])["idle"].result()
+    write(nodes, range(10))
+    for node in (3, 2, 1):
+        nodes[node].stop(30)
+        meta = nodes[node].data / "meta.properties"
+        meta.write_text(re.sub(r"(?<=directory\.id=)....", "anew", meta.read_text()))
+    start_together(nodes.values())
+    in_sync(nodes)
+    until(lambda: leader(nodes, "idle")[0] != -1, 30, what="a leader without records")
+    nodes[3].stop(30)
+    meta, segment = nodes[3].data / "meta.properties", nodes[3].data / "t-0" / f"{0:020}.log"
+    meta.write_text(meta.read_text().replace("=anew", "=more"))
+    written = segment.stat().st_mtime_ns
+    nodes[3].start()
+    in_sync(nodes)
+    assert segment.stat().st_mtime_ns == written, "it is not copied anew"

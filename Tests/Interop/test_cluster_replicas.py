@@ -1,8 +1,10 @@
 """What replicas keep when cleaning, quotas and slow batches meet with changes of the leader."""
+import contextlib
 import os
 import pathlib
 import random
 import re
+import select
 import shutil
 import signal
 import subprocess
@@ -11,7 +13,7 @@ import time
 
 import pytest
 
-from broker import free_port, until
+from broker import PROMPT, free_port, until
 from command_line import CommandLine
 from groups import commit, fresh
 from messages import (ALTER_CLIENT_QUOTAS, ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, DELETE_RECORDS, ELECT_LEADERS,
@@ -746,3 +748,14 @@ def test_idle_connections_between_nodes_are_kept_alive_within_a_minute(cluster):
         return re.findall(r"keepalive,([^,]*)", told)
 
     assert all(re.match(r"1min|[\d.]+(sec|ms)", left) for left in until(timers, what="a connection"))
+
+
+def test_few_wait_for_a_coordinator_s_topic_while_no_controller_is_there(cluster):
+    """Each was a request of the broker's own, in line with its heartbeats."""
+    for node in (2, 3):
+        cluster[node].kill()
+    with contextlib.ExitStack() as stack:
+        wires = [stack.enter_context(cluster[1].connect()) for _ in range(120)]
+        for wire in wires:
+            wire.socket.sendall(framed(request_bytes(FIND_COORDINATOR, 0, 1, {"key": "g"})) * 10)
+        assert select.select([wire.socket for wire in wires], [], [], PROMPT)[0]

@@ -1,8 +1,11 @@
 """What a client asks for once does not keep the broker busy, or others waiting, long after it has gone."""
 import contextlib
+import resource
+import select
 import socket
 
 from broker import until
+from command_line import CommandLine
 from conftest import create_topic
 from groups import serving
 from messages import (API_VERSIONS, CREATE_TOPICS, DESCRIBE_CONFIGS, FETCH, FIND_COORDINATOR, INIT_PRODUCER_ID, LIST_GROUPS,
@@ -138,3 +141,31 @@ def test_a_transaction_ends_in_a_topic_that_takes_no_batch_of_a_marker_s_size(st
         wire.call(ADD_PARTITIONS_TO_TXN, 3, topics=[{"name": "tiny", "partitions": [0]}], **who)
         assert wire.call(END_TXN, 3, commits=False, **who).error == 0
         until(lambda: end_offset(wire, "tiny") == 1, 30, what="the marker")
+
+
+def cost(broker, work):
+    before = ticks(broker)
+    work()
+    return ticks(broker) - before
+
+
+def test_the_partitions_of_a_topic_that_was_once_routed_do_not_each_ask_all_others(start_broker):
+    broker = start_broker()
+    plain, former = create_topic(broker, partitions=3000), create_topic(broker, partitions=3000, partitioner_mode="route")
+    CommandLine(broker.executable, broker).ask("configs", "set", "--topic", former, "partitioner.mode=clients")
+    with broker.connect(timeout=60) as wire:
+        def write(topic):
+            wire.call(PRODUCE, 9, topics=[{"name": topic, "partitions": [{"index": i, "records": batch()} for i in range(3000)]}])
+
+        assert cost(broker, lambda: write(former)) < 100 + 4 * cost(broker, lambda: write(plain))
+    broker.kill()
+
+
+def test_a_listener_without_descriptors_does_not_spin(start_broker):
+    broker = start_broker()
+    limits = resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE)
+    resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE, (3, limits[1]))
+    with broker.connect() as wire:
+        assert cost(broker, lambda: select.select([wire.socket], [], [], 1)) < 15
+        resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE, limits)
+        assert wire.call(API_VERSIONS, 0).error == 0

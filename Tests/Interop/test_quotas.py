@@ -20,7 +20,8 @@ from quotas import (ANY, DEFAULT, EVERYONE, EXACT, THROTTLING_QUOTA_EXCEEDED, Ra
 from records import Record, batch
 from talk import INVALID_REQUEST, NONE, UNSUPPORTED_VERSION, fetch, place, produce, values
 from test_cluster import PROPERTIES, Node, start_together
-from wire import Closed, framed, request_bytes
+from test_security_hostile import authority, secure  # noqa: F401 — fixtures
+from wire import Closed, Connection, framed, request_bytes
 
 # How long the tests of rates run; 30 for a figure to tell.
 SECONDS = float(os.environ.get("QUOTA_SECONDS", "6"))
@@ -347,3 +348,11 @@ def test_little_can_wait_in_the_socket_of_a_producer_however_fast_it_has_been(br
         assert all(produce(wire, name, records).error == NONE for _ in range(20))
         told = subprocess.check_output(["ss", "-tm", f"sport = :{broker.port} and dport = :{wire.socket.getsockname()[1]}"], text=True)
         assert int(re.search(r",rb(\d+)", told)[1]) <= MIB // 2
+
+
+def test_who_has_not_logged_in_has_no_part_in_the_quota_of_a_client_id(secure):
+    broker = secure()
+    with limited(broker, entity(client_id="app"), request_percentage=1e-6), \
+            Connection("127.0.0.1", broker.ports["SASL_PLAINTEXT"]) as stranger:
+        stranger.client_id = "app"
+        assert [stranger.call(API_VERSIONS, 2).throttle for _ in range(3)] == [0] * 3

@@ -100,9 +100,7 @@ package final class NetworkServer: Sendable {
             .serverChannelInitializer { [config] channel in
                 channel.eventLoop.makeCompletedFuture {
                     try config.opened?(channel)
-                    // Without descriptors, accepting would fail over and over.
-                    try channel.pipeline.syncOperations.addHandler(
-                        AcceptBackoffHandler(backoffProvider: { _ in .milliseconds(20) }))
+                    try channel.pipeline.syncOperations.addHandler(AcceptPause())
                 }
             }
             // Few enough that a flood of connections does not hold up those of the same loop.
@@ -235,4 +233,18 @@ package final class NetworkServer: Sendable {
 
     /// How many connections are open.
     package var connectionCount: Int { open.withLock { $0.count } }
+}
+
+/// Without descriptors, accepting would fail over and over. SwiftNIO's AcceptBackoffHandler does not take back the read that failed.
+private final class AcceptPause: ChannelInboundHandler {
+    typealias InboundIn = any Channel
+
+    func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        let channel = context.channel
+        guard let code = (error as? IOError)?.errnoCode, code == EMFILE || code == ENFILE else { return }
+        try? channel.syncOptions?.setOption(.autoRead, value: false)
+        channel.eventLoop.scheduleTask(in: .milliseconds(20)) {
+            try channel.syncOptions?.setOption(.autoRead, value: true)
+        }
+    }
 }
