@@ -10,8 +10,9 @@ import zstandard
 
 from broker import PROMPT
 from bystander import MIB, Watch
+from conftest import create_topic
 from records import GZIP, LZ4, SNAPPY, XERIAL, ZSTD, Record, batch, now, varint
-from talk import end_offset, produce
+from talk import MESSAGE_TOO_LARGE, end_offset, produce
 
 SIZE = 1 << 30
 STEP = 4 * MIB
@@ -105,3 +106,10 @@ def test_a_well_packed_batch_is_no_bomb(broker, connection, topic, codec):
     name = topic()
     records = batch([Record(bytes(100_000), b"key") for _ in range(50)], codec=codec)
     assert produce(connection, name, records).error == 0
+
+
+@pytest.mark.parametrize("record, count", [(Record(bytes(1 << 20)), 130), (Record(headers=[(b"", b"")] * 1000), 1100)], ids=["bytes", "headers"])
+def test_a_batch_with_too_much_in_it_gets_the_error_at_which_java_splits_it(start_broker, record, count):
+    broker = start_broker()
+    with broker.connect(timeout=60) as wire:
+        assert produce(wire, create_topic(broker), batch([record] * count, codec=ZSTD)).error == MESSAGE_TOO_LARGE

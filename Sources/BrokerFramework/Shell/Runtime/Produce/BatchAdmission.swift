@@ -82,7 +82,7 @@ package struct BatchAdmission: Sendable {
 
     private func summarize(_ batch: RecordBatch, _ payload: ByteBuffer) throws(PartitionError) -> RecordBatchSummary {
         do { return try batch.summarize(payload: payload) } catch {
-            throw PartitionError(.invalidRecord, error.description)
+            throw PartitionError(error == .tooManyItems ? .messageTooLarge : .invalidRecord, error.description)
         }
     }
 
@@ -194,8 +194,10 @@ package struct BatchAdmission: Sendable {
         } catch {
             // It may have used all of it before it failed.
             room = 0
-            if case .tooLarge(let limit) = error, limit < Self.decompressedByteCountLimit {
-                throw PartitionError.lackOfRoom
+            if case .tooLarge(let limit) = error {
+                // At that error Java splits the batch; a corrupt one it would send again and again.
+                throw limit < Self.decompressedByteCountLimit
+                    ? .lackOfRoom : PartitionError(.messageTooLarge, error.description)
             }
             if case .failed(let reason) = error {
                 throw PartitionError(.requestTimedOut, "The batch could not be decompressed: \(reason). Try again.")
