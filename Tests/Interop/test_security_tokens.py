@@ -34,6 +34,8 @@ def issuer():
             super().__init__(*arguments, directory=directory)
 
         def do_GET(self):
+            if "*/*" not in self.headers["Accept"]:  # some have their keys only as application/jwk-set+json
+                return self.send_error(406)
             if not self.path.startswith("/moved?"):
                 return super().do_GET()
             self.send_response(301)
@@ -210,3 +212,18 @@ def test_keys_that_have_moved_are_followed_within_their_origin(start_broker, sec
     admin = AdminClient({"bootstrap.servers": door.address, **settings("confluent-kafka", issuer.token("alice"))})
     admin.poll(0.05)
     assert admin.list_topics(timeout=20).brokers if is_in else until(lambda: "redirects to" in broker.log(100))
+
+
+def test_a_key_that_is_taken_out_of_a_file_soon_lets_nobody_in(start_broker, secure, tmp_path):
+    own = Issuer(tmp_path)
+    broker, token = start_broker({**secure.overrides, "sasl.oauthbearer.jwks.endpoint.url": f"file://{own.keys}"}), own.token("bob")
+
+    def is_in():
+        with Connection("127.0.0.1", Door(broker, "SASL_PLAINTEXT").port, 15) as opened:
+            opened.call(HANDSHAKE, 1, mechanism="OAUTHBEARER")
+            answer = opened.call(AUTHENTICATE, 1, auth=f"n,,\x01auth=Bearer {token}\x01\x01".encode())
+            return answer.error == 0 and not answer.auth
+
+    assert is_in()
+    Issuer(tmp_path)
+    until(lambda: not is_in(), 20, 0.2, "the end of that key")

@@ -48,7 +48,8 @@ final class Download: ChannelInboundHandler {
         let head = HTTPRequestHead(
             version: .http1_1, method: .GET, uri: url.query.map { "\(path)?\($0)" } ?? path,
             headers: [
-                "host": host + (url.port.map { ":\($0)" } ?? ""), "user-agent": "broker", "accept": "application/json",
+                "host": (host.contains(":") ? "[\(host)]" : host) + (url.port.map { ":\($0)" } ?? ""),
+                "user-agent": "broker", "accept": "application/json, */*",
                 "connection": "close",
             ])
         var configuration = TLSConfiguration.makeClientConfiguration()

@@ -45,12 +45,13 @@ public final class OAuthBearer: SASLMechanism, ContextualPlugin, BackgroundPlugi
     public func run() async {
         guard !configuration.keysURL.isEmpty else { return }
         while !Task.isCancelled {
-            var rest = configuration.refreshMilliseconds
+            // Kafka looks at a file for each login.
+            var rest = configuration.keysURL.hasPrefix("file:") ? 1000 : configuration.refreshMilliseconds
             do { try await keys.read() } catch {
                 logger.error(
                     "the identity provider's keys cannot be read; those of before are used",
                     metadata: ["config": "sasl.oauthbearer.jwks.endpoint.url", "problem": "\(error)"])
-                rest = min(rest, 10_000)
+                rest = min(configuration.refreshMilliseconds, 10_000)
             }
             try? await Task.sleep(for: .milliseconds(max(rest, 1000)))
         }

@@ -135,14 +135,16 @@ actor ProviderKeys {
     }
 
     private func keys(including id: String?, at time: Timestamp) async -> [JWK]? {
-        if keys?.contains(where: { id == nil || $0.keyIdentifier?.string == id }) != true { await search(at: time) }
+        if keys?.contains(where: { id == nil || $0.keyIdentifier?.string == id }) != true {
+            // Those who have left wait, too.
+            guard waiting?.count ?? 0 < 1000 else { return nil }
+            await search(at: time)
+        }
         return keys
     }
 
     /// Gets new keys, because somebody has shown a token of one that is not known.
     private func search(at time: Timestamp) async {
-        // Those who have left wait, too.
-        guard waiting?.count ?? 0 < 1000 else { return }
         guard waiting == nil else { return await withCheckedContinuation { waiting?.append($0) } }
         guard time - searchedAt >= Self.millisecondsBetweenSearches else { return }
         (searchedAt, waiting) = (time, [])
