@@ -100,14 +100,14 @@ struct ConsoleDoor: Sendable {
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { [encryption = node == nodeID ? encryption?.own : encryption?.others] broker in
                 broker.eventLoop.makeCompletedFuture {
+                    // At once: to connect to a machine that is gone takes a descriptor for seconds.
+                    page.closeFuture.whenComplete { _ in broker.close(promise: nil) }
                     try encryption?.endpoint.protect(broker, host: host)
                     try broker.pipeline.syncOperations.addHandler(Relay(to: page))
                 }
             }
         return bootstrap.connect(name: endpoint.host, port: endpoint.port, on: page.eventLoop).flatMapThrowing {
             broker in
-            // The page may have gone meanwhile.
-            page.closeFuture.whenComplete { _ in broker.close(promise: nil) }
             try page.pipeline.syncOperations.addHandler(
                 Relay(to: broker) { rules.admit(request, to: self) && (!isReadOnly || Self.changesNothing($0)) })
             try page.syncOptions?.setOption(.autoRead, value: true)
