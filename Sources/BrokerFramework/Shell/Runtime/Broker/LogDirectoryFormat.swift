@@ -127,7 +127,9 @@ extension LogDirectoryFormat {
             )
         }
         guard formats else {
-            throw BrokerStartError("\(path) is not formatted. Run 'broker format --data \(path)' first.")
+            throw BrokerStartError(
+                "\(path) is not formatted. Is its volume mounted? On a new disk start once without --no-format; 'broker format' begins a new cluster."
+            )
         }
         try refuseForeign(storage, path: path)
         let voters = try Voters(config, isFirst: clusterID == nil ? nil : false)
