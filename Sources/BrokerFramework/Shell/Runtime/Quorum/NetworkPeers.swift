@@ -53,7 +53,8 @@ final class NetworkPeers: QuorumPeers, Sendable {
                 exchange(request, correlation, connection)
             case .failure(let error):
                 state.withLock { $0.failureCount += 1 }
-                answered(correlation, .failure(error.isRefused && !isLost ? .isGone : .noAnswer))
+                let isItsOwn = endpoint.address == endpoints.first?.address
+                answered(correlation, .failure(error.isRefused && isItsOwn ? .isGone : .noAnswer))
             }
         }
     }
