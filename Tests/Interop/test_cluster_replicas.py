@@ -135,7 +135,7 @@ def test_a_broker_that_comes_back_after_it_was_replaced_does_not_bring_its_succe
         topic = create({1: first}, [1, 2], {"follower.replication.throttled.replicas": "*"})
         for _ in range(20):
             put(first, topic, bytes(50_000))
-        old.process.send_signal(signal.SIGSTOP)
+        old.freeze()
         new.start()
         old.process.send_signal(signal.SIGCONT)
         assert old.process.wait(20) == 1
@@ -620,7 +620,7 @@ def test_a_deletion_that_waits_for_a_follower_costs_nothing_meanwhile(executable
         start_together([first, second])
         topic = create({1: first}, [1, 2], {})
         put(first, topic, b"x")
-        second.process.send_signal(signal.SIGSTOP)
+        second.freeze()
         with first.connect(60) as wire:
             wire.send(DELETE_RECORDS, 2, timeout=60_000, topics=[{"name": topic, "partitions": [{"index": 0, "offset": 1}] * 400_000}])
             until(lambda: ticks_of_a_second() < 4, 20, what="calm")

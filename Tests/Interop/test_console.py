@@ -1,7 +1,6 @@
 """The console, clicked through as people do it, by Debian's Chromium."""
 import http.client
 import re
-import signal
 import socket
 import urllib.parse
 import urllib.request
@@ -278,7 +277,7 @@ def test_three_nodes_of_which_one_falls(executable, open_console):
             page.get_by_label("Pages").get_by_role("link", name=name).click()
             expect(page.get_by_role("heading", name=name, level=1)).to_be_visible()
         expect(page.get_by_text("All plug-ins work.")).to_be_visible()
-        nodes[0].process.send_signal(signal.SIGSTOP)
+        nodes[0].freeze()
         expect(page.get_by_text("Waiting for the brokers.")).to_be_visible()
     finally:
         for node in nodes:

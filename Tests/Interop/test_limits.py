@@ -38,7 +38,7 @@ def test_other_nodes_hear_from_a_broker_while_many_connections_have_much_to_do(s
     watch, *crowd = (broker.connect(60) for _ in range(41 if work == "records" else 801))
     for wire in watch, *crowd:
         wire.call(API_VERSIONS, 0)
-    broker.process.send_signal(signal.SIGSTOP)
+    broker.freeze()
     for wire in crowd:
         wire.write(frame * 3)
     watch.send(API_VERSIONS, 0)
@@ -60,7 +60,7 @@ def test_requests_of_nodes_do_not_wait_behind_slow_ones_of_clients(start_broker,
     node.call(WRITE_TXN_MARKERS, 1, markers=markers)
     for wire in crowd:
         wire.call(API_VERSIONS, 0)
-    broker.process.send_signal(signal.SIGSTOP)
+    broker.freeze()
     for wire in crowd:
         wire.send(LIST_OFFSETS, 7, topics=[{"name": topic, "partitions": wanted}])
     node.send(WRITE_TXN_MARKERS, 1, markers=markers)
@@ -163,7 +163,7 @@ def test_deletions_of_records_that_wait_together_share_their_checkpoints(start_b
             return int(pathlib.Path(f"/proc/{broker.process.pid}/io").read_text().split()[3])
 
         before = written()
-        broker.process.send_signal(signal.SIGSTOP)
+        broker.freeze()
         for wire in askers:
             wire.send(DELETE_RECORDS, 2, topics=[{"name": name, "partitions": [{"index": 0, "offset": 1}]}])
         broker.process.send_signal(signal.SIGCONT)
@@ -285,7 +285,7 @@ def test_a_pause_of_the_whole_process_does_no_harm(start_broker):
     with Bystander(broker, name) as bystander:
         for _ in range(3):
             served = len(bystander.latencies)
-            broker.process.send_signal(signal.SIGSTOP)
+            broker.freeze()
             threading.Event().wait(0.5)
             broker.process.send_signal(signal.SIGCONT)
             until(lambda: len(bystander.latencies) > served + 5, what="service again")

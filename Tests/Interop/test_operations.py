@@ -325,7 +325,7 @@ def test_fetches_whose_answers_nobody_takes_are_not_all_read_from_a_topics_stora
     name = create_topic(broker, storage="memory")
     with broker.connect() as deaf, broker.connect() as other:
         assert produce(other, name, batch([Record(bytes(900_000))])).error == 0
-        broker.process.send_signal(signal.SIGSTOP)  # so that they come together
+        broker.freeze()  # so that they come together
         for _ in range(200):
             deaf.send(FETCH, 11, topics=[place(name)])
         broker.process.send_signal(signal.SIGCONT)

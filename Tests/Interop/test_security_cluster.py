@@ -4,7 +4,6 @@ import hashlib
 import hmac
 import select
 import shutil
-import signal
 import socket
 import ssl
 import time
@@ -179,7 +178,7 @@ def test_the_console_takes_little_for_a_broker_that_does_not_shake_hands(scram_n
     port = free_port()
     nodes[0].overrides["http.listener"] = f"127.0.0.1:{port}"
     nodes[0].restart()
-    nodes[2].process.send_signal(signal.SIGSTOP)
+    nodes[2].freeze()
     with socket.create_connection(("127.0.0.1", port), 10) as page:
         page.sendall(b"GET /console/kafka?node=3 HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
                      b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n")

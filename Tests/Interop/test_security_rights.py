@@ -23,7 +23,7 @@ def test_a_host_that_is_denied_writes_nothing_by_resetting_its_connection_before
     create(admin, "t")
     allow(admin, "ANONYMOUS", TOPIC, "t")
     allow(admin, "ANONYMOUS", TOPIC, "t", DENY, host="127.0.0.1")
-    broker.process.send_signal(signal.SIGSTOP)
+    broker.freeze()
     try:
         for _ in range(20):
             with broker.connect() as wire:
