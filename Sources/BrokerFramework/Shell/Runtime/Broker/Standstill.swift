@@ -15,6 +15,9 @@ final class Standstill: Sendable {
     /// When it was last seen not to be cut off, and until when it may not have heard all since, in nanoseconds.
     private let contact = Mutex((at: Int64.min, missedUntil: Int64.min))
 
+    /// Whether it has been cut off for so long that others will have given it up, if they can decide anything.
+    let isForsaken = Atomic(false)
+
     /// How long it takes to catch up with the metadata, in milliseconds.
     private static let catchingUp: Int64 = 3000
 
@@ -47,13 +50,14 @@ final class Standstill: Sendable {
         while matters: @escaping @Sendable () -> Bool
     ) -> Timers.Timer {
         timers.every(milliseconds: AnswerPulse.intervalMilliseconds) { [self] in
+            var isForsaken = false
+            defer { self.isForsaken.store(isForsaken, ordering: .relaxed) }
             guard matters() else { return cameRound(timers, nextWithin: .max) }
             contact.withLock { contact in
                 guard isCutOff() else { return contact.at = timers.now() }
                 // Not for long: there may be none at all. By then Kafka, too, has brokers that are cut off and do not know.
-                if timers.now() - 10_000_000_000 < contact.at {
-                    contact.missedUntil = timers.deadline(afterMilliseconds: 1000)
-                }
+                isForsaken = timers.now() - 10_000_000_000 >= contact.at
+                if !isForsaken { contact.missedUntil = timers.deadline(afterMilliseconds: 1000) }
             }
             let round = Gathering((), left: loops.count)
             for loop in loops {

@@ -7,6 +7,7 @@ import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 import NIOCore
+import Synchronization
 
 /// Appends record batches to partitions.
 ///
@@ -194,13 +195,18 @@ struct ProduceHandler: APIHandler {
         let acks = Acks(rawValue: request.acks) ?? .all
         for (position, appended) in unacknowledged {
             appended.whenAcknowledged(by: acks, within: Int64(request.timeoutMs)) {
-                error in
+                [partitions] error in
                 let done = gathering.settle { response in
                     if let error {
                         response.responses[position.topic].partitionResponses[position.partition].note(error)
                     }
                 }
-                if let done { call.respond(done) }
+                guard let done else { return }
+                // librdkafka looks for another leader when a connection ends, but not when it is told of a timeout.
+                if error?.code == .requestTimedOut, partitions.standstill.isForsaken.load(ordering: .relaxed) {
+                    return call.close(.requestTimedOut)
+                }
+                call.respond(done)
             }
         }
     }
