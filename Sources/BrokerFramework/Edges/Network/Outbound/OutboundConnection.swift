@@ -140,9 +140,11 @@ package final class OutboundConnection: Sendable {
     }
 
     /// The same in the newest version both sides speak, for who need not know why there is no answer.
-    package func ask<Request: WireRequest>(_ request: Request, then: @escaping @Sendable (Request.Response?) -> Void) {
+    package func ask<Request: WireRequest>(
+        _ request: Request, timeoutMilliseconds: Int64? = nil, then: @escaping @Sendable (Request.Response?) -> Void
+    ) {
         guard let newest = try? version(of: Request.self) else { return then(nil) }
-        submit(request, version: newest) { then(try? $0.get()) }
+        submit(request, version: newest, timeoutMilliseconds: timeoutMilliseconds) { then(try? $0.get()) }
     }
 
     /// Sends a request that gets no answer: Produce with acks 0.

@@ -89,7 +89,7 @@ struct BrokerQuorum: Sendable {
             let channel = ControllerChannel(
                 threads.outbound(
                     config, requestTimeout: config.long("controller.socket.timeout.ms"), to: \.controllers),
-                named: named)
+                named: named, heartbeatTimeout: max(2000, config.long("broker.session.timeout.ms") / 2))
             let controller = ControllerDriver(
                 eventLoop: loop, quorum: quorum,
                 metadata: MetadataPublisher(

@@ -15,6 +15,8 @@ package final class ControllerChannel: Sendable {
     private let configuration: OutboundConfiguration
     /// Addresses that count for more than those in the log.
     private let named: VoterSet?
+    /// In milliseconds: a connection that has died in silence must be replaced before the session is over.
+    private let heartbeatTimeout: Int64
     private let connections = Mutex<[Asker: OutboundConnection]>([:])
     /// Who waits for a connection that is being opened: a login costs both sides milliseconds.
     private let waiting = Mutex<[Opening: [@Sendable (OutboundConnection?) -> Void]]>([:])
@@ -27,8 +29,8 @@ package final class ControllerChannel: Sendable {
     /// Each has its connection: a broker's heartbeats must not wait behind what its clients ask for.
     private enum Asker { case broker, clients }
 
-    init(_ configuration: OutboundConfiguration, named: VoterSet?) {
-        (self.configuration, self.named) = (configuration, named)
+    init(_ configuration: OutboundConfiguration, named: VoterSet?, heartbeatTimeout: Int64) {
+        (self.configuration, self.named, self.heartbeatTimeout) = (configuration, named, heartbeatTimeout)
     }
 
     private func endpoint(of leader: KnownLeader) -> Endpoint? {
@@ -115,7 +117,8 @@ package final class ControllerChannel: Sendable {
         _ then: @escaping @Sendable (Command.Response?) -> Void
     ) {
         guard let client = context.client else {
-            return connection.ask(command) { answer in
+            let timeout = Command.apiKey == .brokerHeartbeat ? heartbeatTimeout : nil
+            return connection.ask(command, timeoutMilliseconds: timeout) { answer in
                 then((answer as? any TopLevelErrorResponse)?.errorCode == .notController ? nil : answer)
             }
         }
