@@ -26,7 +26,8 @@ package struct TransactionChange: Hashable, Sendable {
 extension TransactionShard {
     /// Gives a transactional id to a producer, and shuts out who had it; answers later, with `.producer`.
     ///
-    /// - Parameter fresh: a producer id that nobody has, for the case that one is needed.
+    /// - Parameter fresh: a producer id that nobody has, for the case that one is needed; −1 to be told
+    ///   `unknownProducerId` then.
     package mutating func begin(
         _ request: InitProducerIdRequest, fresh: ProducerID, _ call: CallToken, at now: CoordinatorTime
     ) {
@@ -63,6 +64,7 @@ extension TransactionShard {
             return confirm(
                 .producer(.failure(.producerFenced)), call, for: id, (request.producerID, request.producerEpoch))
         }
+        guard producer.id >= 0 else { return refuse(call, .unknownProducerId) }
         if known.state == .ongoing {
             wait(for: id, .begin(request, fresh: fresh, call))
             // Whoever waits needs an id of its own, should this one take the fresh one.

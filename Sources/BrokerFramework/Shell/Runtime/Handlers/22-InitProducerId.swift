@@ -1,4 +1,5 @@
 import BrokerCoordinators
+import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
@@ -17,21 +18,35 @@ struct InitProducerIdHandler: APIHandler {
 
     func handle(_ request: InitProducerIdRequest, _ call: Call<InitProducerIdRequest>) {
         if let refusal = refusal(of: request, call) { return call.respond(.failure(refusal)) }
-        if let id = request.transactionalID { coordinator.pace(call, at: id) }
-        producerIDs.next { [self] result in
+        guard let id = request.transactionalID else {
+            return withFreshID(call) { call.respond(InitProducerIdResponse(producerID: $0, producerEpoch: 0)) }
+        }
+        coordinator.pace(call, at: id)
+        // One that is known needs no fresh id, and so no controller.
+        begin(id, request, fresh: -1, call)
+    }
+
+    private func withFreshID(_ call: Call<InitProducerIdRequest>, then: @escaping @Sendable (ProducerID) -> Void) {
+        producerIDs.next { result in
             guard case .success(let fresh) = result else { return call.respond(.failure(.coordinatorNotAvailable)) }
-            guard let id = request.transactionalID else {
-                return call.respond(InitProducerIdResponse(producerID: fresh, producerEpoch: 0))
+            then(fresh)
+        }
+    }
+
+    private func begin(
+        _ id: String, _ request: InitProducerIdRequest, fresh: ProducerID, _ call: Call<InitProducerIdRequest>
+    ) {
+        coordinator.submit(id, for: call) { shard, token, now in
+            shard.begin(request, fresh: fresh, token, at: now)
+        } answer: { reply in
+            guard case .producer(var response) = reply else { return }
+            if fresh < 0, response.errorCode == .unknownProducerId {
+                return withFreshID(call) { begin(id, request, fresh: $0, call) }
             }
-            coordinator.submit(id, for: call) { shard, token, now in
-                shard.begin(request, fresh: fresh, token, at: now)
-            } answer: { reply in
-                guard case .producer(var response) = reply else { return }
-                response.errorCode = response.errorCode.told(in: call.version, fencesSince: 4)
-                call.respond(response)
-            } refusal: {
-                call.respond(.failure($0.code))
-            }
+            response.errorCode = response.errorCode.told(in: call.version, fencesSince: 4)
+            call.respond(response)
+        } refusal: {
+            call.respond(.failure($0.code))
         }
     }
 
