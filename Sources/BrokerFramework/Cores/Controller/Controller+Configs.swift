@@ -30,11 +30,13 @@ extension Controller {
                 try check(resource)
                 let base = Request.replacesAll ? fixed(of: resource) : image.config(of: resource)
                 guard room > 0 else {
-                    throw KafkaError(.policyViolation, "These have very long configs: change fewer of them at a time.")
+                    throw KafkaError(
+                        .policyViolation, "These have very long configs, or very many: change fewer of them at a time.")
                 }
                 room -= base.values.reduce(0) { $0 + max(0, $1.utf8.count - 32) }
                 let next = try next(of: resource, from: base, changes)
                 let change = try change(resource, to: next)
+                room -= 32 * change.count
                 if let judge, resource.kind == .topic, let topic = image.topics[resource.name],
                     let topicChange = self.alteration(of: topic, to: next, isDryRun: request.validateOnly),
                     let error = judge(topicChange)
@@ -115,9 +117,10 @@ extension Controller {
 
     /// Plug-ins are made of them to judge them, half a second for a megabyte, while the quorum waits.
     static func excess(ofTopicConfigs values: [String?]) -> KafkaError? {
-        guard values.reduce(0, { $0 + ($1?.utf8.count ?? 0) }) > 1 << 20 else { return nil }
+        guard values.reduce(0, { $0 + 32 + ($1?.utf8.count ?? 0) }) > 1 << 20 else { return nil }
         return KafkaError(
-            .policyViolation, "One request can set 1 MiB of topics' configs: name fewer topics at a time.")
+            .policyViolation,
+            "One request can set 1 MiB of topics' configs, or 30,000 short ones: name fewer topics at a time.")
     }
 
     /// What a record's string can hold.

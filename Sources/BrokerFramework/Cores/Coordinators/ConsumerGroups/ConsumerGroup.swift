@@ -23,6 +23,8 @@ package struct ConsumerGroup: Sendable {
     package private(set) var members: [String: ConsumerMember] = [:]
     /// What each member is to have.
     package private(set) var targets: [String: Set<AssignablePartition>] = [:]
+    /// How many partitions that is in all.
+    private var targetCount = 0
     /// What the topics were like when the epoch last rose.
     private(set) var topicsHash: Int64 = 0
     /// Who has a partition, or has not let go of it.
@@ -56,15 +58,15 @@ package struct ConsumerGroup: Sendable {
     }
 
     /// How long the group waits before it shares out its partitions again, in milliseconds: a thousand members that come together
-    /// need no thousand assignments. Where few members are, nobody is kept waiting.
+    /// need no thousand assignments. In a small group nobody is kept waiting.
     func pause(of interval: Int64, at now: Int64) -> Int64 {
-        guard let sharedAt, members.count > 100, interval > 0 else { return 0 }
+        guard let sharedAt, members.count > 100 || partitionCount > 2000, interval > 0 else { return 0 }
         // That is when the last began, which takes some milliseconds for a thousand partitions.
-        return max(0, sharedAt + max(interval, Int64(heldCount / 20)) - now)
+        return max(0, sharedAt + max(interval, Int64(partitionCount / 20)) - now)
     }
 
-    /// How many partitions the members have, or have not let go of.
-    var heldCount: Int { owners.count }
+    /// How many partitions the members are to have, or have not let go of.
+    var partitionCount: Int { max(targetCount, owners.count) }
 
     /// Whether nobody but this member has a partition.
     func isFree(_ partition: AssignablePartition, for member: String) -> Bool {
@@ -127,7 +129,9 @@ package struct ConsumerGroup: Sendable {
             }
         case .consumerGroupTargetAssignmentMetadata(_, let value?): assignmentEpoch = value.assignmentEpoch
         case .consumerGroupTargetAssignmentMember(let key, let value):
+            targetCount -= targets[key.memberID]?.count ?? 0
             targets[key.memberID] = value.map { Set(byTopic: $0.topicPartitions.map { ($0.topicID, $0.partitions) }) }
+            targetCount += targets[key.memberID]?.count ?? 0
         case .consumerGroupCurrentMemberAssignment(let key, let value):
             release(key.memberID)
             guard let value else {

@@ -93,7 +93,9 @@ extension GroupShard {
         guard draft.group != nil else { return context.answer([change], nil) }
         draft.changes.append(change)
         draft.byteCount += nameByteCount + 1_000 * change.records.count
-        for case .consumerGroupTargetAssignmentMetadata in change.records { draft.byteCount += 2 * group.heldCount }
+        for case .consumerGroupTargetAssignmentMetadata in change.records {
+            draft.byteCount += 2 * group.partitionCount
+        }
         if isConverted { write(&draft) }
     }
 

@@ -130,8 +130,7 @@ extension ClassicMember {
 
 extension ConsumerGroup {
     var byteCount: Int {
-        let partitions = max(targets.values.reduce(0) { $0 + $1.count }, heldCount)
-        return overhead + id.utf8.count * (1 + members.count) + partitions * 150
+        overhead + id.utf8.count * (1 + members.count) + partitionCount * 150
             + members.values.reduce(0) { $0 + $1.byteCount } + patterns.values.reduce(0) { $0 + $1.byteCount }
     }
 }

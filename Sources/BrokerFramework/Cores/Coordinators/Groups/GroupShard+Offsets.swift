@@ -127,6 +127,12 @@ extension GroupShard {
         return Set(known.keys).union(context.transactionalOffsetsUnderWay(of: group))
     }
 
+    /// Tells whether a partition is among them now, without gathering them all.
+    package func isUndecided(in group: String) -> @Sendable (TopicPartition) -> Bool {
+        let (known, underWay) = (writers[group], Set(context.transactionalOffsetsUnderWay(of: group)))
+        return { known?[$0] != nil || underWay.contains($0) }
+    }
+
     package func committed(_ group: String, _ topic: String, _ partition: PartitionIndex) -> CommittedOffset? {
         offsets[group]?[topic, partition]
     }
@@ -151,7 +157,7 @@ extension GroupShard {
             return context.reply(call, .offsetDelete(response))
         }
         var records: [GroupCoordinatorRecord] = []
-        let undecided = undecided(of: request.groupID)
+        let isUndecided = isUndecided(in: request.groupID)
         let stored = offsets[request.groupID]
         var deleted: Set<TopicPartition> = []
         // The others are refused whoever subscribes to them.
@@ -166,7 +172,7 @@ extension GroupShard {
                 let code = known.refusal(of: index) ?? (isSubscribed ? .groupSubscribedToTopic : .none)
                 answer.partitions.append(.init(partitionIndex: index, errorCode: code))
                 let partition = TopicPartition(topic: topic.name, partition: index)
-                guard code == .none, stored?[topic.name, index] != nil || undecided.contains(partition),
+                guard code == .none, stored?[topic.name, index] != nil || isUndecided(partition),
                     deleted.insert(partition).inserted
                 else { continue }
                 records.append(Self.tombstone(request.groupID, topic.name, index))

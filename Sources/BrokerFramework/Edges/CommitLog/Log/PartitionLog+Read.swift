@@ -241,7 +241,7 @@ extension Segment {
     mutating func dropIndexes() {
         guard indexesAreWritten else { return }
         (offsetIndex, timeIndex) = (nil, nil)
-        // That there is none takes no memory, and readers of committed records ask it of every later segment.
-        if aborted?.isEmpty != true { aborted = nil }
+        // A few take little memory, and readers of committed records ask for those of every later segment.
+        if aborted?.count ?? 0 > 64 { aborted = nil }
     }
 }

@@ -98,7 +98,7 @@ struct HandlerList {
         table.add(AddOffsetsToTxnHandler(coordinator: coordinator, groups: groupTopic, metadata: metadata))
         table.add(EndTxnHandler(coordinator: coordinator, producerIDs: producerIDs))
         table.add(WriteTxnMarkersHandler(ends: data.transactionEnds))
-        table.add(TxnOffsetCommitHandler(groups: groups, gate: gate, metadata: metadata))
+        table.add(TxnOffsetCommitHandler(groups: groups, gate: gate, metadata: metadata, threads: threads.side))
         table.add(DescribeTransactionsHandler(coordinator: coordinator))
         table.add(ListTransactionsHandler(coordinator: coordinator))
     }

@@ -84,9 +84,9 @@ struct OffsetFetchHandler: APIHandler {
         var answer = Group(groupID: wanted.groupID)
         do throws(KafkaError) {
             try call.rights.check(.group(.describe, wanted.groupID))
-            let (stored, undecided, refusal) = try groups.ask(wanted.groupID) { shard, _ in
+            let (stored, isUndecided, refusal) = try groups.ask(wanted.groupID) { shard, _ in
                 (
-                    shard.offsets[wanted.groupID], isStable ? shard.undecided(of: wanted.groupID) : [],
+                    shard.offsets[wanted.groupID], isStable ? shard.isUndecided(in: wanted.groupID) : nil,
                     shard.refusalToFetch(wanted.groupID, memberID: wanted.memberID, epoch: wanted.memberEpoch)
                 )
             }
@@ -98,7 +98,7 @@ struct OffsetFetchHandler: APIHandler {
             } else {
                 answer.topics = all(stored, image, call)
             }
-            if !undecided.isEmpty { answer.hide(undecided, image) }
+            if let isUndecided { answer.hide(isUndecided, image) }
         } catch { answer.errorCode = error.code }
         return answer
     }
@@ -161,12 +161,12 @@ extension OffsetFetchRequest {
 
 extension OffsetFetchResponse.OffsetFetchResponseGroup {
     /// What an open transaction may change is not told (KIP-447): the client asks again.
-    fileprivate mutating func hide(_ undecided: Set<TopicPartition>, _ image: MetadataImage) {
+    fileprivate mutating func hide(_ isUndecided: (TopicPartition) -> Bool, _ image: MetadataImage) {
         for topic in topics.indices {
             let name = topics[topic].name.isEmpty ? image.topics[topics[topic].topicID]?.name ?? "" : topics[topic].name
             for index in topics[topic].partitions.indices where topics[topic].partitions[index].errorCode == .none {
                 let number = topics[topic].partitions[index].partitionIndex
-                guard undecided.contains(TopicPartition(topic: name, partition: number)) else { continue }
+                guard isUndecided(TopicPartition(topic: name, partition: number)) else { continue }
                 topics[topic].partitions[index] = .init(number, nil, .unstableOffsetCommit)
             }
         }

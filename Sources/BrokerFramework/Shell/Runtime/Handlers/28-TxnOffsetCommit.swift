@@ -11,6 +11,7 @@ struct TxnOffsetCommitHandler: APIHandler {
     let groups: GroupCoordinator
     let gate: TransactionGate
     let metadata: MetadataCache
+    let threads: any WorkThreads
 
     func actions(for request: TxnOffsetCommitRequest) -> [AuthorizableAction] {
         [.transaction(.write, request.transactionalID), .group(.read, request.groupID)]
@@ -37,8 +38,12 @@ struct TxnOffsetCommitHandler: APIHandler {
             partitions: [partition.topic], version: 2)
         gate.ask(change, adds: call.version >= 5) { [self] verdict in
             let code = verdict(partition.topic)
-            guard code != .none else { return commit(request, call, verification: verification.token) }
-            call.respond(.failure(code.ofOffsets(knowsAbortable: call.version >= 4), request))
+            let rest: @Sendable () -> Void = {
+                guard code != .none else { return commit(request, call, verification: verification.token) }
+                call.respond(.failure(code.ofOffsets(knowsAbortable: call.version >= 4), request))
+            }
+            // This is an event loop, or the lane of other transactions.
+            if call.byteCount <= Self.quickByteCount { rest() } else { threads.runLong(rest) }
         }
     }
 

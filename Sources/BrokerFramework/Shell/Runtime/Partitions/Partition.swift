@@ -238,9 +238,9 @@ package final class Partition: Sendable {
         }
     }
 
-    /// Appends what a client sent for this partition, if it decompresses to at most `room` bytes, which are lessened by it.
+    /// Appends what a client sent for this partition, and lessens `room` by the work, counted in decompressed bytes.
     ///
-    /// - Throws: an error that `lacksRoom` if it does not.
+    /// - Throws: an error that `lacksRoom` if it is more: to decompress, to flush at a roll, or to wake many who wait.
     package func append(_ batch: ProducedBatch, room: inout Int) throws(PartitionError) -> AppendedBatch {
         let (settings, isGone, hasEnoughInSync, waiterCount) = state.withLock { state in
             state.traffic.produceRequests &+= 1

@@ -10,7 +10,8 @@ extension ConfigSchema {
             "consumer.heartbeat.interval.ms", "5000", .positive, "How often a member of a consumer group reports."),
         inherited(
             "consumer.assignment.interval.ms", "1000", .notNegative,
-            "How long lies at least between two assignments of a consumer group of more than 100 members."),
+            "How long lies at least between two assignments of a consumer group of over 100 members or 2,000 partitions."
+        ),
         inherited(
             "share.session.timeout.ms", "45000", .positive,
             "How long a member of a share group may be silent before it is removed."),

@@ -80,7 +80,8 @@ extension BrokerKeys {
             .positive),
         key(
             "group.consumer.assignment.interval.ms", .int, "1000",
-            "How long lies at least between two assignments of a consumer group of more than 100 members.", .notNegative
+            "How long lies at least between two assignments of a consumer group of over 100 members or 2,000 partitions.",
+            .notNegative
         ),
         inert(
             "group.consumer.min.assignment.interval.ms", .int, "0", "The shortest such time a group may set.",
