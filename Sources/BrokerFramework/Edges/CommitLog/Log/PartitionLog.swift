@@ -231,9 +231,14 @@ package final class PartitionLog: Sendable {
         try checkUsable()
         if let topicID {
             let path = directory + "/" + LogFileName.partitionMetadata
-            if let other = try? storage.readWhole(path, limit: 1 << 16).flatMap(PartitionMetadata.decode),
-                other != topicID
+            let found = try? storage.readWhole(path, limit: 1 << 16).flatMap(PartitionMetadata.decode)
+            if found == topicID, recovery.rows.contains(.nothingStored),
+                (try? storage.list(directory))?.contains(where: { $0.name.hasSuffix(".log") && $0.size > 0 }) == true,
+                !hasDirectory.load(ordering: .acquiring)
             {
+                throw .noSpace(StorageError(.failed, "\(directory) was put there after the start: restart the broker."))
+            }
+            if let found, found != topicID {
                 throw .noSpace(
                     StorageError(.failed, "\(directory) is another topic's; does the file system ignore case?"))
             }
