@@ -65,6 +65,14 @@ struct AlterConfigsTests {
         #expect(codes.first == ErrorCode.none && codes.last == .policyViolation)
     }
 
+    @Test func `short configs count, too`() {
+        func request(_ count: Int) -> CreateTopicsRequest {
+            let configs = (0..<count).map { ("key\($0)", "1") }
+            return CreateTopicsRequest(topics: (0..<1000).map { .automatic("t\($0)", configs: configs) })
+        }
+        #expect(request(30).excess == nil && request(40).excess?.code == .policyViolation)
+    }
+
     @Test func `only what differs is written`() throws {
         var cluster = try cluster()
         let request = IncrementalAlterConfigsRequest(resources: [

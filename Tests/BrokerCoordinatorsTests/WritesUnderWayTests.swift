@@ -51,6 +51,18 @@ struct WritesUnderWayTests {
         #expect(members?["0"] == nil && members?["1"] != nil)
     }
 
+    @Test(arguments: [(2000, false), (2001, true)])
+    func `few members wait for their assignment only where they have many partitions`(count: Int, waits: Bool) {
+        let (bench, topics) = (GroupBench(), BenchTopics(["t": count]))
+        var (first, second) = (BenchConsumer(id: "a"), BenchConsumer(id: "b"))
+        bench.heartbeat(&first, topics)
+        bench.heartbeat(&second, topics)
+        #expect((bench.shard.consumerGroups["g"]?.state == .assigning) == waits)
+        bench.advance(1_000)
+        bench.heartbeat(&second, topics)
+        #expect(bench.shard.consumerGroups["g"]?.state == .reconciling)
+    }
+
     @Test func `members that come together take few commits, and hear nothing before those`() throws {
         let (bench, topics) = (GroupBench(), BenchTopics(["t": 300]))
         var consumers = (0..<150).map { BenchConsumer(id: "\($0)") }

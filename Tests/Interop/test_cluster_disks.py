@@ -10,8 +10,9 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from broker import PROMPT, free_port, until
 from clients import Confluent
+from conftest import create_topic
 from records import Record, batch
-from talk import fetch, list_offset, produce
+from talk import fetch, list_offset, produce, values
 from test_cluster import PROPERTIES, Everyone, Node, cluster, leader, nodes_of, read, start_together, until_known  # noqa: F401
 
 
@@ -280,3 +281,19 @@ def test_directories_that_were_joined_under_another_id_are_neither_new_nor_backu
     nodes[3].start()
     in_sync(nodes)
     assert segment.stat().st_mtime_ns == written, "it is not copied anew"
+
+
+def test_a_directory_that_is_put_back_under_a_running_broker_is_not_written_over(start_broker):
+    broker = start_broker()
+    topic = create_topic(broker)
+    with broker.connect() as wire:
+        assert produce(wire, topic, batch([Record(b"old")])).error == 0
+    broker.stop()
+    aside = (broker.data / f"{topic}-0").rename(broker.directory / "aside")
+    broker.start()
+    aside.rename(broker.data / f"{topic}-0")
+    with broker.connect() as wire:
+        assert produce(wire, topic).error == 56
+    broker.restart()
+    with broker.connect() as wire:
+        assert values(fetch(wire, topic)) == [b"old"]

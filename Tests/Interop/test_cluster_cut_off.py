@@ -1,0 +1,85 @@
+"""What a broker does that does not reach its controller."""
+import contextlib
+import select
+import socket
+import socketserver
+import threading
+
+from broker import until
+from messages import FIND_COORDINATOR, INIT_PRODUCER_ID
+from talk import produce
+from test_cluster import start_together
+from test_cluster_replicas import create, put, under_one_controller
+from wire import Closed
+
+PATIENT = "broker.session.timeout.ms=300000\nreplica.lag.time.max.ms=300000\n"
+
+
+@contextlib.contextmanager
+def running(nodes):
+    try:
+        start_together(nodes)
+        yield nodes
+    finally:
+        for node in nodes:
+            node.kill()
+            node.discard()
+
+
+def test_a_leader_that_is_cut_off_for_long_hangs_up_on_who_waits_in_vain(executable):
+    with running(under_one_controller(executable, 2, more=PATIENT)) as (first, second):
+        topic = create({1: first, 2: second}, [2, 1], {})
+        put(second, topic, b"x")
+        first.freeze()
+        with second.connect(30) as wire:
+            def hangs_up():
+                try:
+                    assert produce(wire, topic, timeout=100).error == 7
+                except Closed:
+                    return True
+
+            assert not hangs_up()
+            until(hangs_up, 60)
+
+
+def test_a_transactional_id_that_is_known_needs_no_controller(executable):
+    more = PATIENT + "transaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\ntransaction.state.log.num.partitions=2\n"
+    with running(under_one_controller(executable, 2, more=more)) as (first, second):
+        def begin(name):
+            with second.connect(20) as wire:
+                wire.call(FIND_COORDINATOR, 3, key=name, type=1)
+                answer = wire.call(INIT_PRODUCER_ID, 4, transactional_id=name)
+                return answer.error == 0 and (name, answer.producer_id, answer.producer_epoch)
+
+        name, producer, epoch = until(lambda: begin("a") or begin("b"), 30)
+        second.restart()
+        create({1: first, 2: second}, [2], {})
+        first.kill()
+        assert until(lambda: begin(name), 20) == (name, producer, epoch + 1)
+
+
+def test_heartbeats_leave_a_connection_that_has_died_in_silence(executable):
+    first, second = under_one_controller(executable, 2, more="broker.session.timeout.ms=9000\n")
+    properties = second.properties.read_text()
+    port = int(properties.split("1@127.0.0.1:")[1].split()[0])
+    beating, dead = set(), set()
+
+    class Firewall(socketserver.BaseRequestHandler):
+        def handle(self):
+            with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port)) as controller:
+                other = {self.request: controller, controller: self.request}
+                while data := (source := select.select(other, [], [])[0][0]).recv(1 << 16):
+                    if source is self.request and data[4:6] == bytes([0, 63]):
+                        beating.add(self)
+                    if self not in dead:
+                        other[source].sendall(data)
+
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Firewall) as firewall:
+        threading.Thread(target=firewall.serve_forever, daemon=True).start()
+        second.properties.write_text(properties.replace(f"@127.0.0.1:{port}", f"@127.0.0.1:{firewall.server_address[1]}"))
+        try:
+            with running([first, second]):
+                dead.update(until(beating.copy))
+                until(lambda: beating - dead, 20, what="a heartbeat over another connection")
+        finally:
+            firewall.shutdown()
