@@ -89,10 +89,11 @@ struct StartCommand: AsyncParsableCommand {
         let hangUp: [UnixSignal] = signal(SIGHUP, SIG_IGN) == nil ? [.sighup] : []
         let ended = try await untilSignal([.sigterm, .sigint] + hangUp) {
             [ephemeral, noFormat] () -> (Broker, String?) in
+            let before = ephemeral ? nil : Self.home(config)
             let broker = try await Broker.start(
                 config: config, plugins: plugins, isEphemeral: ephemeral, formatsEmptyDirectories: !noFormat,
                 logger: logger)
-            let home = ephemeral ? nil : Self.home(config)
+            let home = ephemeral ? nil : before ?? Self.home(config)
             ReadyLine(broker).print()
             while !broker.isLost, (try? await Task.sleep(for: .seconds(1))) != nil {
                 // Open files would go on taking records that no start finds.
@@ -119,7 +120,7 @@ struct StartCommand: AsyncParsableCommand {
     /// The device and inode of the log directory; nil if it has no metadata, `known` if the system cannot tell just now.
     private static func home(_ config: BrokerConfig, or known: String? = nil) -> String? {
         var status = stat()
-        let directory = config.logDirectories[0]
+        guard let directory = config.logDirectories.first else { return nil }
         guard access("\(directory)/\(TopicName.clusterMetadata)-0", F_OK) == 0, stat(directory, &status) == 0 else {
             return errno == ENOENT ? nil : known
         }
