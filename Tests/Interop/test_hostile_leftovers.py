@@ -4,7 +4,7 @@ import resource
 import select
 import socket
 
-from broker import until
+from broker import free_port, until
 from command_line import CommandLine
 from conftest import create_topic
 from groups import serving
@@ -162,10 +162,11 @@ def test_the_partitions_of_a_topic_that_was_once_routed_do_not_each_ask_all_othe
 
 
 def test_a_listener_without_descriptors_does_not_spin(start_broker):
-    broker = start_broker()
+    port = free_port()
+    broker = start_broker({"http.listener": f"127.0.0.1:{port}"})
     limits = resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE)
     resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE, (3, limits[1]))
-    with broker.connect() as wire:
+    with broker.connect() as wire, socket.create_connection(("127.0.0.1", port)):
         assert cost(broker, lambda: select.select([wire.socket], [], [], 1)) < 15
         resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE, limits)
         assert wire.call(API_VERSIONS, 0).error == 0

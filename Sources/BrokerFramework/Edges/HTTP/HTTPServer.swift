@@ -61,8 +61,11 @@ package final class HTTPServer: Sendable {
 
     /// Listens on an address, port 0 for any free one; answers the port. Called again after a failure, not after
     /// success.
-    package func listen(at address: SocketAddress) async throws -> Int {
+    ///
+    /// - Parameter handlers: for the listening channel.
+    package func listen(at address: SocketAddress, handlers: [any ChannelHandler & Sendable] = []) async throws -> Int {
         let channel = try await ServerBootstrap(group: group)
+            .serverChannelInitializer { $0.pipeline.addHandlers(handlers) }
             .serverChannelOption(.backlog, value: 64)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)

@@ -236,12 +236,16 @@ package final class NetworkServer: Sendable {
 }
 
 /// Without descriptors, accepting would fail over and over. SwiftNIO's AcceptBackoffHandler does not take back the read that failed.
-private final class AcceptPause: ChannelInboundHandler {
-    typealias InboundIn = any Channel
+package final class AcceptPause: ChannelInboundHandler, Sendable {
+    package typealias InboundIn = any Channel
 
-    func errorCaught(context: ChannelHandlerContext, error: any Error) {
+    package init() {}
+
+    package func errorCaught(context: ChannelHandlerContext, error: any Error) {
         let channel = context.channel
-        guard let code = (error as? IOError)?.errnoCode, code == EMFILE || code == ENFILE else { return }
+        guard let code = (error as? IOError)?.errnoCode, [EMFILE, ENFILE, ENOBUFS, ENOMEM].contains(code) else {
+            return
+        }
         try? channel.syncOptions?.setOption(.autoRead, value: false)
         channel.eventLoop.scheduleTask(in: .milliseconds(20)) {
             try channel.syncOptions?.setOption(.autoRead, value: true)

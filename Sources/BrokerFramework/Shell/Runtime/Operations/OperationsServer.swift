@@ -43,7 +43,9 @@ struct OperationsServer: Sendable {
         var failure = ""
         for endpoint in plan.endpoints {
             do {
-                let port = try await SocketAddress.listen(at: endpoint.host, port: endpoint.port, server.listen)
+                let port = try await SocketAddress.listen(at: endpoint.host, port: endpoint.port) {
+                    try await server.listen(at: $0, handlers: [AcceptPause()])
+                }
                 if endpoint != first {
                     logger.info(
                         "the port for metrics and health is taken; another one is used",
