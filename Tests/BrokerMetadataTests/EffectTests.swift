@@ -34,10 +34,14 @@ struct EffectTests {
         let spelled = try Self.spelled()
         // Plug-ins read them.
         let understood: Set = ["super.users", "allow.everyone.if.no.acl.found", "ssl.principal.mapping.rules"]
+        // GroupConfigRules puts their names together.
+        let limits = ["session.timeout", "heartbeat.interval", "assignment.interval"].flatMap {
+            ["group.consumer.min.\($0).ms", "group.consumer.max.\($0).ms"]
+        }
         let twins = Set(ConfigSchema.topic.definitions.flatMap { $0.synonyms.map(\.name) })
         for definition in ConfigSchema.broker.definitions where definition.hasEffect {
             guard !twins.contains(definition.name), !understood.contains(definition.name),
-                !definition.name.hasPrefix("sasl.oauthbearer.")
+                !definition.name.hasPrefix("sasl.oauthbearer."), !limits.contains(definition.name)
             else { continue }
             #expect(spelled[definition.name] != nil, "nothing reads \(definition.name): declare it with inert(…)")
         }

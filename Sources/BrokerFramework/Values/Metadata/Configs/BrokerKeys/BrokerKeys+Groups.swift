@@ -64,18 +64,18 @@ extension BrokerKeys {
         key(
             "group.consumer.session.timeout.ms", .int, "45000",
             "How long a member of a consumer group may be silent before it is removed.", .positive),
-        inert(
+        key(
             "group.consumer.min.session.timeout.ms", .int, "45000", "The shortest such time a group may set.", .positive
         ),
-        inert(
+        key(
             "group.consumer.max.session.timeout.ms", .int, "60000", "The longest such time a group may set.", .positive),
         key(
             "group.consumer.heartbeat.interval.ms", .int, "5000", "How often a member of a consumer group reports.",
             .positive),
-        inert(
+        key(
             "group.consumer.min.heartbeat.interval.ms", .int, "5000", "The shortest such time a group may set.",
             .positive),
-        inert(
+        key(
             "group.consumer.max.heartbeat.interval.ms", .int, "15000", "The longest such time a group may set.",
             .positive),
         key(
@@ -83,10 +83,10 @@ extension BrokerKeys {
             "How long lies at least between two assignments of a consumer group of over 100 members or 2,000 partitions.",
             .notNegative
         ),
-        inert(
+        key(
             "group.consumer.min.assignment.interval.ms", .int, "0", "The shortest such time a group may set.",
             .notNegative),
-        inert(
+        key(
             "group.consumer.max.assignment.interval.ms", .int, "15000", "The longest such time a group may set.",
             .notNegative),
         key("group.consumer.max.size", .int, "2147483647", "How many members a consumer group may have.", .positive),
