@@ -37,8 +37,7 @@ enum ConfigurationChecks {
                     .warn("config.inert", warning, advice: "Remove it, or do not count on what it does in Kafka."))
             }
         }
-        let listeners = config.list("listeners").map { $0.prefix { $0 != ":" }.uppercased() }
-        for warning in config.warnings(exceptOf: listeners) {
+        for warning in config.warnings(exceptOf: config.listenerNames) {
             findings.append(
                 .warn("config.listener", warning, advice: "See that the listener is protected as was meant."))
         }

@@ -134,9 +134,8 @@ struct DoctorCommand: AsyncParsableCommand {
                 probes = try BrokerAddress.list(server).map { ($0, nil, nil) }
             } catch { throw ValidationError("\(error)") }
         } else {
-            let controllers = Set(config.list("controller.listener.names").map { $0.uppercased() })
             for listener in config.list("listeners").compactMap({ Endpoint($0) })
-            where !controllers.contains(listener.name) && listener.port != 0 {
+            where !config.controllerListeners.contains(listener.name) && listener.port != 0 {
                 let told = advertised.first { $0.name == listener.name }
                 if let told { findings += NetworkChecks.findings(advertised: told, for: listener) }
                 let host = listener.hasEveryAddress ? "localhost" : listener.host

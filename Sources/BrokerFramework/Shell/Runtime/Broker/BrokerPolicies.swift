@@ -79,7 +79,7 @@ public struct BrokerPolicies: Sendable {
         replicaSelector = try Self.chosen(.replicaSelector, config, context)
         quotaPolicy = try Self.chosen(.quotaPolicy, config, context)
         principalBuilder = try Self.chosen(.principalBuilder, config, context)
-        for listener in config.list("listeners").compactMap({ $0.split(separator: ":").first?.uppercased() }) {
+        for listener in config.listenerNames {
             let key = "ssl.principal.mapping.rules"
             guard config.text(key, listener: listener) != config.text(key) else { continue }
             listenerPrincipalBuilders[listener] = try Self.chosen(.principalBuilder, config, context) {

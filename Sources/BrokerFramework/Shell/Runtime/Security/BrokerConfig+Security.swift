@@ -14,8 +14,7 @@ extension BrokerConfig {
     var interBrokerListener: String? {
         if let name = text("inter.broker.listener.name"), !name.isEmpty { return name.uppercased() }
         guard let wanted = values["security.inter.broker.protocol"] else { return nil }
-        let names = list("listeners").compactMap { $0.split(separator: ":").first?.uppercased() }
-        let fitting = names.filter {
+        let fitting = listenerNames.filter {
             !controllerListeners.contains($0) && (try? securityProtocol(of: $0))?.name == wanted
         }
         return fitting.contains(wanted) ? wanted : fitting.first
@@ -28,8 +27,6 @@ extension BrokerConfig {
             of: text("sasl.enabled.mechanisms", listener: controllerListener)?.uppercased() ?? "")
         return ScramHash.allCases.contains { mechanisms.contains($0.mechanism) }
     }
-
-    var controllerListeners: [String] { list("controller.listener.names").map { $0.uppercased() } }
 
     /// The listener of controllers that other nodes use.
     var controllerListener: String { controllerListeners.first ?? "CONTROLLER" }

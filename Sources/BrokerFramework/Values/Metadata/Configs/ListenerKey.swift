@@ -35,6 +35,12 @@ struct ListenerKey {
 }
 
 extension BrokerConfig {
+    /// The names of this node's listeners, in capitals.
+    package var listenerNames: [String] { list("listeners").map { $0.prefix { $0 != ":" }.uppercased() } }
+
+    /// The names of the controllers' listeners, in capitals.
+    package var controllerListeners: [String] { list("controller.listener.names").map { $0.uppercased() } }
+
     /// What is said of configs that are for a listener which this node neither has nor speaks to, or that do not protect
     /// one of its own as they seem to.
     ///
@@ -105,11 +111,11 @@ extension BrokerConfig {
         let mapped = entries.first { $0[0] == listener }.map { ConfigDefinition.trimmed(String($0[1])) }
         if let found = SecurityProtocol.allCases.first(where: { $0.name == mapped ?? listener }) { return found }
         // A name of one's own needs no protocol where there is no map, and no listener that is secured.
-        let others = list("listeners").map { String($0.prefix { $0 != ":" }) } + list("controller.listener.names")
-        let isOpen = !others.contains { ["SSL", "SASL_PLAINTEXT", "SASL_SSL"].contains($0.uppercased()) }
+        let others = listenerNames + controllerListeners
+        let isOpen = !others.contains { ["SSL", "SASL_PLAINTEXT", "SASL_SSL"].contains($0) }
         // Keys and logins are meant for something, and would go unused. Controllers are open beside those, as in Kafka.
         let isMeantOpen =
-            list("controller.listener.names").contains { $0.uppercased() == listener }
+            controllerListeners.contains(listener)
             || !values.keys.contains { ["ssl.", "sasl.", "listener.name."].contains(where: $0.hasPrefix) }
         if mapped == nil, entries.isEmpty, isOpen, isMeantOpen { return .plaintext }
         let names = SecurityProtocol.allCases.map(\.name).joined(separator: ", ")
