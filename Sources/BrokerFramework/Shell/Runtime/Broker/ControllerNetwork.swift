@@ -78,17 +78,12 @@ typealias Protection = (_ listener: String) throws(BrokerStartError) -> Listener
 extension NetworkServer {
     /// Listens on all of `listeners`; answers them with the ports that they got.
     func listen(on listeners: [Endpoint], _ protection: Protection) async throws -> [Endpoint] {
-        var bound: [Endpoint] = []
-        for listener in listeners {
+        var bound = listeners
+        for (index, listener) in listeners.enumerated() {
             let security = try protection(listener.name)
             do {
-                let port = try await listen(
+                bound[index].port = try await listen(
                     name: listener.name, host: listener.host, port: listener.port, security: security)
-                bound.append(
-                    .init(
-                        name: listener.name, host: listener.host, port: port,
-                        securityProtocol: listener.securityProtocol)
-                )
             } catch {
                 throw BrokerStartError(
                     "Cannot listen on \(listener): \(ListenFailure.reason(error)). "

@@ -15,10 +15,15 @@ struct ListenerPlan: Sendable {
 
     init(_ config: BrokerConfig) throws(BrokerStartError) {
         let controllerNames = config.controllerListeners
-        let all = try Self.protected(try Self.parse(config.list("listeners"), key: "listeners"), config)
+        var all = try Self.parse("listeners", config)
+        do throws(BrokerConfigError) {
+            for index in all.indices {
+                all[index].securityProtocol = try config.securityProtocol(of: all[index].name).rawValue
+            }
+        } catch { throw BrokerStartError(error.description) }
         brokerListeners = all.filter { !controllerNames.contains($0.name) }
         controllerListeners = all.filter { controllerNames.contains($0.name) }
-        advertised = try Self.parse(config.list("advertised.listeners"), key: "advertised.listeners").map { endpoint in
+        advertised = try Self.parse("advertised.listeners", config).map { endpoint in
             var endpoint = endpoint
             endpoint.securityProtocol = all.first { $0.name == endpoint.name }?.securityProtocol ?? 0
             return endpoint
@@ -48,9 +53,9 @@ struct ListenerPlan: Sendable {
         }
     }
 
-    private static func parse(_ texts: [String], key: String) throws(BrokerStartError) -> [Endpoint] {
+    private static func parse(_ key: String, _ config: BrokerConfig) throws(BrokerStartError) -> [Endpoint] {
         var listeners: [Endpoint] = []
-        for text in texts {
+        for text in config.list(key) {
             guard let listener = Endpoint(text) else {
                 throw BrokerStartError("'\(text)' in \(key) is not an address of the form NAME://host:port.")
             }
@@ -60,19 +65,6 @@ struct ListenerPlan: Sendable {
             listeners.append(listener)
         }
         return listeners
-    }
-
-    /// The listeners with how each protects its connections.
-    private static func protected(
-        _ listeners: [Endpoint], _ config: BrokerConfig
-    ) throws(BrokerStartError) -> [Endpoint] {
-        var all = listeners
-        do throws(BrokerConfigError) {
-            for index in all.indices {
-                all[index].securityProtocol = try config.securityProtocol(of: all[index].name).rawValue
-            }
-        } catch { throw BrokerStartError(error.description) }
-        return all
     }
 
     /// By which name others find this node where a listener has every address. One that no other can join needs none.
