@@ -27,7 +27,7 @@ struct CoordinatorDriverTests {
         perform: @escaping @Sendable (CoordinatorErrand<TransactionShard>) -> Void = { _ in }
     ) -> TransactionCoordinator {
         let coordinator = TransactionCoordinator(
-            topic: "t", metadata: broker.metadata, nodeID: broker.nodeID, partitions: broker.partitions,
+            topic: "t", partitions: broker.partitions,
             threads: Workers(execute: { $0() }), workers: workers, world: clock.world,
             timers: timers ?? clock.timers, logger: logger,
             perform: perform,

@@ -73,7 +73,7 @@ struct BrokerData: Sendable {
         groups = GroupCoordinator(
             topic: TopicName.consumerOffsets,
             compression: CompressionType.standard[config.int("offsets.topic.compression.codec")],
-            metadata: metadata, nodeID: config.nodeID, partitions: partitions,
+            partitions: partitions,
             threads: threads.groups, workers: threads.workers, world: world, timers: threads.timers,
             logger: logger
         ) { [groupMemory] in GroupShard(settings: groupSettings, assignors: assignors, memory: groupMemory.makeShare())
@@ -84,7 +84,7 @@ struct BrokerData: Sendable {
         let transactionSettings = TransactionShard.Settings(config)
         transactionMemory = CoordinatorMemory(of: "transactional ids", config, logger: logger)
         transactions = TransactionCoordinator(
-            topic: TopicName.transactionState, metadata: metadata, nodeID: config.nodeID, partitions: partitions,
+            topic: TopicName.transactionState, partitions: partitions,
             threads: threads.transactions, workers: threads.workers, world: world, timers: threads.timers,
             logger: logger,
             perform: { sender.send($0) }

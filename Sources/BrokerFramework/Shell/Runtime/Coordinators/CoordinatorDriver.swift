@@ -23,8 +23,6 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     /// The coordinator's topic.
     package let topic: String
     private let compression: CompressionType
-    private let metadata: MetadataCache
-    private let nodeID: NodeID
     private let partitions: ReplicaManager
     private let threads: any WorkThreads
     private let workers: Workers
@@ -50,8 +48,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     }
 
     package init(
-        topic: String, compression: CompressionType = .none, metadata: MetadataCache, nodeID: NodeID,
-        partitions: ReplicaManager, threads: any WorkThreads,
+        topic: String, compression: CompressionType = .none, partitions: ReplicaManager, threads: any WorkThreads,
         workers: Workers, world: World, timers: Timers, logger: Logger,
         perform: @escaping @Sendable (CoordinatorErrand<Shard>) -> Void = { _ in },
         makeShard: @escaping @Sendable () -> Shard
@@ -59,8 +56,6 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         self.perform = perform
         self.topic = topic
         self.compression = compression
-        self.metadata = metadata
-        self.nodeID = nodeID
         self.partitions = partitions
         self.threads = threads
         self.workers = workers
@@ -145,7 +140,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     ///
     /// - Throws: `COORDINATOR_LOAD_IN_PROGRESS` if one of them is still being loaded.
     package func askAll<Result>(_ body: (inout Shard, CoordinatorTime) -> Result) throws(KafkaError) -> [Result] {
-        let count = metadata.image.topics[topic]?.partitions.count ?? 0
+        let count = partitions.metadata.image.topics[topic]?.partitions.count ?? 0
         guard state.withLock({ $0.isStarted && $0.partitionCount == count }) else {
             throw KafkaError(.coordinatorLoadInProgress)
         }
@@ -180,7 +175,8 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     private func slot(of key: String) throws(KafkaError) -> Slot {
         let slot = state.withLock { $0.slots[CoordinatorPartitioning.partition(of: key, count: $0.partitionCount)] }
         guard let slot else {
-            throw KafkaError(metadata.image.topics[topic] == nil ? .coordinatorNotAvailable : .notCoordinator)
+            throw KafkaError(
+                partitions.metadata.image.topics[topic] == nil ? .coordinatorNotAvailable : .notCoordinator)
         }
         return slot
     }
@@ -280,10 +276,11 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     private func follow() {
         let (begun, ended) = following.withLock { _ -> (begun: [Slot], ended: [Slot]) in
             // Read in turn, too, so that nobody goes back to an older one.
-            let image = metadata.image.topics[topic]
+            let image = partitions.metadata.image.topics[topic]
             var left = state.withLock { $0.slots }
             var (begun, unopenable): ([Slot], Set<PartitionIndex>) = ([], [])
-            for (number, partition) in (image?.partitions ?? []).enumerated() where partition.leader == nodeID {
+            for (number, partition) in (image?.partitions ?? []).enumerated()
+            where partition.leader == partitions.nodeID {
                 let number = PartitionIndex(number)
                 if let current = left[number], current.topicID == image?.id, !current.hasEnded {
                     left[number] = nil
