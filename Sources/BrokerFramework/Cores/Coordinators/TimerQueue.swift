@@ -50,7 +50,7 @@ package struct TimerQueue<Key: Hashable & Sendable>: Sendable {
     /// The next timer that is due, which is then no longer set.
     package mutating func popDue(_ now: Int64) -> Key? {
         while let first = heap.first, first.time <= now {
-            _ = pop()
+            removeFirst()
             // A second entry of the key, left behind by an earlier setting, is passed over.
             guard let timer = armed[first.key], timer.entry == first.time else { continue }
             if timer.deadline <= now {
@@ -76,10 +76,9 @@ package struct TimerQueue<Key: Hashable & Sendable>: Sendable {
         }
     }
 
-    private mutating func pop() -> Entry? {
-        guard let first = heap.first, let last = heap.popLast() else { return nil }
-        guard !heap.isEmpty else { return first }
-        heap[0] = last
+    private mutating func removeFirst() {
+        heap.swapAt(0, heap.count - 1)
+        heap.removeLast()
         var parent = 0
         while true {
             let left = 2 * parent + 1
@@ -90,6 +89,5 @@ package struct TimerQueue<Key: Hashable & Sendable>: Sendable {
             heap.swapAt(child, parent)
             parent = child
         }
-        return first
     }
 }

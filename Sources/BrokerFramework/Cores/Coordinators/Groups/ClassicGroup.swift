@@ -9,7 +9,7 @@ internal import OrderedCollections
 ///
 /// A value; the rules are in the extensions, one file for each part of the protocol.
 package struct ClassicGroup: Sendable {
-    package enum State: String, Sendable, CaseIterable {
+    package enum State: String, Sendable {
         case empty = "Empty"
         /// Members are joining.
         case preparingRebalance = "PreparingRebalance"
