@@ -12,25 +12,21 @@ struct DescribeClientQuotasHandler: APIHandler {
     }
 
     func handle(_ request: DescribeClientQuotasRequest, _ call: Call<DescribeClientQuotasRequest>) {
-        guard call.rights.allows(.cluster(.describeConfigs)) else {
-            return refuse(call, .clusterAuthorizationFailed, "Not authorized.")
+        do throws(KafkaError) {
+            guard call.rights.allows(.cluster(.describeConfigs)) else {
+                throw KafkaError(.clusterAuthorizationFailed, "Not authorized.")
+            }
+            let filter = try ClientQuotaFilter(request)
+            var response = DescribeClientQuotasResponse(errorMessage: nil)
+            let found = metadata.image.quotas.all.filter { filter.matches($0.key) }.sorted { $0.key < $1.key }
+            response.entries = found.map { entity, quotas in
+                .init(
+                    entity: entity.parts.map { .init(entityType: $0.dimension.rawValue, entityName: $0.name.text) },
+                    values: quotas.sorted { $0.key < $1.key }.map { .init(key: $0.key, value: $0.value) })
+            }
+            call.respond(response)
+        } catch {
+            call.respond(DescribeClientQuotasResponse(errorCode: error.code, errorMessage: error.message, entries: nil))
         }
-        let filter: ClientQuotaFilter
-        do throws(KafkaError) { filter = try ClientQuotaFilter(request) } catch {
-            return refuse(call, error.code, error.message)
-        }
-        var response = DescribeClientQuotasResponse()
-        response.errorMessage = nil
-        let found = metadata.image.quotas.all.filter { filter.matches($0.key) }.sorted { $0.key < $1.key }
-        response.entries = found.map { entity, quotas in
-            .init(
-                entity: entity.parts.map { .init(entityType: $0.dimension.rawValue, entityName: $0.name.text) },
-                values: quotas.sorted { $0.key < $1.key }.map { .init(key: $0.key, value: $0.value) })
-        }
-        call.respond(response)
-    }
-
-    private func refuse(_ call: Call<DescribeClientQuotasRequest>, _ code: ErrorCode, _ message: String) {
-        call.respond(DescribeClientQuotasResponse(errorCode: code, errorMessage: message, entries: nil))
     }
 }
