@@ -42,9 +42,7 @@ extension Broker {
     ) async throws(KafkaError) -> [Record] {
         var next = offset
         while true {
-            let read = FetchRead(
-                offset: next, currentLeaderEpoch: -1, lastFetchedEpoch: -1, maxBytes: maxBytes, minOneBatch: true,
-                isolation: .readCommitted)
+            let read = FetchRead(offset: next, maxBytes: maxBytes, isolation: .readCommitted)
             let fetched: FetchedPartition
             do { fetched = try await perform(read, on: topic, partition) } catch { throw KafkaError(error) }
             let begun = next

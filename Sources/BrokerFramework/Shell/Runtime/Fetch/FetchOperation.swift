@@ -191,7 +191,7 @@ final class FetchOperation: Sendable {
             var read = FetchRead(
                 offset: wanted.fetchOffset, currentLeaderEpoch: wanted.currentLeaderEpoch,
                 lastFetchedEpoch: wanted.lastFetchedEpoch, maxBytes: max(0, Int(wanted.maxBytes)),
-                minOneBatch: true, isolation: isolation, follower: follower)
+                isolation: isolation, follower: follower)
             read.nearest = nearest
             read.follower?.logStart = wanted.logStartOffset
             round.answers.fit(&read, at: index)

@@ -8,12 +8,12 @@ package import NIOCore
 package struct FetchRead: Sendable {
     package var offset: Offset
     /// −1 not to be checked.
-    package var currentLeaderEpoch: LeaderEpoch
+    package var currentLeaderEpoch: LeaderEpoch = -1
     /// The epoch of the last record the fetcher has; −1 not to be checked.
-    package var lastFetchedEpoch: LeaderEpoch
+    package var lastFetchedEpoch: LeaderEpoch = -1
     package var maxBytes: Int
     /// Whether a batch larger than `maxBytes` is returned all the same: so it is until a partition has records.
-    package var minOneBatch: Bool
+    package var minOneBatch = true
     /// Whether the answer has much in memory already.
     var sparesMemory = false
     package var isolation: Isolation

@@ -61,9 +61,7 @@ struct SearchRecordsHandler: APIHandler {
             // However long that takes, it gets on; and what is found is shown soon.
             let patience = answer.records.isEmpty ? maximumMilliseconds : maximumMilliseconds / 5
             if answer.seenBytes > 0, partition.world.monotonicMilliseconds - begun >= patience { break }
-            let read = FetchRead(
-                offset: next, currentLeaderEpoch: -1, lastFetchedEpoch: -1, maxBytes: 1 << 20, minOneBatch: true,
-                isolation: .readCommitted)
+            let read = FetchRead(offset: next, maxBytes: 1 << 20, isolation: .readCommitted)
             let fetched = try partition.read(read)
             let records: [Record]?
             do throws(KafkaError) { records = try fetched.records(from: &next) } catch {
