@@ -267,6 +267,7 @@ struct PatternParser {
         throw problem("a class of characters is not known")
     }
 
+    private static let controls: [Unicode.Scalar: UInt32] = ["a": 7, "t": 9, "n": 10, "v": 11, "f": 12, "r": 13]
     private static let digits: [ClosedRange<UInt32>] = [48...57]
     private static let letters: [ClosedRange<UInt32>] = [65...90, 97...122]
     private static let spaces: [ClosedRange<UInt32>] = [9...10, 12...13, 32...32]
@@ -282,6 +283,7 @@ struct PatternParser {
     private mutating func escaped() throws(KafkaError) -> CharacterClass {
         guard let character = next else { throw problem("nothing stands behind a \\") }
         position += 1
+        if let code = Self.controls[character] { return CharacterClass(ranges: [code...code]) }
         switch character {
         case "d": return CharacterClass(ranges: Self.digits)
         case "D": return CharacterClass(ranges: Self.digits, isInverted: true)
@@ -289,12 +291,6 @@ struct PatternParser {
         case "W": return CharacterClass(ranges: Self.digits + Self.letters + [95...95], isInverted: true)
         case "s": return CharacterClass(ranges: Self.spaces)
         case "S": return CharacterClass(ranges: Self.spaces, isInverted: true)
-        case "t": return CharacterClass(ranges: [9...9])
-        case "n": return CharacterClass(ranges: [10...10])
-        case "a": return CharacterClass(ranges: [7...7])
-        case "f": return CharacterClass(ranges: [12...12])
-        case "r": return CharacterClass(ranges: [13...13])
-        case "v": return CharacterClass(ranges: [11...11])
         case "p", "P": return try category(isInverted: character == "P")
         case "x":
             let isLong = take("{")
