@@ -84,11 +84,8 @@ private final class GroupReader: Sendable {
     }
 
     func note(_ change: Rebalance) {
-        if case .assigned = change {
-            isAssigned.store(true, ordering: .releasing)
-        } else {
-            isAssigned.store(false, ordering: .releasing)
-        }
+        let hasShare = if case .assigned = change { true } else { false }
+        isAssigned.store(hasShare, ordering: .releasing)
     }
 
     func read() async throws {
@@ -98,10 +95,7 @@ private final class GroupReader: Sendable {
         var joining = JoiningNotice(group: group)
         var written = 0
         while written < limit, !Interruption.isRequested {
-            if try await isDone() {
-                try await commitPositions()
-                return
-            }
+            if await isDone() { return try await commitPositions() }
             let records = try await consumer.poll(timeoutMilliseconds: Interruption.lookMilliseconds)
             var offsets: [TopicPartition: CommittedOffset] = [:]
             var count = 0
@@ -161,7 +155,7 @@ private final class GroupReader: Sendable {
     }
 
     /// Whether this member has read its part.
-    private func isDone() async throws(ClientError) -> Bool {
+    private func isDone() async -> Bool {
         guard let ends, isAssigned.load(ordering: .acquiring) else { return false }
         for partition in await consumer.assignment {
             guard let position = await consumer.position(partition), position >= ends[partition] ?? 0 else {

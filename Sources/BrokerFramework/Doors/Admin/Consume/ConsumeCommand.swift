@@ -153,9 +153,7 @@ struct ConsumeCommand: AsyncParsableCommand {
         }
     }
 
-    private static func escaped(_ text: String) -> String {
-        text.split(separator: "%", omittingEmptySubsequences: false).joined(separator: "%%")
-    }
+    private static func escaped(_ text: String) -> String { text.replacing("%", with: "%%") }
 
     var consumerConfiguration: ConsumerConfiguration {
         var configuration = ConsumerConfiguration()
@@ -238,7 +236,7 @@ struct ConsumeCommand: AsyncParsableCommand {
                 throw error
             }
             for record in records {
-                let partition = TopicPartition(topic: record.topic, partition: record.partition)
+                let partition = record.topicPartition
                 // What came after the start is not part of "all there is".
                 guard open.contains(partition), record.offset < ends[partition] ?? .max else { continue }
                 if let stop, record.timestamp >= stop {
