@@ -73,37 +73,20 @@ enum RecordJSON {
         switch value {
         case nil, .null?: return []
         case .array(let items)? where items.contains { if case .string = $0 { true } else { false } }:
-            return try flatHeaders(items)
+            guard items.count.isMultiple(of: 2) else { throw JSONError(reason: "'headers' has a name without a value") }
+            return try (0..<items.count / 2).map { (pair: Int) throws(JSONError) in
+                try header(items[2 * pair], items[2 * pair + 1])
+            }
         case .array(let items)?:
-            var headers: [Record.Header] = []
-            for item in items {
-                guard case .string(let key)? = item["key"] else {
-                    throw JSONError(reason: "a header has no key")
-                }
-                headers.append(Record.Header(key: key, value: try bytes(item["value"], "headers")))
-            }
-            return headers
+            return try items.map { item throws(JSONError) in try header(item["key"], item["value"]) }
         case .object(let members)?:
-            var headers: [Record.Header] = []
-            for member in members {
-                headers.append(Record.Header(key: member.name, value: try bytes(member.value, "headers")))
-            }
-            return headers
+            return try members.map { member throws(JSONError) in try header(.string(member.name), member.value) }
         default: throw JSONError(reason: "'headers' is neither a list nor an object")
         }
     }
 
-    private static func flatHeaders(_ items: [JSONValue]) throws(JSONError) -> [Record.Header] {
-        guard items.count.isMultiple(of: 2) else {
-            throw JSONError(reason: "'headers' has a name without a value")
-        }
-        var headers: [Record.Header] = []
-        for index in stride(from: 0, to: items.count, by: 2) {
-            guard case .string(let key) = items[index] else {
-                throw JSONError(reason: "a header has no key")
-            }
-            headers.append(Record.Header(key: key, value: try bytes(items[index + 1], "headers")))
-        }
-        return headers
+    private static func header(_ key: JSONValue?, _ value: JSONValue?) throws(JSONError) -> Record.Header {
+        guard case .string(let name)? = key else { throw JSONError(reason: "a header has no key") }
+        return Record.Header(key: name, value: try bytes(value, "headers"))
     }
 }
