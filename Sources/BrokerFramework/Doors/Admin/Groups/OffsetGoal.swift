@@ -24,30 +24,24 @@ enum OffsetGoal: Hashable, Sendable {
         for partition in partitions {
             let start = starts[partition]?.offset ?? 0
             let end = max(start, ends[partition]?.offset ?? start)
-            let place = try place(
-                start: start, end: end, committed: committed[partition], time: times[partition], partition)
+            let place: Offset
+            switch self {
+            case .earliest: place = start
+            case .latest: place = end
+            case .current: place = committed[partition] ?? end
+            case .offset(let offset): place = offset
+            case .time: place = times[partition]?.offset ?? end
+            case .shift(let count):
+                guard let (sum, isTooFar) = committed[partition]?.addingReportingOverflow(count) else {
+                    throw CommandFailure(
+                        "The group has committed nothing for \(partition), so there is nothing to shift.",
+                        kind: .notFound,
+                        advice: "Begin with --to-earliest, --to-latest or --to-current.")
+                }
+                place = isTooFar ? (count < 0 ? start : end) : sum
+            }
             targets[partition] = min(max(place, start), end)
         }
         return targets
-    }
-
-    private func place(
-        start: Offset, end: Offset, committed: Offset?, time: ListedOffset?, _ partition: TopicPartition
-    ) throws -> Offset {
-        switch self {
-        case .earliest: return start
-        case .latest: return end
-        case .current: return committed ?? end
-        case .offset(let offset): return offset
-        case .time: return time?.offset ?? end
-        case .shift(let count):
-            guard let committed else {
-                throw CommandFailure(
-                    "The group has committed nothing for \(partition), so there is nothing to shift.", kind: .notFound,
-                    advice: "Begin with --to-earliest, --to-latest or --to-current.")
-            }
-            let (sum, isTooFar) = committed.addingReportingOverflow(count)
-            return isTooFar ? (count < 0 ? start : end) : sum
-        }
     }
 }
