@@ -47,12 +47,15 @@ public enum BrokerFormatter {
         // Whoever is formatting it, or has just done so, comes first.
         let lock = try? LogDirectory.lock(storage)
         defer { lock?.release() }
-        if try LogDirectoryFormat.isFormatted(storage) {
+        if let bytes = try storage.readWhole(MetaProperties.fileName) {
             guard ignoresFormatted else {
                 throw BrokerStartError("\(path) is formatted already. Use --ignore-formatted to accept that.")
             }
-            let opened = try LogDirectoryFormat.meta(storage)
-            return Outcome(clusterID: opened.clusterID, nodeID: opened.nodeID, isNew: false)
+            guard let owner = MetaProperties(bytes) else {
+                throw BrokerStartError(
+                    "\(MetaProperties.fileName) is damaged; restore it, or format another directory.")
+            }
+            return Outcome(clusterID: owner.clusterID, nodeID: owner.nodeID, isNew: false)
         }
         guard lock != nil else { throw BrokerStartError("Another process is using \(path), or it cannot be written.") }
         try LogDirectoryFormat.refuseForeign(storage, path: path)

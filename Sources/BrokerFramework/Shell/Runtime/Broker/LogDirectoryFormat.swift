@@ -98,16 +98,6 @@ package enum LogDirectoryFormat {
         return owner
     }
 
-    /// Whose a formatted directory is.
-    package static func meta(_ storage: any StorageBackend) throws -> MetaProperties {
-        let file = storage.file(MetaProperties.fileName)
-        defer { file.close() }
-        guard let meta = MetaProperties(try file.read(at: 0, count: 1 << 16)) else {
-            throw BrokerStartError("\(MetaProperties.fileName) is damaged; restore it, or format another directory.")
-        }
-        return meta
-    }
-
     /// Whether a directory was formatted.
     package static func isFormatted(_ storage: any StorageBackend) throws(StorageError) -> Bool {
         try storage.readWhole(MetaProperties.fileName) != nil
