@@ -116,8 +116,10 @@ extension Controller {
     // MARK: Judging
 
     /// Plug-ins are made of them to judge them, half a second for a megabyte, while the quorum waits.
-    static func excess(ofTopicConfigs values: [String?]) -> KafkaError? {
-        guard values.reduce(0, { $0 + 32 + ($1?.utf8.count ?? 0) }) > 1 << 20 else { return nil }
+    ///
+    /// - Parameter overhead: what each counts beyond its value, in bytes.
+    static func excess(ofTopicConfigs values: [String?], overhead: Int = 0) -> KafkaError? {
+        guard values.reduce(0, { $0 + overhead + ($1?.utf8.count ?? 0) }) > 1 << 20 else { return nil }
         return KafkaError(
             .policyViolation,
             "One request can set 1 MiB of topics' configs, or 30,000 short ones: name fewer topics at a time.")

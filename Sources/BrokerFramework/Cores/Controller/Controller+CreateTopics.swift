@@ -252,7 +252,7 @@ extension CreateTopicsRequest: ControllerRequest {
 
     package var excess: KafkaError? {
         guard topics.count <= Controller.maximumPartitionsPerRequest else { return Controller.excessive }
-        return Controller.excess(ofTopicConfigs: topics.flatMap(\.configs).map(\.value))
+        return Controller.excess(ofTopicConfigs: topics.flatMap(\.configs).map(\.value), overhead: 32)
     }
 
     package func actions(in image: MetadataImage) -> [AuthorizableAction] {
