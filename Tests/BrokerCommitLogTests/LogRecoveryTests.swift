@@ -365,14 +365,16 @@ struct LogRecoveryTests {
         #expect(again.activeProducers.isEmpty)
     }
 
-    @Test(arguments: [Int8(0), 1]) func `O: records of an old format keep the log from opening`(magic: Int8) throws {
-        var bytes = ByteBuffer()
+    @Test(arguments: [Int8(0), 1], [false, true])
+    func `O: records of an old format keep the log from opening`(magic: Int8, areBehindNew: Bool) throws {
+        if areBehindNew { _ = try written() }
+        var bytes = try storage.readWhole(path(0, .log)) ?? ByteBuffer()
         // The CRC-32 of the magic and 25 zeros.
         bytes.writeMultipleIntegers(Int64(0), Int32(30), magic == 0 ? UInt32(0xAFECBE32) : 0x48F118A5, magic)
         bytes.writeRepeatingByte(0, count: 30 - 5)
         try put(path(0, .log), bytes)
         #expect(throws: LogError.unsupportedFormat(magic)) { try reopen(clean: false, recoveryPoint: 0) }
-        #expect(try storage.file(path(0, .log)).size() == 42)
+        #expect(try storage.readWhole(path(0, .log)) == bytes)
     }
 
     @Test func `P: metadata that cannot be read leaves the topic id to the caller`() throws {

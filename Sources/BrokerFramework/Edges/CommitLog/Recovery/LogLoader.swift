@@ -139,8 +139,8 @@ struct LogLoader: ~Copyable {
         scan.segment.file = file
         var rescued: Segment?
         while let broken = try scan.run(file, to: segment.size) {
-            if case .unsupportedMagic(let magic) = broken.reason, magic == 0 || magic == 1, broken.position == 0,
-                try LegacyMessage.begins(file, size: segment.size)
+            if case .unsupportedMagic(let magic) = broken.reason, magic == 0 || magic == 1,
+                try LegacyMessage.begins(file, at: broken.position, size: segment.size)
             {
                 report.rows.insert(.oldFormat)
                 throw LogError.unsupportedFormat(magic)

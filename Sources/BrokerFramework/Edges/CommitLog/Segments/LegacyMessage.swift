@@ -3,14 +3,14 @@ internal import NIOCore
 
 /// A message of record format 0 or 1, which Kafka wrote before 0.11 and this broker does not read.
 enum LegacyMessage {
-    /// Whether a sound one stands at the beginning of a segment. Its checksum (CRC-32) tells it from damage: whatever a
+    /// Whether a sound one stands at a position of a segment. Its checksum (CRC-32) tells it from damage: whatever a
     /// power cut leaves in the place of a batch may have a 0 where the format is.
-    static func begins(_ file: any StorageFile, size: Int) throws(StorageError) -> Bool {
-        var head = try file.read(at: 0, count: 16)
+    static func begins(_ file: any StorageFile, at position: Int, size: Int) throws(StorageError) -> Bool {
+        var head = try file.read(at: Int64(position), count: 16)
         guard let (_, length, stored) = head.readMultipleIntegers(as: (Int64, Int32, UInt32).self),
-            length > 4, Int(length) <= size - 12
+            length > 4, Int(length) <= size - position - 12
         else { return false }
-        let covered = try file.read(at: 16, count: Int(length) - 4)
+        let covered = try file.read(at: Int64(position) + 16, count: Int(length) - 4)
         return covered.readableBytes == Int(length) - 4 && checksum(covered) == stored
     }
 
