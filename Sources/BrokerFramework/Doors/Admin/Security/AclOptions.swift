@@ -67,6 +67,7 @@ struct AclOptions: ParsableArguments {
     }
 
     private static func subject(_ name: String, _ operation: AclOperation?, _ resource: ResourceType) -> Subject {
+        let name = resource == .user && name != "*" ? principal(name) : name
         let isPrefix = name.count > 1 && name.hasSuffix("*")
         return Subject(
             operation: operation, resource: resource, pattern: isPrefix ? .prefixed : .literal,
