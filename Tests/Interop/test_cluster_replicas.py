@@ -745,7 +745,7 @@ def test_idle_connections_between_nodes_are_kept_alive_within_a_minute(cluster):
     """Firewalls forget them after four."""
     def timers():
         told = subprocess.run(["ss", "-tno", "dst", cluster[1].address], capture_output=True, text=True, check=True).stdout
-        return re.findall(r"keepalive,([^,]*)", told)
+        return re.findall(r"keepalive,([^,]+)", told)
 
     assert all(re.match(r"1min|[\d.]+(sec|ms)", left) for left in until(timers, what="a connection"))
 

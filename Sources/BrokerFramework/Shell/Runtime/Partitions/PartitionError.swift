@@ -8,7 +8,7 @@ package struct PartitionError: Error, Sendable {
     package var message: String?
     /// −1 if the log was not looked at.
     package var logStartOffset: Offset = -1
-    /// Whether the batch was not judged, since it decompresses to more than there was room for.
+    /// Whether the batch was not judged, since it is more work than there was room for.
     package var lacksRoom = false
     /// Whether the partition was not reached: it may be, later.
     package var isStuck = false

@@ -8,7 +8,7 @@ internal import Synchronization
 /// have as long as clients wait, since what is given up on while it is appended is sent again.
 package struct PartitionRound<Answers: PartitionAnswers>: Sendable {
     package var answers: Answers
-    /// How many bytes may still be decompressed on this thread.
+    /// How much work may still be done on this thread, counted in decompressed bytes.
     var room: Int
     private var visits: [Visit<Answers>] = []
 

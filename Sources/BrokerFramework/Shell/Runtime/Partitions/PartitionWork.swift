@@ -7,7 +7,7 @@ package protocol PartitionWork: Sendable {
     /// What it does with the partition's records.
     var use: RecordUse { get }
 
-    /// - Parameter room: how many bytes may be decompressed here; lessened by those that were.
+    /// - Parameter room: how much work may be done here, counted in decompressed bytes; lessened by what was.
     /// - Throws: an error that `lacksRoom` if that was too little.
     func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) -> Answer
 }
