@@ -28,9 +28,9 @@ struct BrokerChannelsTests {
         var fetch = TestClient.fetchRequest("t", offset: 0, maxWait: 100_000)
         fetch.topics[0].topicID = try #require(broker.metadata.image.topics["t"]).id
         for _ in 0..<64 { channels.ask(fetch, of: broker.nodeID, about: ["t"]) { _ in } }
-        while broker.waitingFetchCount < 64, !Task.isCancelled { await Task.yield() }
+        while broker.waitingFetchCount < BrokerChannels.share, !Task.isCancelled { await Task.yield() }
         #expect(await isAnswered())
-        #expect(broker.waitingFetchCount == 64)
+        #expect(broker.waitingFetchCount == BrokerChannels.share)
         await broker.stop()
     }
 

@@ -15,8 +15,8 @@ final class ReplyWriter {
     private var queuedCount = 0
     /// Each takes up to kilobytes, however short it is, and the channel counts only their bytes.
     private static let mostQueued = 64
-    /// The ranges of files among them.
-    private var regions: CircularBuffer<StorageRegion> = []
+    /// The ranges of files among them, and by when each must be taken: its file may have been deleted, and keeps its room on the disk.
+    private var regions: CircularBuffer<(StorageRegion, due: Int64)> = []
     private var areRegionsWatched = false
     private var needsFlush = false
     /// Short answers that go out together: as one write, and one record of TLS.
@@ -121,7 +121,7 @@ final class ReplyWriter {
         let handle = NIOFileHandle(_deprecatedTakingOwnershipOfDescriptor: region.descriptor.number)
         let file = FileRegion(
             fileHandle: handle, readerIndex: Int(region.offset) + sent, endIndex: Int(region.offset) + region.count)
-        regions.append(region)
+        regions.append((region, timers.deadline(afterMilliseconds: 600_000)))
         if !exchange(&areRegionsWatched, with: true) { later { $0.judgeRegions() } }
         queue(.fileRegion(file)) { [self] in
             _ = try? handle.takeDescriptorOwnership()
@@ -165,8 +165,8 @@ final class ReplyWriter {
 
     /// A replica that has got another leader cuts its log, and the channel would ask for the missing bytes without end.
     private func judgeRegions() {
-        guard let first = regions.first else { return areRegionsWatched = false }
+        guard let (first, due) = regions.first else { return areRegionsWatched = false }
         let last = StorageRegion(descriptor: first.descriptor, offset: first.offset + Int64(first.count) - 1, count: 1)
-        if last.bytes() == nil { close() } else { later { $0.judgeRegions() } }
+        if last.bytes() == nil || timers.now() > due { close() } else { later { $0.judgeRegions() } }
     }
 }

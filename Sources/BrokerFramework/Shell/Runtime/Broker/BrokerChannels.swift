@@ -24,7 +24,7 @@ package final class BrokerChannels: Sendable {
     }
 
     /// To each broker, and for each topic there.
-    private static let (lineCount, share) = (64, 16)
+    static let (lineCount, share) = (64, 16)
 
     private struct State {
         var lines: [NodeID: [Line]] = [:]

@@ -193,8 +193,10 @@ struct ProduceHandler: APIHandler {
         if call.hasProducerQuota, call.eventLoop.inEventLoop { call.holdNext() }
         let gathering = Gathering(response, left: unacknowledged.count)
         let acks = Acks(rawValue: request.acks) ?? .all
+        // The request keeps its room meanwhile, also if its client leaves.
+        let patience = min(Int64(request.timeoutMs), 120_000)
         for (position, appended) in unacknowledged {
-            appended.whenAcknowledged(by: acks, within: Int64(request.timeoutMs)) {
+            appended.whenAcknowledged(by: acks, within: patience) {
                 [partitions] error in
                 let done = gathering.settle { response in
                     if let error {

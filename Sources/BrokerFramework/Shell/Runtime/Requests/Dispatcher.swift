@@ -86,12 +86,13 @@ package final class Dispatcher: FrameHandler {
         reply.close()
     }
 
-    /// Those that go by what a waiting request may change or learn: a later answer must not tell of an earlier time.
+    /// Those that go by what a waiting request may change or learn: a later answer must not tell of an earlier time. And fetches,
+    /// whose answers would hold segments open meanwhile, deleted ones too.
     package func waitsForEarlier(_ key: Int16) -> Bool {
         switch APIKey(rawValue: key) {
         case .listOffsets, .offsetForLeaderEpoch, .offsetFetch, .metadata, .describeProducers, .describeGroups,
             .consumerGroupDescribe, .listGroups, .describeTransactions, .listTransactions, .deleteRecords,
-            .deleteGroups, .offsetDelete:
+            .deleteGroups, .offsetDelete, .fetch:
             true
         default: false
         }
