@@ -150,7 +150,7 @@ struct ServerLogins: LoginHandler {
         var exchange = exchange
         do throws(PluginError) {
             // The mechanism goes by the time and the credentials of when it began.
-            guard world.monotonicMilliseconds <= exchange.deadline else { throw .reject("The login took too long.") }
+            guard world.monotonicMilliseconds <= exchange.deadline else { throw .retry("The login took too long.") }
             guard !message.withUnsafeBytes({ $0.hasWord(longerThan: 2048) }) else {
                 throw .reject("Authentication failed: a word is too long.")
             }
