@@ -23,12 +23,12 @@ struct CoordinatorDriverTests {
 
     private func load(
         _ broker: Broker, timers: Timers? = nil, memory: CoordinatorMemory? = nil,
-        workers: Workers = Workers(execute: { $0() }),
+        threads: Workers = Workers(execute: { $0() }), workers: Workers = Workers(execute: { $0() }),
         perform: @escaping @Sendable (CoordinatorErrand<TransactionShard>) -> Void = { _ in }
     ) -> TransactionCoordinator {
         let coordinator = TransactionCoordinator(
             topic: "t", partitions: broker.partitions,
-            threads: Workers(execute: { $0() }), workers: workers, world: clock.world,
+            threads: threads, workers: workers, world: clock.world,
             timers: timers ?? clock.timers, logger: logger,
             perform: perform,
             makeShard: { TransactionShard(settings: .init(), memory: memory?.makeShare() ?? MemoryShare()) })
@@ -67,6 +67,22 @@ struct CoordinatorDriverTests {
             try begin(id, at: coordinator)
             coordinator.stop()
         }
+        await broker.stop()
+    }
+
+    @Test func `a load that takes long is waited for only once, for a second`() async throws {
+        let broker = try await start()
+        let before = load(broker)
+        try begin("x", at: before)
+        before.stop()
+        let coordinator = load(broker, threads: Workers(execute: { _ in }))
+        let told = Mutex(0)
+        coordinator.whenReady("x") { told.withLock { $0 += 1 } }
+        #expect(told.withLock { $0 } == 0)
+        await clock.advance(by: .seconds(1))
+        coordinator.whenReady("x") { told.withLock { $0 += 1 } }
+        #expect(told.withLock { $0 } == 2)
+        coordinator.stop()
         await broker.stop()
     }
 

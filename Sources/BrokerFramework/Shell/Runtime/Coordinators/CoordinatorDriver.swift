@@ -153,10 +153,10 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         return results
     }
 
-    /// Calls `then` when the shard of `key` can answer, or is known not to; at once if that is so now, or its partition lacks replicas.
+    /// Calls `then` when the shard of `key` can answer, or will not soon; at once if that is so now, or its partition lacks replicas.
     package func whenReady(_ key: String, then: @escaping @Sendable () -> Void) {
         guard let slot = try? slot(of: key), slot.log.partition.hasEnoughInSync else { return then() }
-        if !slot.wait(then) { then() }
+        slot.wait(timers, then)
     }
 
     /// How many shards are being loaded. Those that lack replicas may have to wait for other brokers, and do not count.

@@ -44,8 +44,8 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     /// What may be asked without waiting for a step.
     private struct Life {
         var phase = Phase.loading
-        /// Who wants to know when loading has ended.
-        var waiting: [@Sendable () -> Void] = []
+        /// Who wants to know when loading has ended; nil once that takes too long to wait for.
+        var waiting: [@Sendable () -> Void]? = []
     }
 
     let number: PartitionIndex
@@ -142,12 +142,17 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         }
     }
 
-    /// Whether `then` will be called when loading ends; false if it has.
-    func wait(_ then: @escaping @Sendable () -> Void) -> Bool {
-        life.withLock { life in
-            guard case .loading = life.phase else { return false }
-            life.waiting.append(then)
-            return true
+    /// Calls `then` when loading ends, but no later than a second after the first has asked: other answers wait behind theirs.
+    func wait(_ timers: Timers, _ then: @escaping @Sendable () -> Void) {
+        let place = life.withLock { life -> Int? in
+            guard case .loading = life.phase else { return nil }
+            life.waiting?.append(then)
+            return life.waiting?.count
+        }
+        guard let place else { return then() }
+        guard place == 1 else { return }
+        _ = timers.schedule(afterMilliseconds: 1000) { [self] in
+            for then in life.withLock({ $0.waiting.take() }) ?? [] { then() }
         }
     }
 
@@ -165,7 +170,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     func activate(_ shard: Shard, at now: CoordinatorTime) -> FollowUp {
         state.withLock { state in
             let waiting = life.withLock {
-                $0.phase == .loading ? exchange(&$0, with: Life(phase: .active)).waiting : nil
+                $0.phase == .loading ? exchange(&$0, with: Life(phase: .active)).waiting ?? [] : nil
             }
             guard let waiting else { return FollowUp() }
             state.shard = shard
@@ -192,7 +197,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
             state.uncommitted = UncommittedWrites()
             // Timers and flushes may hold the slot for long; what it knew is let go.
             state.shard = blank
-            followUp.answers += life.withLock { exchange(&$0.waiting, with: []) }
+            followUp.answers += life.withLock { $0.waiting.take() } ?? []
             return followUp
         }
     }

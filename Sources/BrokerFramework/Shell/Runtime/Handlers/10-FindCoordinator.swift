@@ -13,7 +13,7 @@ struct FindCoordinatorHandler: APIHandler {
     /// What is kept in one topic.
     struct Kind: Sendable {
         let topic: CoordinatorTopic
-        /// Calls its body when the shard of a key can answer, or is known not to.
+        /// Calls its body when the shard of a key can answer, or will not soon.
         let whenReady: @Sendable (String, @escaping @Sendable () -> Void) -> Void
         let action: @Sendable (String) -> AuthorizableAction
     }
