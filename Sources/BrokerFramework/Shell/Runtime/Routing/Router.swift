@@ -72,7 +72,10 @@ final class Router: Sendable {
     /// intake what they have sent.
     private static let memory: Int64 = 300_000
     /// An intake of more bytes does not wait for that: whoever leads it next reads all of it.
-    private var memoryByteCount: Int64 { intake.lacksReplicas ? 4 << 30 : 256 << 20 }
+    private var memoryByteCount: Int64 {
+        if partitions?.storages.choice.isFleeting(intake.settings.config.storage) == true { return 1 << 20 }
+        return intake.lacksReplicas ? 4 << 30 : 256 << 20
+    }
     /// For so many milliseconds producers wait for their records to be where they belong.
     private static let patience: Int64 = 1000
 
