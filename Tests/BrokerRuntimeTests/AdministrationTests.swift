@@ -134,6 +134,8 @@ struct AdministrationTests {
         let listeners = "SSL://:9092,PLAINTEXT://:9094,CONTROLLER://:9093"
         let config = try BrokerConfig(layers: [["listeners": listeners, "inter.broker.listener.name": "PLAINTEXT"]])
         #expect(ConnectionMaximum(config, openFileLimit: 1024).total == 336)
+        let silent = try BrokerConfig(layers: [["listeners": "PLAINTEXT://:9094,SSL://:9092,CONTROLLER://:9093"]])
+        #expect(ConnectionMaximum(silent, openFileLimit: 1024).total == 336)
     }
 
     @Test func `connections leave half of the files that may be open to the logs`() throws {

@@ -178,6 +178,13 @@ def test_no_acl_is_made_for_a_host_that_no_client_can_have(secure):
     cli.ask("acls", "deny", "mallory", "--read", "t", "--from", "::1")
 
 
+def test_a_user_whom_an_acl_is_about_is_named_as_requests_name_it(secure):
+    cli = CommandLine(secure.executable, secure)
+    cli.ask("acls", "deny", "mallory", "--operation", "create-tokens:user:bob")
+    (row,) = cli.rows("acls", "explain", "mallory", "--operation", "create-tokens:user:User:bob")
+    assert [found["permission"] for found in row["acls"]] == ["deny"]
+
+
 def test_an_explanation_says_what_the_authorizer_would(secure):
     cli = CommandLine(secure.executable, secure)
     cli.ask("acls", "deny", "alice", "--write", "t-closed")

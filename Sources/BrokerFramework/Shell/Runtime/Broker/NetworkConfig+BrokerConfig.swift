@@ -36,7 +36,10 @@ extension ConnectionMaximum {
             total: min(config.int("max.connections"), room), perHost: config.int("max.connections.per.ip"),
             byHost: byHost)
         // As in Kafka, clients do not keep followers out.
-        if let listener = config.interBrokerListener, config.list("listeners").count > (config.isController ? 2 : 1) {
+        let names = config.listenerNames.filter { !config.controllerListeners.contains($0) }
+        guard names.count > 1 else { return }
+        let usesDefault = names.contains("PLAINTEXT") && (try? config.securityProtocol(of: names[0])) == .plaintext
+        if let listener = config.interBrokerListener ?? (usesDefault ? "PLAINTEXT" : nil) {
             total = min(total, room - room / 4)
             reserved = (listener, max(room, total + 32))
         }
