@@ -106,7 +106,6 @@ extension Consumer {
     /// Sends one fetch to each broker that some of the partitions are read from and that has none to answer yet.
     private func fetch(_ wanted: [TopicPartition: Int]) async {
         var rest = wanted
-        var failure: ClientError?
         var refusals: [String: ClientError] = [:]
         do throws(ClientError) {
             if !topicsToRefresh.isEmpty {
@@ -124,44 +123,43 @@ extension Consumer {
                     refusals[topic] = error
                 }
             }
-        } catch { failure = error }
-        if let failure {
-            failed(wanted.keys.sorted(), failure)
-        } else {
-            let metadata = await cluster.metadata
-            var groups: [NodeID: [Asked]] = [:]
-            // An answer may have room for the first ones alone.
-            let turns = wanted.map { (turn: partitions[$0]?.turn ?? 0, partition: $0, generation: $1) }
-            for (_, partition, generation) in turns.sorted(by: <) {
-                guard refusals[partition.topic] == nil, let topic = metadata.topics[partition.topic],
-                    let known = topic[partition.partition],
-                    let leader = known.leader
-                else {
-                    failed(
-                        [partition],
-                        refusals[partition.topic] ?? ClientError.server(.leaderNotAvailable, "\(partition)"))
-                    continue
-                }
-                if isReplaced(partition, by: topic.id) { continue }
-                guard let reading = partitions[partition], reading.generation == generation,
-                    case .offset(let offset) = reading.position
-                else { continue }
-                let source =
-                    reading.nearest.flatMap { nearest in
-                        nearest.until > now && metadata.brokers[nearest.node] != nil ? nearest.node : nil
-                    } ?? leader
-                // Another fetch is under way there; its end brings this one's turn.
-                guard !fetching.contains(source) else { continue }
-                groups[source, default: []].append(
-                    Asked(
-                        partition: partition, topicID: topic.id, offset: offset, lastEpoch: reading.lastEpoch,
-                        generation: generation))
+        } catch {
+            failed(wanted.keys.sorted(), error)
+            return end(wanted)
+        }
+        let metadata = await cluster.metadata
+        var groups: [NodeID: [Asked]] = [:]
+        // An answer may have room for the first ones alone.
+        let turns = wanted.map { (turn: partitions[$0]?.turn ?? 0, partition: $0, generation: $1) }
+        for (_, partition, generation) in turns.sorted(by: <) {
+            guard refusals[partition.topic] == nil, let topic = metadata.topics[partition.topic],
+                let known = topic[partition.partition],
+                let leader = known.leader
+            else {
+                failed(
+                    [partition],
+                    refusals[partition.topic] ?? ClientError.server(.leaderNotAvailable, "\(partition)"))
+                continue
             }
-            for (source, asked) in groups.sorted(by: { $0.key < $1.key }) {
-                fetching.insert(source)
-                for item in asked { rest[item.partition] = nil }
-                Task { await self.fetch(asked, from: source) }
-            }
+            if isReplaced(partition, by: topic.id) { continue }
+            guard let reading = partitions[partition], reading.generation == generation,
+                case .offset(let offset) = reading.position
+            else { continue }
+            let source =
+                reading.nearest.flatMap { nearest in
+                    nearest.until > now && metadata.brokers[nearest.node] != nil ? nearest.node : nil
+                } ?? leader
+            // Another fetch is under way there; its end brings this one's turn.
+            guard !fetching.contains(source) else { continue }
+            groups[source, default: []].append(
+                Asked(
+                    partition: partition, topicID: topic.id, offset: offset, lastEpoch: reading.lastEpoch,
+                    generation: generation))
+        }
+        for (source, asked) in groups.sorted(by: { $0.key < $1.key }) {
+            fetching.insert(source)
+            for item in asked { rest[item.partition] = nil }
+            Task { await self.fetch(asked, from: source) }
         }
         end(rest)
     }
