@@ -29,9 +29,8 @@ final class SharedPage: Sendable {
     private func makeAll() {
         while true {
             let waiting = state.withLock { state in
-                defer { state.waiting = [] }
-                if state.waiting.isEmpty { state.isMaking = false }
-                return state.waiting
+                state.isMaking = !state.waiting.isEmpty
+                return exchange(&state.waiting, with: [])
             }
             guard !waiting.isEmpty else { return }
             let page = metrics.scrape()
