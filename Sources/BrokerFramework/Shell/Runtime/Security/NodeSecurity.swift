@@ -14,7 +14,7 @@ struct NodeSecurity: Sendable {
     let controllers: OutboundSecurity
     private let config: BrokerConfig
     private let plugins: BrokerPlugins
-    /// By listener; each is there twice, for both directions.
+    /// By listener.
     private let servers: [String: Encryption]
     private let clients: [Encryption]
 
@@ -163,7 +163,7 @@ struct NodeSecurity: Sendable {
 
     /// Reads keys and certificates again that have changed. Blocks.
     ///
-    /// - Parameter other: is renewed, too.
+    /// - Parameter others: are renewed, too.
     func renewCertificates(and others: [Encryption?], _ logger: Logger) {
         for encryption in Array(servers.values) + clients + others.compactMap(\.self) {
             do throws(PluginError) {
