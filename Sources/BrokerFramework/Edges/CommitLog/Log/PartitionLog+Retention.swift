@@ -114,7 +114,7 @@ extension PartitionLog {
             deleted.byteCount += Int64(segment.size)
             for kind in LogFileName.Kind.allCases where kind != .snapshot {
                 let path = files.path(segment.baseOffset, kind)
-                let renamed = path + "." + LogFileName.Stage.deleted.rawValue
+                let renamed = path + ".deleted"
                 do throws(StorageError) {
                     try storage.rename(path, to: renamed)
                     deleted.paths.append(renamed)

@@ -75,7 +75,7 @@ extension PartitionLog {
     private func drop(_ rewriting: SegmentRewriting, _ error: SegmentFailure) -> LogError {
         // Left behind the file would take up room, and at the next start speak against a later rewriting. But under the name of a
         // log that is closed another one may be.
-        if failure == nil { try? storage.remove(rewriting.path + "." + LogFileName.Stage.cleaned.rawValue) }
+        if failure == nil { try? storage.remove(rewriting.path + ".cleaned") }
         return switch error {
         case .log(let error): error
         case .storage(let error): fail(error)

@@ -26,9 +26,7 @@ extension LogLoader {
             }
         }
         if !decided.isEmpty { try complete(decided) }
-        let endings = [
-            "." + LogFileName.Stage.deleted.rawValue, "." + LogFileName.Stage.cleaned.rawValue, ".tmp", ".part",
-        ]
+        let endings = [".deleted", ".cleaned", ".tmp", ".part"]
         let left = entries.filter { !$0.isDirectory && endings.contains(where: $0.name.hasSuffix) }
         try remove(left.map(\.name), row: .leftovers)
         try removeOrphanIndexes()

@@ -160,7 +160,7 @@ struct LogLoader: ~Copyable {
             }
             if let sound, isAside {
                 report.rows.insert(.setAside)
-                _ = try rescue(segment, from: sound, file, suffix: "." + LogFileName.Stage.stray.rawValue)
+                _ = try rescue(segment, from: sound, file, suffix: ".stray")
                 report.bytesCut += Int64(segment.size - broken.position)
             } else {
                 report.rows.insert(isComplete ? .remains : sound == nil ? .brokenTail : .rescued)
@@ -293,7 +293,7 @@ struct LogLoader: ~Copyable {
         for segment in state.segments.reversed() {
             if segment.size > 0 {
                 let path = files.path(segment.baseOffset, .log)
-                try files.storage.rename(path, to: path + "." + LogFileName.Stage.stray.rawValue)
+                try files.storage.rename(path, to: path + ".stray")
             }
             try files.removeAll(of: segment.baseOffset)
         }
