@@ -99,6 +99,19 @@ def test_an_answer_behind_a_waiting_fetch_tells_of_no_earlier_time(broker, topic
         assert wire.receive(LIST_OFFSETS, 7)[1].topics[0].partitions[0].offset == 1
 
 
+def test_a_fetch_behind_a_waiting_one_holds_no_segment_meanwhile(broker, topic):
+    quiet, busy = topic(), topic()
+    with broker.connect() as wire, broker.connect() as other:
+        produce(other, busy)
+        wire.send(FETCH, 11, max_wait=20_000, min_bytes=1, topics=[place(quiet)])
+        wire.send(FETCH, 11, topics=[place(busy)])
+        assert end_offset(other, busy) == 1
+        produce(other, busy)
+        produce(other, quiet)
+        wire.receive(FETCH, 11)
+        assert wire.receive(FETCH, 11)[1].topics[0].partitions[0].high_watermark == 2
+
+
 def test_a_producer_gets_no_further_than_the_codec_of_its_topic(connection, topic):
     """Or its requests would pile up until they are given up on, and be sent again."""
     plain = topic(message_timestamp_type="LogAppendTime")

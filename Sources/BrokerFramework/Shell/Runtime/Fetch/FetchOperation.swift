@@ -27,7 +27,6 @@ final class FetchOperation: Sendable {
     private let askedBytes: Int
     private let deadline: Int64
     private let isHurried = Atomic(false)
-    private let holdsNext = Atomic(false)
     private let waiting = Mutex<Waiting?>(nil)
 
     /// What must be undone when the wait is over.
@@ -65,9 +64,6 @@ final class FetchOperation: Sendable {
 
     /// After so many nanoseconds an answer is full: each partition may cost its event loop a seek or several, and more to send it.
     private static let longestRead: Int64 = 100_000_000
-
-    /// So many fetches of a connection wait at a time, before its next request does.
-    private static let maximumWaitingCount = 4
 
     /// Whether it stays on the thread that has decoded it, as far as it can: many that wait for another one would fill the memory.
     private var isHuge: Bool { requests.count > FetchSessions.maximumPartitionCount }
@@ -197,12 +193,7 @@ final class FetchOperation: Sendable {
             round.answers.fit(&read, at: index)
             round.ask(for: index) { () throws(PartitionError) in (read, try place(of: wanted.key)) }
         }
-        if call.eventLoop.inEventLoop {
-            if round.isComplete { return judge(round.answers) }
-            // Hundreds would be read on a storage's threads before the first answer shows that nobody takes them.
-            call.holdNext()
-            holdsNext.store(true, ordering: .relaxed)
-        }
+        if call.eventLoop.inEventLoop, round.isComplete { return judge(round.answers) }
         round.finish(handler.timers, for: call) { results in
             if self.call.eventLoop.inEventLoop { return self.judge(results) }
             if self.isHuge, results.mustAnswer { return self.respond(results) }
@@ -273,12 +264,7 @@ final class FetchOperation: Sendable {
         waiting.withLock {
             $0 = Waiting(waiter: waiter, partitions: partitions.map(\.partition), timer: timer)
         }
-        // Each of them looks at all of its partitions when one gets a record.
-        if handler.parked.add(waiter, of: call.peer) > Self.maximumWaitingCount {
-            call.holdNext()
-        } else if holdsNext.exchange(false, ordering: .relaxed) {
-            call.letNext()
-        }
+        handler.parked.add(waiter, of: call.peer)
         if call.byteCount > FetchHandler.quickByteCount { call.releaseFrame() }
         let isFollower = replica.id >= 0
         for (partition, end) in partitions { partition.add(waiter, thatSaw: end, isFollower: isFollower) }
@@ -289,7 +275,7 @@ final class FetchOperation: Sendable {
         guard let waiting else { return }
         waiting.timer.cancel()
         for partition in waiting.partitions { partition.remove(waiting.waiter) }
-        handler.parked.remove(waiting.waiter, of: call.peer)
+        handler.parked.remove(of: call.peer)
         isHurried.store(waiting.waiter.isHurried, ordering: .relaxed)
         if waiting.waiter.isAbandoned { call.respondNothing() } else { attempt() }
     }

@@ -1,10 +1,10 @@
 package import BrokerNetwork
 internal import Synchronization
 
-/// The fetches that wait for bytes, by connection, so that they end with it, or with the broker.
+/// The fetches that wait for bytes, one for a connection, so that they end with it, or with the broker.
 package final class FetchPurgatory: Sendable {
     private struct State {
-        var waiters: [UInt64: [DelayedFetch.ID: DelayedFetch]] = [:]
+        var waiters: [UInt64: DelayedFetch] = [:]
         var isStopping = false
     }
 
@@ -21,36 +21,25 @@ package final class FetchPurgatory: Sendable {
     package var isStopping: Bool { state.withLock { $0.isStopping } }
 
     /// How many fetches wait.
-    package var count: Int { state.withLock { $0.waiters.values.reduce(0) { $0 + $1.count } } }
+    package var count: Int { state.withLock { $0.waiters.count } }
 
-    /// - Returns: how many fetches of the connection wait now.
-    @discardableResult
-    package func add(_ waiter: DelayedFetch, of peer: Peer) -> Int {
-        let (isStopping, count) = state.withLock { state in
-            state.waiters[peer.id, default: [:]][waiter.id] = waiter
-            return (state.isStopping, state.waiters[peer.id]?.count ?? 0)
+    package func add(_ waiter: DelayedFetch, of peer: Peer) {
+        let isStopping = state.withLock { state in
+            state.waiters[peer.id] = waiter
+            return state.isStopping
         }
         if isStopping { waiter.wakeNow() }
-        return count
     }
 
-    package func remove(_ waiter: DelayedFetch, of peer: Peer) {
-        state.withLock { state in
-            state.waiters[peer.id]?[waiter.id] = nil
-            if state.waiters[peer.id]?.isEmpty == true { state.waiters[peer.id] = nil }
-        }
-    }
+    package func remove(of peer: Peer) { state.withLock { $0.waiters[peer.id] = nil } }
 
-    package func disconnected(_ peer: Peer) {
-        let waiters = state.withLock { $0.waiters[peer.id] }
-        for waiter in (waiters ?? [:]).values { waiter.abandon() }
-    }
+    package func disconnected(_ peer: Peer) { state.withLock { $0.waiters[peer.id] }?.abandon() }
 
     /// Answers every waiting fetch with what there is, and from now on every fetch at once.
     package func stop() {
         let waiters = state.withLock { state in
             state.isStopping = true
-            return state.waiters.values.flatMap(\.values)
+            return Array(state.waiters.values)
         }
         for waiter in waiters { waiter.wakeNow() }
     }

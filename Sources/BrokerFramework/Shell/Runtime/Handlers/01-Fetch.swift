@@ -66,10 +66,6 @@ final class FetchHandler: APIHandler {
             return call.respond(FetchResponse(errorCode: error.code))
         }
         if case let hash = call.peer.passedOver.exchange(0, ordering: .relaxed), hash != 0 { plan.begin(with: hash) }
-        // Many partitions are read in a later turn: hundreds of such requests must not be under way together.
-        if plan.requests.count > FetchOperation.cheapPartitionCount, call.eventLoop.inEventLoop {
-            call.holdNext()
-        }
         FetchOperation(handler: self, request: request, call: call, plan: plan).attempt()
     }
 }
