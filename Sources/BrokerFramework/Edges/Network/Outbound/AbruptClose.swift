@@ -1,17 +1,19 @@
-internal import NIOCore
+package import NIOCore
 
 /// Closes a connection at once, and drops what has not been sent. TLS would wait for the other side's farewell, and the system
 /// would go on sending for minutes.
-final class AbruptClose: ChannelOutboundHandler {
-    typealias OutboundIn = Any
+package final class AbruptClose: ChannelOutboundHandler {
+    package typealias OutboundIn = Any
 
-    func handlerAdded(context: ChannelHandlerContext) {
+    package init() {}
+
+    package func handlerAdded(context: ChannelHandlerContext) {
         let linger: (isOn: CInt, seconds: CInt) = (1, 0)
         _ = (context.channel as? any SocketOptionProvider)?.unsafeSetSocketOption(
             level: .socket, name: .so_linger, value: linger)
     }
 
-    func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
+    package func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
         context.channel._channelCore.close0(error: ChannelError.ioOnClosedChannel, mode: mode, promise: promise)
     }
 }

@@ -103,7 +103,8 @@ struct ConsoleDoor: Sendable {
                     // At once: to connect to a machine that is gone takes a descriptor for seconds.
                     page.closeFuture.whenComplete { _ in broker.close(promise: nil) }
                     try encryption?.endpoint.protect(broker, host: host)
-                    try broker.pipeline.syncOperations.addHandler(Relay(to: page))
+                    // Each that is closed in order keeps one of this machine's ports for a minute.
+                    try broker.pipeline.syncOperations.addHandlers(AbruptClose(), Relay(to: page))
                 }
             }
         return bootstrap.connect(name: endpoint.host, port: endpoint.port, on: page.eventLoop).flatMapThrowing {
