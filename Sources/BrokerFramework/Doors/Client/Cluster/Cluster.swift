@@ -102,7 +102,14 @@ public actor Cluster {
 
     /// Lets others be asked for metadata for a while. A broker that is cut off from the rest may not know it, and would name itself
     /// as a leader for ever.
-    func suspect(_ node: NodeID) { suspects[node] = now.later(by: 10_000) }
+    func suspect(_ node: NodeID) {
+        guard metadata.brokers.count > 1 else { return }
+        // Where all are suspected, the last one is.
+        if metadata.brokers.keys.allSatisfy({ $0 == node || suspects[$0] ?? .min > now }) { suspects = [:] }
+        suspects[node] = now.later(by: 10_000)
+        // It may be to the same.
+        bootstrap = nil
+    }
 
     /// A connection to any broker: an open one, else one to a known broker, else to one of those to bootstrap from.
     public func anyConnection() async throws(ClientError) -> BrokerConnection {

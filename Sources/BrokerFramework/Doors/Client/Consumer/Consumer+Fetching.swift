@@ -193,6 +193,8 @@ extension Consumer {
             let isOutside = response.responses.contains { $0.partitions.contains { $0.errorCode == .offsetOutOfRange } }
             take(response, isOutside ? try await stillServed(asked, by: source) : asked, isByID: version >= 13)
         } catch {
+            // Other connections to a machine that has fallen silent still look open, and all partitions wait for metadata.
+            if error.server == nil, error.code != .closed { await cluster.suspect(source) }
             failed(asked.map(\.partition), error)
         }
         fetching.remove(source)

@@ -129,6 +129,7 @@ extension ProducerDriver {
             if case .failure(let error) = result, error.code != .invalidArgument,
                 state.connections[request.node]?.isOpen != true
             {
+                state.late.insert(request.node)
                 state.connections[request.node] = nil
                 state.core.setReady(request.node, false)
             }

@@ -26,7 +26,7 @@ final class ProducerDriver: Sendable {
         var connections: [NodeID: BrokerConnection] = [:]
         /// Topics, brokers and ids being asked for, so that each is asked for once at a time.
         var refreshing: Set<String> = []
-        /// Leaders that could not get their followers to have what was sent: others may lead by now.
+        /// Leaders that were lost, or could not get their followers to have what was sent: others may lead by now.
         var late: Set<NodeID> = []
         var connecting: Set<NodeID> = []
         var isAskingForIdentity = false
