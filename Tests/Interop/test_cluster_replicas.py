@@ -89,6 +89,12 @@ def test_replicas_are_moved_off_a_dead_broker_at_a_rate(cluster, tmp_path):
     plan.write_text('{"partitions": [{"topic": "%s", "partition": 0, "replicas": [1, 3]}]}' % topic)
     commands.ask("reassign", "apply", plan, "--throttle", "50MB", "--watch", "--timeout", 5)
     assert end(cluster, topic, {1, 3}) == 0
+    # The limit stays while another move needs it.
+    other = create({1: cluster[1]}, [1], {})
+    for name, replicas, options in (other, [1, 2], []), (topic, [1], ["--watch"]):
+        plan.write_text('{"partitions": [{"topic": "%s", "partition": 0, "replicas": %s}]}' % (name, replicas))
+        commands.ask("reassign", "apply", plan, "--throttle", "50MB", "--timeout", 5, *options)
+    assert "throttled" in str(commands.rows("topics", "describe", other))
 
 
 def test_what_compaction_has_left_out_does_not_count_as_lost_after_a_crash(cluster):

@@ -102,7 +102,10 @@ struct ApplyReassignmentCommand: AsyncParsableCommand {
                 Output.note("Done.")
             }
             guard rate != nil else { return }
-            if watch { return try await limit.end() }
+            // The limit is also that of other moves.
+            if watch, try await AdminClient(cluster: cluster).listReassignments().isEmpty {
+                return try await limit.end()
+            }
             Output.note("Take the limit away when everything is there: broker reassign unthrottle")
         }
     }
