@@ -22,10 +22,10 @@ END_TXN = Api("EndTxn", 26, 3, "transactional_id:string producer_id:i64 epoch:i1
 CONCURRENT_TRANSACTIONS = 51
 
 
-def ticks(broker):
+def ticks(broker, kernel=True):
     """The processor's time that the broker has had."""
     with open(f"/proc/{broker.process.pid}/stat") as file:
-        return sum(map(int, file.read().rsplit(")", 1)[1].split()[11:13]))
+        return sum(map(int, file.read().rsplit(")", 1)[1].split()[11:13 if kernel else 12]))
 
 
 def test_a_long_filter_is_not_gone_through_for_each_group(start_broker):
@@ -143,21 +143,22 @@ def test_a_transaction_ends_in_a_topic_that_takes_no_batch_of_a_marker_s_size(st
         until(lambda: end_offset(wire, "tiny") == 1, 30, what="the marker")
 
 
-def cost(broker, work):
-    before = ticks(broker)
+def cost(broker, work, kernel=True):
+    before = ticks(broker, kernel)
     work()
-    return ticks(broker) - before
+    return ticks(broker, kernel) - before
 
 
 def test_the_partitions_of_a_topic_that_was_once_routed_do_not_each_ask_all_others(start_broker):
     broker = start_broker()
-    plain, former = create_topic(broker, partitions=3000), create_topic(broker, partitions=3000, partitioner_mode="route")
+    plain, former = (create_topic(broker, partitions=3000, partitioner_mode=mode) for mode in ("clients", "route"))
     CommandLine(broker.executable, broker).ask("configs", "set", "--topic", former, "partitioner.mode=clients")
     with broker.connect(timeout=60) as wire:
         def write(topic):
             wire.call(PRODUCE, 9, topics=[{"name": topic, "partitions": [{"index": i, "records": batch()} for i in range(3000)]}])
 
-        assert cost(broker, lambda: write(former)) < 100 + 4 * cost(broker, lambda: write(plain))
+        # What directories cost the kernel swings with the disk's load.
+        assert cost(broker, lambda: write(former), kernel=False) < 100 + 4 * cost(broker, lambda: write(plain), kernel=False)
     broker.kill()
 
 
