@@ -2,6 +2,7 @@
 import contextlib
 import json
 import pathlib
+import resource
 import signal
 import subprocess
 import sys
@@ -146,3 +147,11 @@ def test_a_secure_one_tells_how_to_log_in(executable, nodes):
         process.terminate()
         process.wait(10)
     assert not pathlib.Path(admin).parent.exists()
+
+
+def test_it_may_open_as_many_files_as_the_system_allows(executable):
+    with subprocess.Popen(["prlimit", "--nofile=256:1024", executable, "dev"], stdout=subprocess.PIPE) as process:
+        process.stdout.readline()
+        limits = resource.prlimit(process.pid, resource.RLIMIT_NOFILE)
+        process.kill()
+    assert limits == (1024, 1024)

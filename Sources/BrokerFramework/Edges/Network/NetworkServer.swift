@@ -133,7 +133,7 @@ package final class NetworkServer: Sendable {
             localPort: channel.localAddress?.port ?? 0, securityProtocol: security.securityProtocol)
         guard counts.open(from: host, on: listener) else {
             security.turnedAway(
-                "there are as many connections as max.connections or max.connections.per.ip allow", facts)
+                "there are as many connections as max.connections, max.connections.per.ip or ulimit -n allow", facts)
             return channel.close()
         }
         let key = ObjectIdentifier(channel)
