@@ -110,6 +110,13 @@ struct IntakesTests {
         for one in try [partition, intake] { #expect(one.replicas == [4] && one.leader == 4) }
     }
 
+    @Test func `an intake is not sent away from its partition`() throws {
+        let name = TopicName.intake(of: try cluster.topic("t").id)
+        let decision = cluster.controller.alterPartitionReassignments(
+            .init(topics: [.init(name: name, partitions: [.init(partitionIndex: 0, replicas: [4, 2, 3])])]))
+        #expect(decision.records.isEmpty && decision.reply.responses[0].partitions[0].errorCode == .none)
+    }
+
     @Test mutating func `an intake moves with its partition`() throws {
         try move(to: [4, 2, 3])
         #expect(try intake.addingReplicas == [4])

@@ -49,6 +49,13 @@ extension Controller {
         _ planner: PartitionPlanner, allowsFactorChange: Bool
     ) throws(KafkaError) -> PartitionChangeRecord? {
         let (found, partition) = try self.partition(wanted.partitionIndex, of: topic)
+        // An intake follows its partition. Sent elsewhere, each might be elected on a broker that the other never comes to.
+        if let owner = TopicName.owner(ofIntake: topic).flatMap({ image.topics[$0] }),
+            try self.partition(wanted.partitionIndex, of: owner.name).1.replicasAfterReassignment
+                == partition.replicasAfterReassignment
+        {
+            return nil
+        }
         guard let target = wanted.replicas else {
             guard partition.isBeingReassigned else {
                 throw KafkaError(.noReassignmentInProgress, "No partition reassignment is in progress.")
