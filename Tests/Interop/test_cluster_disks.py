@@ -11,6 +11,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from broker import PROMPT, free_port, until
 from clients import Confluent
 from conftest import create_topic
+from messages import ALTER_PARTITION_REASSIGNMENTS
 from records import Record, batch
 from talk import fetch, list_offset, produce, values
 from test_cluster import PROPERTIES, Everyone, Node, cluster, leader, nodes_of, read, start_together, until_known  # noqa: F401
@@ -194,6 +195,22 @@ def test_brokers_that_start_without_their_volumes_erase_nothing_when_those_are_b
         (node.directory / "volume").rename(node.data)
         node.start()
     assert [value for value, _ in read(nodes, "t", 10)] == list(range(10))
+
+
+def test_a_replica_that_is_added_is_no_witness_that_brokers_without_their_volumes_had_nothing(apart):
+    _, nodes = apart
+    client = admin(nodes)
+    client.create_topics([NewTopic("t", 1, replica_assignment=[[1, 2]])])["t"].result(30)
+    until_known(nodes.values(), "t")
+    write(nodes, range(10))
+    for node in nodes[1], nodes[2]:
+        node.stop(30)
+        empty(node)
+    start_together([nodes[1], nodes[2]])
+    with nodes[3].connect() as wire:
+        wire.call(ALTER_PARTITION_REASSIGNMENTS, 0, topics=[{"name": "t", "partitions": [{"index": 0, "replicas": [1, 2, 3]}]}])
+    with pytest.raises(AssertionError):
+        until(lambda: leader(nodes, "t")[0] != -1, 5)
 
 
 def test_a_restore_that_lacks_the_leaders_copy_keeps_compacted_topics(apart):

@@ -38,17 +38,20 @@ extension PartitionImage {
 }
 
 extension AssignReplicasToDirsRequest: ControllerCommand {
-    /// Of a broker's replicas that could lead, but are listed in a directory that it no longer has; nil if there are none.
+    /// Of a broker's replicas that could lead, but are listed in a directory that it no longer has, or in none; nil if there
+    /// are no such.
     package init?(correcting image: MetadataImage, for id: NodeID) {
         guard let broker = image.brokers[id], let present = broker.onlyDirectory else { return nil }
+        // Partitions have directories since 3.7-IV2.
+        guard image.features["metadata.version"] ?? 0 >= 17 else { return nil }
         // Kafka takes no more at a time.
         var room = 2250
         let topics = image.topics.all.compactMap { topic -> TopicData? in
             let misplaced = topic.partitions.indices.filter { number in
                 let partition = topic.partitions[number]
-                guard partition.isOnFormerDisk(of: broker) else { return false }
+                guard partition.directory(of: id) != present else { return false }
                 return partition.isr.contains(id) || partition.eligibleLeaderReplicas.contains(id)
-                    || partition.replicas.count == 1
+                    || partition.replicas == [id]
             }.prefix(room)
             room -= misplaced.count
             return misplaced.isEmpty

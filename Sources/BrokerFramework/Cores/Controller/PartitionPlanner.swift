@@ -237,7 +237,8 @@ struct PartitionPlanner {
         guard let last else {
             // Brokers may have started without their volumes, which an empty leader would have them erase when they are back.
             let areAllNew = others.allSatisfy {
-                partition.logEnd(of: $0) == LogEnd.none && brokers[$0].map(partition.isOnFormerDisk) == true
+                partition.logEnd(of: $0) == LogEnd.none
+                    && (partition.addingReplicas.contains($0) || brokers[$0].map(partition.isOnFormerDisk) == true)
             }
             if areAllNew { return [] }
             return others.allSatisfy { partition.logEnd(of: $0) ?? .unknown != .unknown }
