@@ -22,7 +22,7 @@ from prometheus_client.parser import text_string_to_metric_families as parse
 from broker import Broker, free_port, until
 from clients import LIBRARIES, Confluent, Message, named
 from conftest import create_topic
-from messages import FETCH
+from messages import FETCH, METADATA
 from records import Record, batch
 from talk import fetch, place, produce
 
@@ -331,3 +331,9 @@ def test_fetches_whose_answers_nobody_takes_are_not_all_read_from_a_topics_stora
         broker.process.send_signal(signal.SIGCONT)
         assert all(fetch(other, name).error == 0 for _ in range(3))
         assert door.value(TRAFFIC + "bytesout_total", topic=name) < 40 << 20
+
+
+def test_a_variable_is_read_as_a_line_of_a_file_would_be(start_broker, monkeypatch):
+    monkeypatch.setenv("KAFKA_BROKER_RACK", 'a \\\n  \\"b\\" \\\\c')
+    with start_broker().connect() as wire:
+        assert wire.call(METADATA, 9, topics=[]).brokers[0].rack == 'a "b" \\c'

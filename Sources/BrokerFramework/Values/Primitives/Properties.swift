@@ -11,6 +11,9 @@ package enum Properties {
         return result
     }
 
+    /// Reads one value with the same escapes; it may have several lines.
+    package static func value(_ text: Substring) -> String { unescape(ArraySlice(text.unicodeScalars)) }
+
     /// Works on scalars, since a combining mark behind a separator is still a character of its own.
     private static func logicalLines(of text: some StringProtocol) -> [[Unicode.Scalar]] {
         var lines: [[Unicode.Scalar]] = []
@@ -73,6 +76,7 @@ package enum Properties {
                 continue
             }
             switch escaped {
+            case "\n": rest = rest.drop(while: isBlank)
             case "n": result.append(0x0A)
             case "t": result.append(0x09)
             case "r": result.append(0x0D)

@@ -66,7 +66,7 @@ struct ServerConfiguration {
     }
 
     /// `KAFKA_LOG_RETENTION_MS` stands for `log.retention.ms`, as in Kafka's container images: `_` for a dot, `__` for
-    /// an underscore, `___` for a hyphen.
+    /// an underscore, `___` for a hyphen. Those write the values into a file, so a backslash means what it means there.
     private static func environment() -> [String: String] {
         let prefix = "KAFKA_"
         // What the scripts around Kafka use is no broker config.
@@ -85,7 +85,7 @@ struct ServerConfiguration {
             let jaasFile = "java.security.auth.login.config"
             if name == "KAFKA_OPTS", text.contains(jaasFile) { values[jaasFile] = "" }
             guard !foreign.contains(name) else { continue }
-            values[key(name.dropFirst(prefix.count))] = String(text[text.index(after: mark)...])
+            values[key(name.dropFirst(prefix.count))] = Properties.value(text[text.index(after: mark)...])
         }
         return values
     }
