@@ -63,6 +63,17 @@ struct BrokerLifeTests {
         #expect(try ask(registration(4, cluster: "other"), &cluster).errorCode == .inconsistentClusterId)
     }
 
+    @Test func `a broker that is fenced within its session keeps its id against one elsewhere`() throws {
+        var cluster = try Cluster()
+        try cluster.add(3, directories: [id(500)])
+        try cluster.commit(cluster.controller.fence(3))
+        let twin = registration(3, directory: 501, listeners: [.init(name: "L", host: "elsewhere", port: 1)])
+        cluster.controller.suspects = [3]
+        #expect(try ask(twin, &cluster).errorCode == .duplicateBrokerRegistration)
+        cluster.controller.suspects = []
+        #expect(try ask(twin, &cluster).errorCode == .none)
+    }
+
     @Test func `when a broker goes another one in sync leads, and nobody counts on it`() throws {
         var cluster = try Cluster(brokers: 3)
         _ = try cluster.create(.manual("t", [(0, [1, 2, 3]), (1, [2, 1, 3])]), .manual("alone", [(0, [1])]))

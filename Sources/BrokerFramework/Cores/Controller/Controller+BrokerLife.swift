@@ -110,12 +110,14 @@ extension Controller {
         if let own = settings.clusterID, request.clusterID != own { return .inconsistentClusterId }
         if request.brokerID < 0 { return .invalidRegistration }
         // A node that leads the quorum is the one with its id, and has no session that could end.
-        if !isLocal, let known = image.brokers[request.brokerID], !known.isFenced,
+        if !isLocal, let known = image.brokers[request.brokerID] {
             // Who has the older one's directory and address knows that it is gone. A directory alone may be a copy.
-            Set(known.logDirectories).isDisjoint(with: request.logDirs)
-                || known.endpoints != BrokerImage(request).endpoints
-        {
-            return .duplicateBrokerRegistration
+            let isElsewhere = known.endpoints != BrokerImage(request).endpoints
+            let isAnother = isElsewhere || Set(known.logDirectories).isDisjoint(with: request.logDirs)
+            // One that was fenced within its session may only stand still.
+            if known.isFenced ? isElsewhere && suspects.contains(known.id) : isAnother {
+                return .duplicateBrokerRegistration
+            }
         }
         // What this controller knows nothing of, it cannot hold against anybody.
         for (name, level) in image.features where BrokerFeatures.supported.contains(where: { $0.name == name }) {
