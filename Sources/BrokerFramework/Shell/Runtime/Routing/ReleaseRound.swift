@@ -1,5 +1,6 @@
 import BrokerCommitLog
 import BrokerModel
+import BrokerPluginAPI
 import BrokerPrimitives
 
 /// What the routers of a topic have in common when they let go of their intakes. Each waits for all partitions of the topic: that is
@@ -13,14 +14,23 @@ struct ReleaseRound {
     }
 
     let flusher: Flusher
+    private let intakeCount: Int
     private let led: [TopicID: [Partition]]
     private var ends: [TopicID: Ends] = [:]
     /// With their ends, so that no others get their identities.
     private var verdicts: [ObjectIdentifier: (ends: Ends, areFlushed: Bool)] = [:]
 
-    init(_ led: [Partition], _ flusher: Flusher) {
+    init(_ led: [Partition], intakeCount: Int, _ flusher: Flusher) {
+        self.intakeCount = intakeCount
         self.led = Dictionary(grouping: led, by: \.id)
         self.flusher = flusher
+    }
+
+    /// How many bytes an intake may keep for the sake of repeated batches: whoever leads it next reads all of them, and the copies of
+    /// other brokers' intakes need room, too. May block.
+    func room(for intake: Partition) -> Int64 {
+        let usable = (try? intake.logs.space())?.usable ?? .max
+        return min(intake.lacksReplicas ? 4 << 30 : 256 << 20, usable / Int64(8 * intakeCount))
     }
 
     /// As of some time in this round.

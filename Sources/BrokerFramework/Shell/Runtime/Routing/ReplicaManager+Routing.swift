@@ -142,7 +142,7 @@ extension ReplicaManager {
         guard !routers.isEmpty else { return [] }
         // First: what has arrived by then lies below the ends that the round finds.
         let positions = routers.map(\.position)
-        var round = ReleaseRound(led, flusher)
+        var round = ReleaseRound(led, intakeCount: routers.count, flusher)
         for (router, position) in zip(routers, positions) { router.release(below: position, in: &round) }
         return routers.map(\.intake)
     }

@@ -71,11 +71,6 @@ final class Router: Sendable {
     /// For so many milliseconds producers may repeat a batch whose answer was lost. A replica that is made meanwhile learns from the
     /// intake what they have sent.
     private static let memory: Int64 = 300_000
-    /// An intake of more bytes does not wait for that: whoever leads it next reads all of it.
-    private var memoryByteCount: Int64 {
-        if partitions?.storages.choice.isFleeting(intake.settings.config.storage) == true { return 1 << 20 }
-        return intake.lacksReplicas ? 4 << 30 : 256 << 20
-    }
     /// For so many milliseconds producers wait for their records to be where they belong.
     private static let patience: Int64 = 1000
 
@@ -471,7 +466,7 @@ final class Router: Sendable {
     func release(below position: Offset?, in round: inout ReleaseRound) {
         let release = state.withLock { $0.release }
         if let release, !round.flush(release.ends) { return }
-        if let release, partitions?.hasCompany == true, intake.log.byteCount < memoryByteCount,
+        if let release, partitions?.hasCompany == true, intake.log.byteCount < round.room(for: intake),
             world.monotonicMilliseconds - release.since < Self.memory
         {
             return
