@@ -3,6 +3,8 @@ import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
+import BrokerWorld
+import Synchronization
 
 /// Writes the ends of transactions whose coordinator is another broker.
 struct WriteTxnMarkersHandler: APIHandler {
@@ -37,22 +39,32 @@ struct WriteTxnMarkersHandler: APIHandler {
         let count = request.partitionCount
         guard isAllowed, count > 0 else { return call.respond(response) }
         let gathering = Gathering(response, left: count)
+        // One timer for all: to cancel one takes a search among all others.
+        let looks = Mutex<[@Sendable () -> Void]?>([])
+        let watch = ends.partitions.timers.every(milliseconds: 1_000) {
+            for look in looks.withLock({ $0 }) ?? [] { look() }
+        }
         for (number, marker) in request.markers.enumerated() {
             let end = TransactionEnd(
                 producerID: marker.producerID, epoch: marker.producerEpoch, commits: marker.transactionResult,
                 coordinatorEpoch: marker.coordinatorEpoch, version: Int16(marker.transactionVersion))
             for (topicIndex, topic) in marker.topics.enumerated() {
                 for (index, partition) in topic.partitionIndexes.enumerated() {
-                    ends.writeForAnother(end, to: TopicPartition(topic: topic.name, partition: partition)) { code in
+                    let look = ends.writeForAnother(end, to: TopicPartition(topic: topic.name, partition: partition)) {
+                        code in
                         let done = gathering.settle {
                             $0.markers[number].topics[topicIndex].partitions[index].errorCode = code
                         }
                         if let done {
+                            watch.cancel()
+                            // They and the timer hold each other.
+                            looks.withLock { $0 = nil }
                             call.respond(
                                 done, changing: isOfNode ? nil : { request.markers.map { "producer \($0.producerID)" } }
                             )
                         }
                     }
+                    looks.withLock { $0?.append(look) }
                 }
             }
         }

@@ -30,21 +30,23 @@ package struct TransactionEnds: Sendable {
 
     /// The same for another broker, which is told soon if too few replicas are in sync by now: a request that waits takes one of the
     /// few connections between the two. What it asks again is refused at once until there are enough.
+    ///
+    /// - Returns: what looks whether they are too few, to be called now and then.
     func writeForAnother(_ end: TransactionEnd, to topic: TopicPartition, then: @escaping @Sendable (ErrorCode) -> Void)
+        -> @Sendable () -> Void
     {
         let first = Once()
-        let watch = partitions.timers.every(milliseconds: 1_000) { [partitions] in
-            guard case .here(let partition)? = try? partitions.place(of: topic.topic, topic.partition),
-                !partition.hasEnoughInSync, first.claim()
-            else { return }
-            then(.notEnoughReplicasAfterAppend)
-        }
         write(end, to: topic) { code in
-            watch.cancel()
             // At these Kafka's coordinator gives the transaction up, which then never ends.
             let isOfGroups = [ErrorCode.coordinatorLoadInProgress, .coordinatorNotAvailable, .notCoordinator].contains(
                 code)
             if first.claim() { then(isOfGroups ? .notLeaderOrFollower : code) }
+        }
+        return { [partitions] in
+            guard case .here(let partition)? = try? partitions.place(of: topic.topic, topic.partition),
+                !partition.hasEnoughInSync, first.claim()
+            else { return }
+            then(.notEnoughReplicasAfterAppend)
         }
     }
 
