@@ -5,6 +5,7 @@ import http.server
 import json
 import os
 import queue
+import shutil
 import signal
 import socket
 import subprocess
@@ -337,3 +338,18 @@ def test_a_variable_is_read_as_a_line_of_a_file_would_be(start_broker, monkeypat
     monkeypatch.setenv("KAFKA_BROKER_RACK", 'a \\\n  \\"b\\" \\\\c')
     with start_broker().connect() as wire:
         assert wire.call(METADATA, 9, topics=[]).brokers[0].rack == 'a "b" \\c'
+
+
+def test_who_waits_for_the_port_finds_a_broker_there(start_broker):
+    broker = start_broker()
+
+    def first_answer():
+        with contextlib.suppress(ConnectionRefusedError), broker.connect() as wire:
+            return wire.call(METADATA, 9, topics=[])
+
+    for _ in range(5):
+        broker.kill()
+        shutil.rmtree(broker.data)
+        begun = time.monotonic()
+        broker.launch()
+        assert until(first_answer, 30, 0).brokers or time.monotonic() - begun > 2, "only after two seconds it answers as it can"

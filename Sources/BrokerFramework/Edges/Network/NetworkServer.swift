@@ -52,6 +52,7 @@ package final class NetworkServer: Sendable {
     private let nextPeerID = Atomic<UInt64>(1)
     private let open = Mutex<[ObjectIdentifier: any Channel]>([:])
     private let securities = Mutex<[String: ListenerSecurity]>([:])
+    private let isAccepting = Atomic(true)
     private let listening = Mutex<[any Channel]>([])
 
     /// - Parameters:
@@ -79,6 +80,12 @@ package final class NetworkServer: Sendable {
         turns = Dictionary(uniqueKeysWithValues: group.makeIterator().map { (ObjectIdentifier($0), LoopTurns($0)) })
     }
 
+    /// Whether connections are accepted, or left to wait in the system's queue; also for listeners that are opened later.
+    package func setAccepting(_ accepts: Bool) {
+        isAccepting.store(accepts, ordering: .relaxed)
+        for channel in listening.withLock({ $0 }) { _ = channel.setOption(.autoRead, value: accepts) }
+    }
+
     /// From now on accepts so many connections; those that are open stay.
     package func limitConnections(to maximum: ConnectionMaximum) { counts.limit(to: maximum) }
 
@@ -97,6 +104,7 @@ package final class NetworkServer: Sendable {
             // Kafka's 50 makes bursts of connections wait for seconds; more costs nothing.
             .serverChannelOption(.backlog, value: Int32(clamping: max(config.backlog, 1024)))
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            .serverChannelOption(.autoRead, value: isAccepting.load(ordering: .relaxed))
             .serverChannelInitializer { [config] channel in
                 channel.eventLoop.makeCompletedFuture {
                     try config.opened?(channel)

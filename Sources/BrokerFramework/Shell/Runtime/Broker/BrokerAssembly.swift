@@ -2,6 +2,7 @@ import BrokerCommitLog
 import BrokerController
 import BrokerMetadata
 import BrokerModel
+import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWorld
@@ -107,9 +108,14 @@ struct BrokerAssembly {
                 watch.cancel()
             }
         }
+        // Who waits for the port would be told that there are no brokers. But nobody is left without an answer for long.
+        clients.server.setAccepting(false)
         let bound = try await clients.listen(listeners, protection)
         if isBroker {
+            let impatience = threads.timers.schedule(afterMilliseconds: 2000) { clients.server.setAccepting(true) }
+            defer { impatience.cancel() }
             try await life.begin(endpoints: listeners.endpoints(bound), recovered: recovered)
+            clients.server.setAccepting(true)
             warnOfVoidConfig(data.metadata.image)
             warnOfBlindElections(data.metadata.image)
             for logs in data.storages.open { try? logs.checkpointIfNeeded() }
