@@ -140,8 +140,7 @@ extension ConsumerGroup {
     /// Another one when the topics of the group are not what they were.
     private func hash(of all: SubscribableTopics) -> Int64 {
         // Each is looked up once, however many subscribe to it: this is asked after every change of the metadata.
-        var names: Set<String> = []
-        for subscribed in Set(members.values.map(\.topics)) { names.formUnion(subscribed) }
+        let names = Set(topicCounts.keys)
         // Each pattern's apart: it may come to find a topic that was counted for others.
         let topics = ([names] + subscriberCounts.keys.sorted().map { patterns[$0]?.names ?? [] }).map {
             $0.compactMap(all.find)

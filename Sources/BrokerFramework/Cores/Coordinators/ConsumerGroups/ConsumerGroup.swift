@@ -37,6 +37,9 @@ package struct ConsumerGroup: Sendable {
     var patterns: [String: TopicMatcher] = [:]
     /// How many members subscribe to each pattern.
     private(set) var subscriberCounts: [String: Int] = [:]
+    /// How often members name each topic, and the memory of all those names: they may be a million.
+    private(set) var topicCounts: [String: Int] = [:]
+    private(set) var nameByteCount = 0
     /// When partitions were last shared out, on the monotonic clock; nil if not since the group was loaded. Not written down.
     var sharedAt: Int64?
     /// When its last member went, or it was loaded without any; nil while it has members.
@@ -77,12 +80,11 @@ package struct ConsumerGroup: Sendable {
         members.values.first { $0.instanceID == instanceID }
     }
 
-    /// Those of some topics that no member subscribes to. All at once: together the members may name a million.
+    /// Those of some topics that no member subscribes to.
     package func unsubscribed(among topics: some Sequence<String>) -> Set<String> {
-        var rest = Set(topics)
-        for member in members.values where !rest.isEmpty { rest.subtract(member.topics) }
         let matchers = subscriberCounts.keys.compactMap { patterns[$0] }
-        return rest.filter { topic in !matchers.contains { $0.mayStand(for: topic) } }
+        return Set(topics).filter { topic in topicCounts[topic] == nil && !matchers.contains { $0.mayStand(for: topic) }
+        }
     }
 
     mutating func take(_ matchers: [TopicMatcher]) {
@@ -114,6 +116,7 @@ package struct ConsumerGroup: Sendable {
             owners.trim()
             members.trim()
             targets.trim()
+            topicCounts.trim()
         }
         switch record {
         case .consumerGroupMetadata(_, let value?):
@@ -162,9 +165,13 @@ package struct ConsumerGroup: Sendable {
     }
 
     private mutating func count(_ more: Int, subscriber id: String) {
-        guard let pattern = members[id]?.pattern else { return }
-        let count = subscriberCounts[pattern, default: 0] + more
-        subscriberCounts[pattern] = count > 0 ? count : nil
+        func add(to count: inout Int?) { count = count == -more ? nil : (count ?? 0) + more }
+        guard let member = members[id] else { return }
+        if let pattern = member.pattern { add(to: &subscriberCounts[pattern]) }
+        for name in member.topics {
+            add(to: &topicCounts[name])
+            nameByteCount += more * (50 + name.utf8.count)
+        }
     }
 
     private mutating func release(_ id: String) {

@@ -130,7 +130,7 @@ extension ClassicMember {
 
 extension ConsumerGroup {
     var byteCount: Int {
-        overhead + id.utf8.count * (1 + members.count) + partitionCount * 150
+        overhead + id.utf8.count * (1 + members.count) + partitionCount * 150 + nameByteCount
             + members.values.reduce(0) { $0 + $1.byteCount } + patterns.values.reduce(0) { $0 + $1.byteCount }
     }
 }
@@ -138,7 +138,7 @@ extension ConsumerGroup {
 extension ConsumerMember {
     fileprivate var byteCount: Int {
         let texts = [id, instanceID, rack, clientID, pattern].reduce(0) { $0 + ($1?.utf8.count ?? 0) }
-        return overhead + texts + topics.reduce(0) { $0 + 50 + $1.utf8.count }
+        return overhead + texts
             + (classic?.supportedProtocols ?? []).reduce(0) {
                 $0 + 100 + $1.name.utf8.count + $1.metadata.readableBytes
             }
