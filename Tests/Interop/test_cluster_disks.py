@@ -213,6 +213,31 @@ def test_a_replica_that_is_added_is_no_witness_that_brokers_without_their_volume
         until(lambda: leader(nodes, "t")[0] != -1, 5)
 
 
+def test_a_new_replica_that_has_led_counts_in_full_also_at_its_second_start(apart):
+    _, nodes = apart
+    client = admin(nodes)
+    client.create_topics([NewTopic("t", 1, replica_assignment=[[1]], config={"cleanup.policy": "compact", "min.insync.replicas": 1})])["t"].result(30)
+    until_known(nodes.values(), "t")
+    write(nodes, range(10))
+    nodes[3].stop(30)
+    with nodes[1].connect() as wire:
+        wire.call(ALTER_PARTITION_REASSIGNMENTS, 0, topics=[{"name": "t", "partitions": [{"index": 0, "replicas": [1, 2, 3]}]}])
+    until(lambda: leader(nodes, "t")[1] == {1, 2}, 30)
+    nodes[1].stop(30)
+    write(nodes, range(10, 20))
+    write(nodes, [20])
+    until(lambda: (file := nodes[2].data / "replication-offset-checkpoint").exists() and "t 0 21" in file.read_text(), 30)
+    nodes[2].kill()
+    segment = max((nodes[2].data / "t-0").glob("*.log"))
+    os.truncate(segment, segment.stat().st_size - 5)
+    nodes[2].start()
+    nodes[2].restart()
+    start_together([nodes[1], nodes[3]])
+    in_sync(nodes)
+    with nodes[leader(nodes, "t")[0]].connect() as wire:
+        until(lambda: list_offset(wire, "t", -1).offset == 20)
+
+
 def test_a_restore_that_lacks_the_leaders_copy_keeps_compacted_topics(apart):
     controller, nodes = apart
     create(nodes, **{"cleanup.policy": "compact"})

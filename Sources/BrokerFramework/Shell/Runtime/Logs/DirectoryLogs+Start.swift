@@ -108,7 +108,8 @@ extension DirectoryLogs {
                     || log.isNameless && (isReplaceable || isLeftOut)
                 {
                     log.openGap(at: log.isNameless ? 0 : log.logStartOffset)
-                    return RecoveredLog(topic.id, name.partition, ends: log.toldEnds(), isDamaged: isDamaged)
+                    return RecoveredLog(
+                        topic.id, name.partition, ends: log.toldEnds(isNeeded: countedOn.isEmpty), isDamaged: isDamaged)
                 }
                 // Or it would pass for the next topic of its name, too. Failing that, the next append writes the id.
                 if log.isNameless { try? log.makeDirectory() }

@@ -111,7 +111,7 @@ extension ReplicaManager {
             let key = Key(topic: topic.id, partition: PartitionIndex(number))
             guard let log = try? makePartition(key, topic, image).log else { return nil }
             return RecoveredLog(
-                topic.id, key.partition, ends: log.toldEnds(isNeeded: !image.addingReplicas.contains(nodeID)))
+                topic.id, key.partition, ends: log.toldEnds(isNeeded: true))
         }
     }
 
