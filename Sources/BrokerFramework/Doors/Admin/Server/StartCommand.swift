@@ -18,7 +18,8 @@ struct StartCommand: AsyncParsableCommand {
             to standard error. SIGINT or SIGTERM shuts it down cleanly; a start that is under way gets 20 s to end.
 
             Configuration is joined from, the later over the earlier: Kafka's defaults, server.properties, the \
-            environment (KAFKA_LOG_RETENTION_MS sets log.retention.ms), --override, and the flags.
+            environment (KAFKA_LOG_RETENTION_MS sets log.retention.ms; write a backslash twice), \
+            --override, and the flags.
 
             EXAMPLES
               broker start
