@@ -4,6 +4,7 @@ import BrokerModel
 import BrokerPrimitives
 import BrokerWorld
 import NIOCore
+import Synchronization
 
 /// `consume`: writes a topic's records to standard output.
 struct ConsumeCommand: AsyncParsableCommand {
@@ -207,7 +208,15 @@ struct ConsumeCommand: AsyncParsableCommand {
         let limit = count ?? .max
         // "All partitions" are also those to come, unless the reader is to end.
         let grows = partition.isEmpty && !exit && stop == nil
-        var lookAgain = ContinuousClock.now + Self.growthInterval
+        // Beside the reading: the broker that is asked may have fallen silent.
+        let found = Mutex<[TopicPartition]?>(nil)
+        let looking = Task { @Sendable [admin = bounds.admin, topic] in
+            while grows, (try? await Task.sleep(for: Self.growthInterval)) != nil {
+                let all = try? await admin.partitions([], of: topic)
+                found.withLock { $0 = all }
+            }
+        }
+        defer { looking.cancel() }
         while written < limit, writer.isRead, !Interruption.isRequested {
             if let time = awaited, time <= World.system.wallTime() {
                 // No record that belongs here is still to come.
@@ -219,11 +228,7 @@ struct ConsumeCommand: AsyncParsableCommand {
                 if position >= end { open.remove(partition) }
             }
             if open.isEmpty { break }
-            if grows, ContinuousClock.now >= lookAgain {
-                lookAgain = .now + Self.growthInterval
-                let added = ((try? await bounds.admin.partitions(partition, of: topic)) ?? []).filter {
-                    !open.contains($0)
-                }
+            if let added = found.withLock({ $0.take() })?.filter({ !open.contains($0) }) {
                 open.formUnion(added)
                 if !added.isEmpty { await consumer.assign(open.sorted()) }
                 for partition in added { try await consumer.seek(partition, to: .beginning) }
