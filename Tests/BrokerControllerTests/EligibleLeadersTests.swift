@@ -233,6 +233,20 @@ struct EligibleLeadersTests {
         #expect(try partition(cluster).leader == 2)
     }
 
+    @Test(arguments: [(5, -1), (9, 3)] as [(Offset, NodeID)])
+    func `a damaged log that was told of counts also when its broker is unregistered`(end: Offset, leader: NodeID)
+        throws
+    {
+        var cluster = try lagging()
+        try register(2, end: LogEnd(epoch: 0, offset: 9), isDamaged: true, &cluster)
+        try cluster.commit(cluster.controller.fence(2))
+        for broker: NodeID in [1, 2] {
+            _ = try cluster.decide { controller, _ in controller.unregister(UnregisterBrokerRequest(brokerID: broker)) }
+        }
+        try register(3, end: LogEnd(epoch: 0, offset: end), &cluster)
+        #expect(try partition(cluster).leader == leader)
+    }
+
     @Test func `fewer replicas in sync by configuration end the rights of those that could have led`() throws {
         var cluster = try cluster()
         for broker: NodeID in [3, 1] { try cluster.commit(cluster.controller.fence(broker)) }

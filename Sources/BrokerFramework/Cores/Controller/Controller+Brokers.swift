@@ -27,6 +27,12 @@ extension Controller {
             {
                 return nil
             }
+            // Or what it may turn out to have alone, when the others have told.
+            if (partition.isr + partition.eligibleLeaderReplicas + partition.lastKnownEligibleLeaderReplicas).isEmpty,
+                partition.hasToldOfRecords(broker.id)
+            {
+                return nil
+            }
             // Otherwise nobody waits for it any more.
             if partition.eligibleLeaderReplicas.contains(broker.id)
                 || partition.isr.isEmpty && partition.replicas.contains(broker.id)

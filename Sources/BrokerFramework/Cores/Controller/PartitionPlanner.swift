@@ -233,7 +233,9 @@ struct PartitionPlanner {
     /// Who has most of what was committed, when every replica may have lost some: the last one that had all, or those whose logs are
     /// known to go further. Nobody while one that may have much more is still to be heard.
     private func heirs(of last: NodeID?, in partition: PartitionImage) -> [NodeID] {
-        let others = partition.replicas.filter { $0 != last && brokers[$0] != nil }
+        let others = partition.replicas.filter {
+            $0 != last && (brokers[$0] != nil || last == nil && partition.hasToldOfRecords($0))
+        }
         guard let last else {
             // Brokers may have started without their volumes, which an empty leader would have them erase when they are back.
             let areAllNew = others.allSatisfy {
@@ -270,6 +272,10 @@ extension PartitionImage {
         isr.isEmpty && !eligibleLeaderReplicas.contains(replica) && !fallenReplicas.isEmpty
             && replicas.contains(replica)
             && logEnd(of: replica) ?? .unknown == .unknown
+    }
+
+    func hasToldOfRecords(_ replica: NodeID) -> Bool {
+        ![LogEnd.none, .unknown].contains(logEnd(of: replica) ?? .unknown)
     }
 
     /// Where a replica's log ended when its broker came back; nil if it has not told.

@@ -335,7 +335,7 @@ package final class PartitionLog: Sendable {
     /// What an election is told of this log. One that is only doubted, such as a backup, has less than any other but an empty one.
     ///
     /// - Parameter isNeeded: whether no replica is in sync that it could be copied from. It counts with all that it has then.
-    package func toldEnds(isNeeded: Bool = false) -> [LogEnd] {
+    package func toldEnds(isNeeded: Bool) -> [LogEnd] {
         let isDoubted = gap != nil && gap != recovery.firstGap && !isNameless
         if isDoubted, isNeeded { return ends(upTo: min(recovery.firstGap ?? .max, logEndOffset)) }
         let trusted = ends(upTo: gap ?? logEndOffset)
