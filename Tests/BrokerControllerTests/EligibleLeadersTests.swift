@@ -297,4 +297,32 @@ struct EligibleLeadersTests {
         #expect(try partition(cluster).leader == 1)
         #expect(cluster.controller.balanceLeaders().isEmpty && cluster.controller.electLeaderless().isEmpty)
     }
+
+    @Test(arguments: [(2, false), (1, true)] as [(NodeID, Bool)])
+    func `an unclean election prefers the last leader to who lags, and any records to a new replica`(
+        back: NodeID, isNew: Bool
+    ) throws {
+        var cluster = try cluster()
+        for broker: NodeID in [3, 1, 2] { try cluster.commit(cluster.controller.fence(broker)) }
+        var change = PartitionChangeRecord(partitionID: 0, topicID: try cluster.topic("t").id)
+        change.addingReplicas = isNew ? [3] : []
+        try cluster.commit([.partitionChange(change)])
+        try register(3, end: nil, &cluster)
+        try register(back, end: LogEnd(epoch: 0, offset: 9), &cluster)
+        #expect(try partition(cluster).leader == -1)
+        let request = ElectLeadersRequest(electionType: 1, topicPartitions: nil)
+        _ = try cluster.decide { controller, _ in controller.electLeaders(request) }
+        #expect(try partition(cluster).leader == back)
+    }
+
+    @Test func `a log that could not be opened is waited for also when its broker is unregistered`() throws {
+        var cluster = try lagging()
+        try register(2, end: .unknown, isDamaged: true, &cluster)
+        try cluster.commit(cluster.controller.fence(2))
+        for broker: NodeID in [1, 2] {
+            _ = try cluster.decide { controller, _ in controller.unregister(UnregisterBrokerRequest(brokerID: broker)) }
+        }
+        try register(3, end: LogEnd(epoch: 0, offset: 5), &cluster)
+        #expect(try partition(cluster).leader == -1)
+    }
 }

@@ -197,6 +197,28 @@ def test_brokers_that_start_without_their_volumes_erase_nothing_when_those_are_b
     assert [value for value, _ in read(nodes, "t", 10)] == list(range(10))
 
 
+def test_the_first_volume_that_is_back_does_not_win_over_later_ones(apart):
+    _, nodes = apart
+    create(nodes)
+    write(nodes, range(5))
+    for node in nodes.values():
+        node.stop(30)
+        shutil.copytree(node.data, node.directory / "volume")
+        empty(node)
+        if node.node == 1:
+            write(nodes, range(5, 10))
+    start_together(nodes.values())
+    for node in nodes.values():
+        node.stop(30)
+        shutil.rmtree(node.data)
+        (node.directory / "volume").rename(node.data)
+    for node in nodes.values():
+        node.start()
+    in_sync(nodes)
+    with nodes[leader(nodes, "t")[0]].connect() as wire:
+        until(lambda: list_offset(wire, "t", -1).offset == 10, what="all records")
+
+
 def test_a_replica_that_is_added_is_no_witness_that_brokers_without_their_volumes_had_nothing(apart):
     _, nodes = apart
     client = admin(nodes)

@@ -29,7 +29,7 @@ extension Controller {
             }
             // Or what it may turn out to have alone, when the others have told.
             if (partition.isr + partition.eligibleLeaderReplicas + partition.lastKnownEligibleLeaderReplicas).isEmpty,
-                partition.hasToldOfRecords(broker.id)
+                partition.cameBackWithLog(broker.id)
             {
                 return nil
             }

@@ -227,22 +227,25 @@ struct PartitionPlanner {
         let isDue = suspects.isDisjoint(with: next.isr + next.eligibleLeaderReplicas)
         guard election == .unclean || allowsUnclean(topic) && isDue else { return nil }
         let there = next.replicas.filter(live.contains)
-        return there.first { next.logEnd(of: $0) == nil } ?? next.longest(of: there).first
+        // One that has lost nothing may have most; but hardly more than the last leader, or if it was only being added.
+        let isLastBack = last.map { there.contains($0) && next.logEnd(of: $0)?.offset ?? 0 > 0 } == true
+        return there.first { next.logEnd(of: $0) == nil && !isLastBack && !next.addingReplicas.contains($0) }
+            ?? next.longest(of: there).first
     }
 
     /// Who has most of what was committed, when every replica may have lost some: the last one that had all, or those whose logs are
     /// known to go further. Nobody while one that may have much more is still to be heard.
     private func heirs(of last: NodeID?, in partition: PartitionImage) -> [NodeID] {
         let others = partition.replicas.filter {
-            $0 != last && (brokers[$0] != nil || last == nil && partition.hasToldOfRecords($0))
+            $0 != last && (brokers[$0] != nil || last == nil && partition.cameBackWithLog($0))
         }
         guard let last else {
             // Brokers may have started without their volumes, which an empty leader would have them erase when they are back.
-            let areAllNew = others.allSatisfy {
-                partition.logEnd(of: $0) == LogEnd.none
-                    && (partition.addingReplicas.contains($0) || brokers[$0].map(partition.isOnFormerDisk) == true)
-            }
-            if areAllNew { return [] }
+            let empty = others.filter { partition.logEnd(of: $0) == LogEnd.none }
+            let new = empty.filter { brokers[$0].map(partition.isOnFormerDisk) == true }
+            if others.allSatisfy((new + empty.filter(partition.addingReplicas.contains)).contains) { return [] }
+            // One of them that has stopped again may be getting its volume.
+            guard new.allSatisfy(live.contains) else { return [] }
             return others.allSatisfy { partition.logEnd(of: $0) ?? .unknown != .unknown }
                 ? partition.longest(of: others) : []
         }
@@ -274,9 +277,8 @@ extension PartitionImage {
             && logEnd(of: replica) ?? .unknown == .unknown
     }
 
-    func hasToldOfRecords(_ replica: NodeID) -> Bool {
-        ![LogEnd.none, .unknown].contains(logEnd(of: replica) ?? .unknown)
-    }
+    /// Whether it came back with a log that is not known to be empty.
+    func cameBackWithLog(_ replica: NodeID) -> Bool { logEnd(of: replica) ?? LogEnd.none != LogEnd.none }
 
     /// Where a replica's log ended when its broker came back; nil if it has not told.
     fileprivate func logEnd(of replica: NodeID) -> LogEnd? { fallenReplicas.first { $0.id == replica }?.logEnd }

@@ -193,18 +193,23 @@ package final class LogManager: Sendable {
             isCompacted: isCompacted, configuration: configuration)
         let topics = Dictionary(grouping: image.topics.all) { chosen(by: $0) }
         for (name, topics) in topics {
-            guard let name, let logs = try? logs(in: name) else { continue }
-            let isPersistent = !choice.isFleeting(name)
-            if isPersistent {
+            guard let name else { continue }
+            let (logs, isPersistent) = (try? logs(in: name), !choice.isFleeting(name))
+            if isPersistent, let logs {
                 lost += await logs.recover(
                     image, of: owner.nodeID, isCurrent: isCurrent, wasReplaced: wasReplaced,
                     threads: logs.threads ?? workers, progress: progress,
                     isCompacted: isCompacted, configuration: configuration)
+                if logs.opened.wasClean { continue }
             }
-            if isPersistent, logs.opened.wasClean { continue }
             // What was not told above is empty, whatever it held before. Of the broker's own directory the controller knows that.
+            // What cannot be opened may have everything, or nothing.
+            let isUnknown = isPersistent && logs == nil
             for topic in topics {
-                lost += topic.partitions.indices.map { RecoveredLog(topic.id, PartitionIndex($0), ends: [.none]) }
+                lost += topic.partitions.indices.map {
+                    RecoveredLog(
+                        topic.id, PartitionIndex($0), ends: [isUnknown ? .unknown : .none], isDamaged: isUnknown)
+                }
             }
         }
         return lost
