@@ -357,3 +357,10 @@ def test_groups_are_listed_right_after_a_broker_has_left(cluster):
     admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": cluster[1].address})
     until(lambda: len(admin.describe_cluster().result(10).nodes) == 2, 8, what="two brokers")
     assert not admin.list_consumer_groups(request_timeout=8).result().errors
+
+
+def test_a_client_is_told_a_controller_that_it_can_reach(cluster):
+    for id, node in cluster.items():
+        with node.connect() as wire:
+            until(lambda: len(wire.call(METADATA, 9, topics=[]).brokers) == 3, 30, what="all brokers")
+            until(lambda: wire.call(METADATA, 9, topics=[]).controller_id == id, what="the one that answers")

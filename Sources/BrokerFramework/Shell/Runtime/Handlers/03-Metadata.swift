@@ -133,8 +133,9 @@ struct MetadataHandler: APIHandler {
     private func response(_ request: MetadataRequest, _ call: Call<MetadataRequest>, _ image: MetadataImage)
         -> MetadataResponse
     {
-        let reachable = image.liveBrokers.first { endpoints.address(of: $0, for: call.peer) != nil }
-        var response = MetadataResponse(clusterID: cluster.clusterID, controllerID: reachable?.id ?? -1)
+        let reachable = image.liveBrokers.filter { endpoints.address(of: $0, for: call.peer) != nil }.map(\.id)
+        var response = MetadataResponse(
+            clusterID: cluster.clusterID, controllerID: cluster.controller(among: reachable))
         // Who asks for the brokers alone is about to ask each of them.
         let asksForLeaders = request.topics?.isEmpty != true
         // Who answers is there, also while the cluster has yet to notice that it is back.

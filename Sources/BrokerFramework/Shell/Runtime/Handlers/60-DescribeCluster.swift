@@ -1,4 +1,5 @@
 import BrokerMetadata
+import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
@@ -35,7 +36,7 @@ struct DescribeClusterHandler: APIHandler {
                 brokerID: broker.id, host: address.host, port: Int32(address.port), rack: broker.rack,
                 isFenced: broker.isFenced)
         }
-        response.controllerID = response.brokers.first { !$0.isFenced }?.brokerID ?? -1
+        response.controllerID = cluster.controller(among: response.brokers.filter { !$0.isFenced }.map(\.brokerID))
         if request.includeClusterAuthorizedOperations {
             response.clusterAuthorizedOperations = call.rights.bits(of: AuthorizedOperations.actionsOnCluster)
         }
@@ -43,4 +44,9 @@ struct DescribeClusterHandler: APIHandler {
     }
 
     private static let brokers: Int8 = 1
+}
+
+extension ClusterInfo {
+    /// Whom clients are to take for the controller. Any broker forwards, and this one they are known to reach.
+    func controller(among live: [NodeID]) -> NodeID { live.contains(nodeID) ? nodeID : live.first ?? -1 }
 }
