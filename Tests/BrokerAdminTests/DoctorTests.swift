@@ -75,6 +75,7 @@ struct DoctorTests {
     @Test func `a sound directory has nothing to look at, in use or not, made or not`() {
         #expect(judged { _ in } == [])
         #expect(judged { $0.lockedBy = 7 } == [])
+        #expect(judged { ($0.usableByteCount, $0.totalByteCount) = (.max, .max) } == [])
         #expect(judged { ($0.isEmpty, $0.meta) = (true, nil) } == [])
         #expect(judged { ($0.kind, $0.meta) = (.missing, nil) } == [])
     }

@@ -10,7 +10,7 @@ import time
 
 import pytest
 
-from broker import free_port, until
+from broker import Broker, free_port, until
 from bystander import MIB
 from conftest import create_topic
 from messages import CREATE_TOPICS, DELETE_TOPICS, DESCRIBE_CLUSTER
@@ -286,3 +286,27 @@ def test_a_small_batch_does_not_overtake_a_first_one_that_found_no_room(small_di
         assert produce(wire, name, second).error in RETRIABLE
         os.remove(ballast)
         assert [produce(wire, name, records).base_offset for records in (first, second)] == [1, 2]
+
+
+def test_a_broker_whose_standard_output_has_no_room_serves(executable, tmp_path):
+    broker = Broker(executable, tmp_path)
+    broker.prefix = ("sh", "-c", 'exec "$@" >/dev/full', "sh")
+    broker.launch()
+
+    def makes_a_topic():
+        with contextlib.suppress(OSError, Closed):
+            return create_topic(broker)
+
+    try:
+        until(makes_a_topic, 30, what="a topic")
+        assert broker.stop()[0] == 0
+    finally:
+        broker.discard()
+
+
+def test_a_file_system_that_tells_no_size_is_not_full(small_disk, start_broker):
+    subprocess.run(["umount", small_disk], check=True)
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=0", "broker-test", small_disk], check=True)
+    broker = start_broker(directory=small_disk)
+    with broker.connect() as wire:
+        assert produce(wire, create_topic(broker)).error == 0

@@ -145,10 +145,14 @@ public final class FileStorageBackend: StorageBackend {
     public func space() throws(StorageError) -> StorageSpace {
         var information = statvfs()
         guard retrying({ statvfs(root, &information) }) == 0 else { throw storageError("statvfs", root) }
-        let block = Int64(information.f_frsize)
+        // Some tell no size, and some more than can be counted.
+        let (block, most) = (max(1, Int64(clamping: information.f_frsize)), Int64.max / 2)
+        guard information.f_blocks > 0 else { return StorageSpace(total: most, usable: most) }
         // A full XFS says for moments that less than nothing is free.
         let usable = max(0, Int64(truncatingIfNeeded: information.f_bavail))
-        return StorageSpace(total: Int64(clamping: information.f_blocks) &* block, usable: usable &* block)
+        return StorageSpace(
+            total: min(Int64(clamping: information.f_blocks), most / block) * block,
+            usable: min(usable, most / block) * block)
     }
 
     /// Java's file locks are record locks: taken too, so that Kafka and this broker keep each other out.

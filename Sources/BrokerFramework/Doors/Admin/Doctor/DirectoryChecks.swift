@@ -52,7 +52,7 @@ enum DirectoryChecks {
     }
 
     private static func space(_ facts: DirectoryFacts) -> Finding {
-        let share = facts.totalByteCount > 0 ? facts.usableByteCount * 100 / facts.totalByteCount : 100
+        let share = facts.usableByteCount / max(1, facts.totalByteCount / 100)
         let summary = "\(HumanUnits.size(facts.usableByteCount)) free for \(facts.path), \(share) %."
         let advice = "Make room, or let less be kept with log.retention.bytes. A full disk ends every produce."
         if facts.usableByteCount < 100 << 20 { return .fail("directory.space", summary, advice: advice) }

@@ -1,5 +1,7 @@
 internal import BrokerCLibrary
 internal import BrokerCommitLog
+internal import BrokerPluginAPI
+internal import FileStorage
 internal import NIOCore
 
 /// What there is to know of a log directory without changing or locking anything.
@@ -39,10 +41,8 @@ struct DirectoryFacts: Hashable, Sendable {
         let existing = facts.kind == .missing ? nearest(above: path) : path
         facts.isWritable = access(existing, W_OK | X_OK) == 0
         var room = statvfs()
-        if statvfs(existing, &room) == 0 {
-            let block = Int64(room.f_frsize)
-            facts.usableByteCount = max(0, Int64(truncatingIfNeeded: room.f_bavail)) &* block
-            facts.totalByteCount = Int64(clamping: room.f_blocks).multipliedReportingOverflow(by: block).partialValue
+        if statvfs(existing, &room) == 0, let space = try? FileStorageBackend(root: existing).space() {
+            (facts.usableByteCount, facts.totalByteCount) = (space.usable, space.total)
             facts.freeFileCount = room.f_files == 0 ? .max : Int64(clamping: room.f_favail)
         }
         facts.fileSystem = fileSystem(existing)

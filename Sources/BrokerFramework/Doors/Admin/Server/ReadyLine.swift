@@ -40,7 +40,7 @@ struct ReadyLine {
     static func reachable(_ listener: Endpoint) -> String { listener.hasEveryAddress ? "127.0.0.1" : listener.host }
 
     func print() {
-        var output = Output()
+        var output = Output(outlivesReader: true)
         output.line(value)
     }
 }
