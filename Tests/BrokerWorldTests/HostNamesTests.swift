@@ -1,5 +1,6 @@
 import BrokerWorld
 import Dispatch
+import Synchronization
 import Testing
 
 @Suite(.timeLimit(.minutes(2)))
@@ -38,5 +39,13 @@ struct HostNamesTests {
         #expect(await addresses(of: "quick", names) == ["quick"])
         answer.signal()
         for await addresses in heard.prefix(100) { #expect(addresses == ["slow"]) }
+    }
+
+    @Test func `a name keeps its address while name servers are silent`() async {
+        let count = Mutex(0)
+        let names = HostNames(long: .zero) { _ in
+            count.withLock { exchange(&$0, with: $0 + 1) } == 0 ? ["10.0.0.1"] : []
+        }
+        while count.withLock({ $0 }) < 4 { #expect(await addresses(of: "far", names) == ["10.0.0.1"]) }
     }
 }

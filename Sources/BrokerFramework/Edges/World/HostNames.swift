@@ -20,8 +20,8 @@ package final class HostNames: Sendable {
 
     private let find: @Sendable (String) -> [String]
     private let waiting = Mutex<[String: [@Sendable ([String]) -> Void]]>([:])
-    /// What was found last for those names that took long.
-    private let remembered = Mutex<[String: [String]]>([:])
+    /// What was found last for each name, and whether it took long.
+    private let remembered = Mutex<[String: (addresses: [String], isSlow: Bool)]>([:])
     private let long: Duration
 
     /// - Parameter find: may block.
@@ -34,7 +34,7 @@ package final class HostNames: Sendable {
     ///
     /// - Parameter then: gets the addresses as text, on any thread; none if the name does not resolve.
     package func lookUp(_ host: String, then: @escaping @Sendable ([String]) -> Void) {
-        let known = remembered.withLock { $0[host] }
+        let known = remembered.withLock { $0[host] }.flatMap { $0.isSlow ? $0.addresses : nil }
         known.map(then)
         let isFirst = waiting.withLock { waiting in
             defer { waiting[host, default: []] += known == nil ? [then] : [] }
@@ -45,7 +45,12 @@ package final class HostNames: Sendable {
         DispatchQueue(label: "names").async { [self] in
             let begun = ContinuousClock.now
             let addresses = find(host)
-            remembered.withLock { $0[host] = begun.duration(to: .now) >= long && !addresses.isEmpty ? addresses : nil }
+            let isSlow = begun.duration(to: .now) >= long
+            // Name servers that are silent have not said that the name is gone.
+            remembered.withLock { all in
+                let kept = addresses.isEmpty && isSlow ? all[host]?.addresses ?? [] : addresses
+                all[host] = kept.isEmpty ? nil : (kept, isSlow)
+            }
             for tell in waiting.withLock({ $0.removeValue(forKey: host) }) ?? [] { tell(addresses) }
         }
     }
