@@ -418,7 +418,9 @@ def test_names_with_marks_that_have_one_spelling_can_have_rights(secure):
 
 
 @pytest.mark.parametrize("user, advice", [("name=a,password=x,rest", "in quotes"), ("name=e\u0301,password=x", "composed"),
-                                          ("name=a,password=", "empty")], ids=["cut at a comma", "spelled in two ways", "empty"])
+                                          ("name=a,password=", "empty"), ("name=a,salt=AAAA,saltedpassword=", "empty"),
+                                          ("name=a,salt=AAAA,saltedpassword=null", "as long")],
+                         ids=["cut at a comma", "spelled in two ways", "empty", "empty and salted", "short"])
 def test_no_first_user_is_made_of_what_may_be_a_mistake(executable, tmp_path, user, advice):
     done = subprocess.run([executable, "format", "--data", tmp_path / "new", "--add-scram", f"SCRAM-SHA-256=[{user}]"],
                           capture_output=True, text=True)

@@ -97,6 +97,16 @@ def test_a_client_may_name_the_user_of_its_token_and_no_other(secure, issuer, he
         assert (answer.error == 0 and not answer.auth) == is_in
 
 
+def test_a_token_is_judged_when_it_is_shown(secure, issuer):
+    with Connection("127.0.0.1", Door(secure, "SASL_PLAINTEXT").port, 15) as opened:
+        assert opened.call(HANDSHAKE, 1, mechanism="OAUTHBEARER").error == 0
+        later = int(time.time()) + 2
+        until(lambda: time.time() > later + 0.5)
+        token = issuer.token("bob", nbf=later + 30)  # clocks may differ by so much
+        answer = opened.call(AUTHENTICATE, 1, auth=f"n,,\x01auth=Bearer {token}\x01\x01".encode())
+        assert answer.error == 0 and not answer.auth
+
+
 def wrong(issuer):
     other = issuer.key.with_name("other.key")
     openssl("genrsa", "-out", other, 2048)

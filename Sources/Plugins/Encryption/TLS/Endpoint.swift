@@ -42,8 +42,10 @@ struct Endpoint: TLSEndpoint {
         guard isServer else {
             // An address is no name that a server can be asked for; it is looked for in the certificate all the same.
             let isAddress = host.map { (try? SocketAddress(ipAddress: $0, port: 0)) != nil } ?? true
-            let handler = try trusted.client(
-                contexts.next(), name: isAddress ? nil : host, checksName: settings.checksHost)
+            // Java hangs up at a last dot (RFC 6066 §3), and at an underscore.
+            let isUntold = isAddress || !settings.checksHost && host?.contains("_") == true
+            let name = isUntold ? nil : host.map { $0.hasSuffix(".") ? String($0.dropLast()) : $0 }
+            let handler = try trusted.client(contexts.next(), name: name, checksName: settings.checksHost)
             try pipeline.addHandler(handler)
             try pipeline.addHandler(HandshakeProblem())
             return try pipeline.addHandler(CertificateCheck(handler))

@@ -65,8 +65,7 @@ public final class OAuthBearer: SASLMechanism, ContextualPlugin, BackgroundPlugi
             throw .reject("OAUTHBEARER needs sasl.oauthbearer.\(name): without it any token would do.")
         }
         return TokenServer { [configuration, keys] token throws(PluginError) in
-            let claims = try await keys.claims(of: token, at: context.time)
-            return try claims.login(configuration, at: context.time)
+            try await keys.claims(of: token, at: context.now()).login(configuration, at: context.now())
         }
     }
 

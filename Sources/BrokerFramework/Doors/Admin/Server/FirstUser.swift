@@ -19,9 +19,9 @@ struct FirstUser {
             let mechanism = mechanisms.first(where: { type(of: $0).name.uppercased() == parts[0] })
         else { throw Self.failure("names no mechanism that this program has") }
         let fields = try Self.fields(parts[1].dropFirst().dropLast())
-        guard let name = fields["name"], !name.isEmpty else { throw Self.failure("has no name") }
+        guard let name = fields["name"] else { throw Self.failure("has no name") }
         guard name.isComposed else { throw Self.failure("has a name that is not written in composed letters (NFC)") }
-        guard fields["password"] != "" else { throw Self.failure("has an empty password") }
+        if let empty = fields.first(where: \.value.isEmpty) { throw Self.failure("has an empty \(empty.key)") }
         guard let iterations = Int(fields["iterations"] ?? "8192"), (4096...16_384).contains(iterations) else {
             throw Self.failure("must have iterations from 4096 to 16384")
         }
@@ -32,6 +32,9 @@ struct FirstUser {
             let salted = try Self.bytes(fields["saltedpassword"])
                 ?? fields["password"].map({ mechanism.saltedPassword($0, salt: salt, iterations: iterations) })
         else { throw Self.failure("has no password") }
+        guard salted.count == (hash == .sha256 ? 32 : 64) else {
+            throw Self.failure("has a saltedpassword that is not as long as its hash")
+        }
         user = BrokerFormatter.User(
             name: name, hash: hash,
             credential: mechanism.credential(saltedPassword: salted, salt: salt, iterations: iterations))

@@ -113,7 +113,7 @@ struct ServerLogins: LoginHandler {
         }
         do throws(PluginError) {
             let hash = ScramHash.allCases.first { $0.mechanism == request.mechanism }
-            let context = SASLContext(
+            var context = SASLContext(
                 connection: connection, time: world.wallTime(),
                 options: try options[request.mechanism]?.get() ?? [:]
             ) { [metadata] user in
@@ -121,6 +121,7 @@ struct ServerLogins: LoginHandler {
             } token: { id in
                 self.token(id)
             }
+            context.now = world.wallTime
             let outcome = use.call(fault: \.fault) { () throws(PluginError) in try mechanism.server(for: context) }
             if case .failure(let error) = outcome { throw error }
             guard case .answer(let server) = outcome else {

@@ -26,6 +26,8 @@ public struct SASLContext: Sendable {
     public var connection: AuthenticationContext
     /// When the login begins.
     public var time: Timestamp
+    /// The broker's clock: a client may get its token only when the login has begun. Stands at ``time`` unless it is set.
+    public var now: @Sendable () -> Timestamp
     /// What `sasl.jaas.config` sets for the mechanism on this listener, by name.
     public var options: [String: String]
     /// Finds what the cluster keeps of a user for this mechanism; nil if there is no such user.
@@ -40,6 +42,7 @@ public struct SASLContext: Sendable {
     ) {
         self.connection = connection
         self.time = time
+        now = { time }
         self.options = options
         self.credential = credential
         self.token = token
