@@ -252,8 +252,10 @@ struct BrokerTests {
             response.responses = [.init(topic: "t", partitions: Array(repeating: answer, count: count))]
             return response
         }
-        #expect(response(500, producerBatch(1).build()).isQuickToCopy)
-        #expect(!response(501, producerBatch(1).build()).isQuickToCopy)
+        var batch = producerBatch(1).build()
+        #expect(response(8, batch).isQuickToCopy && !response(9, batch).isQuickToCopy)
+        batch.setInteger(Int64(1), at: batch.readerIndex)
+        #expect(response(500, batch).isQuickToCopy && !response(501, batch).isQuickToCopy)
         #expect(response(5_000, ByteBuffer()).isQuickToCopy)
     }
 }

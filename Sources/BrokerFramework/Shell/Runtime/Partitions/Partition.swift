@@ -240,13 +240,14 @@ package final class Partition: Sendable {
 
     /// Appends what a client sent for this partition, and lessens `room` by the work, counted in decompressed bytes.
     ///
-    /// - Throws: an error that `lacksRoom` if it is more: to decompress, to flush at a roll, or to wake many who wait.
+    /// - Throws: an error that `lacksRoom` if it is more: to decompress, to flush at a roll, to make files, or to wake many who wait.
     package func append(_ batch: ProducedBatch, room: inout Int) throws(PartitionError) -> AppendedBatch {
-        let (settings, isGone, hasEnoughInSync, waiterCount) = state.withLock { state in
+        let (settings, isGone, hasEnoughInSync, effort) = state.withLock { state in
             state.traffic.produceRequests &+= 1
             return (
                 state.settings, state.isGone, state.replica.hasEnoughInSync,
-                state.waiters.count &+ state.followers.count
+                // In fetches that are told of it. A first batch needs a directory and files, which some disks are slow to make.
+                state.replica.logEnd == 0 ? 4096 : state.waiters.count &+ state.followers.count
             )
         }
         guard !isGone else { throw PartitionError(.notLeaderOrFollower) }
@@ -258,9 +259,9 @@ package final class Partition: Sendable {
         var admitted: BatchAdmission.Admitted
         do throws(PartitionError) {
             // To tell a fetch of the batch takes about as long as to decompress so many bytes.
-            if waiterCount > 16 {
+            if effort > 16 {
                 guard room > 0 else { throw .lackOfRoom }
-                room -= min(room, 64 * waiterCount)
+                room -= min(room, 64 * effort)
             }
             admitted = try admit(batch, settings, now: now, room: &room)
             // Who seals such a segment flushes it: that is not for a thread whose room is bounded.
