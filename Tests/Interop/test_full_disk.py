@@ -13,7 +13,7 @@ import pytest
 from broker import Broker, free_port, until
 from bystander import MIB
 from conftest import create_topic
-from messages import CREATE_TOPICS, DELETE_TOPICS, DESCRIBE_CLUSTER
+from messages import CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, DESCRIBE_CLUSTER
 from records import Record, batch
 from test_admin_operations import alter
 from test_cluster import PROPERTIES, Everyone, Node, assert_is_there, nodes_of, start_together, until_known
@@ -45,6 +45,7 @@ def nodes(executable, small_disk):
     data = pathlib.Path(small_disk, "data")
     shutil.move(nodes[1].data, data)
     nodes[1].data.symlink_to(data)
+    nodes[1].overrides = {"log.retention.check.interval.ms": 500, "log.initial.task.delay.ms": 0}
     try:
         start_together(nodes.values())
         yield nodes
@@ -310,3 +311,16 @@ def test_a_file_system_that_tells_no_size_is_not_full(small_disk, start_broker):
     broker = start_broker(directory=small_disk)
     with broker.connect() as wire:
         assert produce(wire, create_topic(broker)).error == 0
+
+
+def test_records_that_are_deleted_make_room_on_a_follower_that_has_none(small_disk, nodes):
+    with nodes[2].connect(60) as wire:
+        configs = [{"name": "segment.bytes", "value": str(MIB)}, {"name": "file.delete.delay.ms", "value": "0"}]
+        wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "assignments": [{"index": 0, "brokers": [2, 3, 1]}], "configs": configs}])
+        until_known(nodes.values(), "t")
+        records = batch([Record(bytes(900_000))])
+        assert [produce(wire, "t", records).error for _ in range(10)] == [0] * 10
+        fill(os.path.join(small_disk, "ballast"))
+        assert [produce(wire, "t", records, acks=1).error for _ in range(3)] == [0] * 3
+        wire.call(DELETE_RECORDS, 1, topics=[{"name": "t", "partitions": [{"index": 0, "offset": 9}]}])
+    until(lambda: not (nodes[1].data / "t-0" / f"{0:020}.log").exists(), 60, 0.1, "room")

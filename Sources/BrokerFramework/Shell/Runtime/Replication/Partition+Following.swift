@@ -66,10 +66,18 @@ extension Partition {
             if isUnproven(leaderStart: logStartOffset, asked) {
                 try log.truncateFullyAndStart(at: logStartOffset, now: world.wallTime())
             }
+            guard !doubts(records, askedAt: asked) else { return false }
+            // Also if there is no room for the records: to delete is how a full disk gets some.
+            defer {
+                tell { $0.learned(highWatermark: highWatermark) }
+                if logStartOffset > log.logStartOffset, logStartOffset <= log.highWatermark {
+                    advanceStart(to: logStartOffset)
+                }
+            }
             if records.readableBytes > 0 {
-                guard !doubts(records, askedAt: asked) else { return false }
                 if let start = earlierStart(of: records, leaderStart: logStartOffset, asked) {
                     try log.truncateFullyAndStart(at: start, now: world.wallTime())
+                    tell { $0.truncated(to: start) }
                 }
                 let result = try log.appendReplicated(records, now: world.wallTime())
                 mustFlush = state.withLock { state in
@@ -77,10 +85,6 @@ extension Partition {
                     return result.mustFlush || asked.log.offset < state.trustedEnd
                 }
                 tell { $0.appended(to: result.lastOffset + 1, mustFlush: mustFlush) }
-            }
-            tell { $0.learned(highWatermark: highWatermark) }
-            if logStartOffset > log.logStartOffset, logStartOffset <= log.highWatermark {
-                try advanceStart(to: logStartOffset)
             }
             return mustFlush
         } ?? false
@@ -120,13 +124,13 @@ extension Partition {
     }
 
     /// The leader hears of it when the checkpoints have it; records go on coming meanwhile.
-    private func advanceStart(to offset: Offset) throws(LogError) {
+    private func advanceStart(to offset: Offset) {
         let former = log.logStartOffset
-        try log.advanceLogStart(to: offset)
+        guard (try? log.advanceLogStart(to: offset)) != nil else { return }
         state.withLock { $0.formerStarts.append(former) }
         logs.needCheckpoint()
         flusher.threads(of: self).run { [self, moved = world.monotonicNanoseconds()] in
-            // What fails is tried again each second, and told then. To delete is how a full disk gets room.
+            // What fails is tried again each second, and told then.
             try? logs.checkpoint(after: moved)
             _ = state.withLock { $0.formerStarts.removeFirst() }
         }

@@ -192,7 +192,14 @@ final class ReplicaFetcher: Sendable {
     private func open(then: @escaping @Sendable (OutboundConnection?) -> Void) {
         guard let endpoint = surroundings.endpoint(of: source) else { return then(nil) }
         OutboundConnection.open(host: endpoint.host, port: endpoint.port, configuration: surroundings.configuration) {
-            then(try? $0.get())
+            [self] result in
+            // One that has only just gone is followed no more in a moment.
+            if case .failure(let error) = result, !isInTouch {
+                surroundings.complaints.log(
+                    .warning, "a leader cannot be reached", ["leader": "\(source)", "error": "\(error)"],
+                    to: surroundings.logger)
+            }
+            then(try? result.get())
         }
     }
 
@@ -399,9 +406,9 @@ final class ReplicaFetcher: Sendable {
     }
 
     private func failed(_ partition: Partition, _ key: Key, _ error: LogError) {
-        surroundings.logger.warning(
-            "a replica cannot take what its leader has",
-            metadata: ["partition": "\(partition.topic)", "leader": "\(source)", "error": "\(error)"])
+        surroundings.complaints.log(
+            .warning, "a replica cannot take what its leader has",
+            ["partition": "\(partition.topic)", "leader": "\(source)", "error": "\(error)"], to: surroundings.logger)
         backOff(key)
     }
 

@@ -32,6 +32,7 @@ package final class ReplicaFetchers: Sendable {
         let throttle: ReplicationThrottle
         let timers: Timers
         let logger: Logger
+        let complaints: RateLimit
 
         var brokerEpoch: Int64 { metadata.brokerEpoch.load(ordering: .acquiring) }
 
@@ -82,7 +83,7 @@ package final class ReplicaFetchers: Sendable {
             threads: threads.copying,
             throttle: ReplicationThrottle("follower.replication.throttled.rate", live, world: world),
             timers: threads.timers,
-            logger: logger)
+            logger: logger, complaints: RateLimit(5, perMilliseconds: 10_000, world))
     }
 
     /// From now on copies a partition from `leader`.
