@@ -324,3 +324,17 @@ def test_records_that_are_deleted_make_room_on_a_follower_that_has_none(small_di
         assert [produce(wire, "t", records, acks=1).error for _ in range(3)] == [0] * 3
         wire.call(DELETE_RECORDS, 1, topics=[{"name": "t", "partitions": [{"index": 0, "offset": 9}]}])
     until(lambda: not (nodes[1].data / "t-0" / f"{0:020}.log").exists(), 60, 0.1, "room")
+
+
+def test_records_that_cannot_be_routed_do_not_fill_the_disk(nodes):
+    with nodes[1].connect(60) as wire:
+        wire.call(CREATE_TOPICS, 5, topics=[{
+            "name": "t", "assignments": [{"index": 0, "brokers": [1]}, {"index": 1, "brokers": [2]}],
+            "configs": [{"name": "partitioner.mode", "value": "route"}]}])
+        until_known(nodes.values(), "t")
+        nodes[2].stop(30)
+        for _ in range(12):
+            produce(wire, "t", batch([Record(bytes(90_000), key=b"%d" % key) for key in range(10)]))
+        until(lambda: produce(wire, "t").error == 19, 40, 0.2, "a refusal")
+        nodes[2].start(60)
+        until(lambda: produce(wire, "t").error == 0, 40, 0.2, "records being taken again")

@@ -10,6 +10,9 @@ extension Partition {
     func route(_ admitted: BatchAdmission.Admitted) throws(PartitionError) -> AppendedBatch {
         let router = try router()
         if let answer = try carryOver(admitted.header, in: router.intake.log, after: log) { return answer }
+        if router.isFull {
+            throw PartitionError(.notEnoughReplicas, "Too many records wait to be routed; the broker's log says why.")
+        }
         let batch = admitted.bytes
         let taken = try router.intake.append(batch, from: .client)
         // A new batch has got its offset in place; a repeated one has not.

@@ -26,8 +26,8 @@ struct ReleaseRound {
         self.flusher = flusher
     }
 
-    /// How many bytes an intake may keep for the sake of repeated batches: whoever leads it next reads all of them, and the copies of
-    /// other brokers' intakes need room, too. May block.
+    /// How many bytes an intake may keep, for repeated batches or a partition that is away: whoever leads it next reads all of them,
+    /// and the copies of other brokers' intakes need room, too. May block.
     func room(for intake: Partition) -> Int64 {
         let usable = (try? intake.logs.space())?.usable ?? .max
         return min(intake.lacksReplicas ? 4 << 30 : 256 << 20, usable / Int64(8 * intakeCount))

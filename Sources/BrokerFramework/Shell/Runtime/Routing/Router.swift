@@ -35,6 +35,8 @@ final class Router: Sendable {
         var waiting = Acknowledgements()
         /// Whether that takes longer than anybody should wait.
         var isBehind = false
+        /// Whether it has used up its room meanwhile.
+        var isFull = false
         /// Why it does not go on.
         var problem: PartitionError?
         /// The partitions that lack their part of the oldest decision, if that was tried. Only they are tried again.
@@ -162,6 +164,9 @@ final class Router: Sendable {
             return due
         }.give()
     }
+
+    /// Whether it is to take no more until it goes on: no retention bounds an intake.
+    var isFull: Bool { state.withLock { $0.isFull } }
 
     /// Whether it brings nothing anywhere any more.
     var isOver: Bool { state.withLock { $0.isOver } }
@@ -346,7 +351,7 @@ final class Router: Sendable {
     private func carriedOut() {
         state.withLock { state in
             guard let written = state.decisions.popFirst() else { return Acknowledgements.Due() }
-            (state.problem, state.missing, state.isBehind) = (nil, [], false)
+            (state.problem, state.missing, state.isBehind, state.isFull) = (nil, [], false, false)
             state.position = written.next
             return state.waiting.settled(below: written.decision.offsets.upperBound)
         }.give()
@@ -464,9 +469,13 @@ final class Router: Sendable {
     ///
     /// - Parameter position: from before the round began.
     func release(below position: Offset?, in round: inout ReleaseRound) {
-        let release = state.withLock { $0.release }
+        let hasRoom = intake.log.byteCount < round.room(for: intake)
+        let release = state.withLock { state in
+            state.isFull = !hasRoom && state.isBehind && state.isRunning
+            return state.release
+        }
         if let release, !round.flush(release.ends) { return }
-        if let release, partitions?.hasCompany == true, intake.log.byteCount < round.room(for: intake),
+        if let release, partitions?.hasCompany == true, hasRoom,
             world.monotonicMilliseconds - release.since < Self.memory
         {
             return
