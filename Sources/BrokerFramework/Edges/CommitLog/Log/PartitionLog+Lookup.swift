@@ -34,7 +34,7 @@ extension PartitionLog {
             let (segment, isLast) = try state.withLock { state throws(LogError) in
                 try state.checkUsable()
                 let index = state.segmentIndex(for: offset)
-                return (state.segment(at: index), index == state.sealed.count)
+                return (state.segment(at: index).withoutIndexes, index == state.sealed.count)
             }
             guard let aborted = segment.aborted else {
                 try loadAborted(of: segment.baseOffset)
@@ -73,10 +73,11 @@ extension PartitionLog {
     private func find(_ timestamp: Timestamp, _ decompressing: Decompression) throws(LogError) -> TimestampedOffset? {
         let start = logStartOffset
         for segment in try knownSegments() where segment.nextOffset > start {
-            guard try largestTimestamp(of: segment) >= timestamp, let segment = try loadedSegment(segment.baseOffset)
+            guard try largestTimestamp(of: segment) >= timestamp, var segment = try loadedSegment(segment.baseOffset)
             else { continue }
             let relative = Offset(segment.timeIndex?.relativeOffset(for: timestamp) ?? 0)
             let from = segment.offsetIndex?.position(for: max(relative, segment.relative(start))) ?? 0
+            segment = segment.withoutIndexes
             let found = try scan(segment, from: from, reaching: timestamp) { batch in
                 guard batch.header.lastOffset >= start else { return nil }
                 return Self.first(in: batch, from: start, decompressing) { $0 >= timestamp }
@@ -90,11 +91,12 @@ extension PartitionLog {
     package func offsetOfMaxTimestamp(decompressing: Decompression) throws(LogError) -> TimestampedOffset? {
         try undisturbed { () throws(LogError) in
             let latest = try segments().max { $0.largestTimestamp < $1.largestTimestamp }
-            guard let latest, latest.largestTimestamp > -1, let best = try loadedSegment(latest.baseOffset) else {
+            guard let latest, latest.largestTimestamp > -1, var best = try loadedSegment(latest.baseOffset) else {
                 return nil
             }
             let largest = best.largestTimestamp
             let from = best.offsetIndex?.position(for: best.relative(best.offsetOfLargestTimestamp)) ?? 0
+            best = best.withoutIndexes
             return try scan(best, from: from, reaching: largest ?? .min) { batch in
                 batch.header.maxTimestamp == largest
                     ? Self.first(in: batch, from: 0, decompressing) { $0 == largest } : nil
@@ -106,7 +108,7 @@ extension PartitionLog {
     func knownSegments() throws(LogError) -> [Segment] {
         try state.withLock { state throws(LogError) in
             try state.checkUsable()
-            return state.segments
+            return state.sealed + [state.active.withoutIndexes]
         }
     }
 
@@ -174,5 +176,14 @@ extension PartitionLog {
             }
         }
         return nil
+    }
+}
+
+extension Segment {
+    /// For who keeps it outside the lock: the next append would have to copy them.
+    fileprivate var withoutIndexes: Segment {
+        var bare = self
+        (bare.offsetIndex, bare.timeIndex) = (nil, nil)
+        return bare
     }
 }
