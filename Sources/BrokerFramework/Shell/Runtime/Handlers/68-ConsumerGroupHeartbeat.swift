@@ -82,14 +82,15 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
         let group = heartbeat.request.groupID
         groups.inTurn(of: group, answering: call) {
             do throws(KafkaError) {
-                let (outdated, now) = try groups.ask(group) { shard, now in
-                    (shard.outdatedPatterns(of: group, heartbeat.topics, at: now), now.monotonic)
+                let asked = heartbeat.request.subscribedTopicRegex ?? ""
+                let (outdated, pattern, now) = try groups.ask(group) { shard, now in
+                    let new = shard.hasPattern(asked, in: group) ? "" : asked
+                    return (shard.outdatedPatterns(of: group, heartbeat.topics, at: now), new, now.monotonic)
                 }
                 guard outdated.isEmpty || turn != nil else {
                     if refreshing.wait(for: group, { findTopics(for: heartbeat, image, call, in: $0) }) { return }
                     throw KafkaError(.coordinatorLoadInProgress, "The group's patterns are being looked up; try again.")
                 }
-                let pattern = heartbeat.request.subscribedTopicRegex ?? ""
                 guard !outdated.isEmpty || !pattern.isEmpty else { return submit(heartbeat, call) }
                 // One for each group. Where all look at once, their members give up before any search has ended.
                 let isKept = !outdated.isEmpty && heartbeat.request.memberEpoch > 0
