@@ -2,16 +2,7 @@ extension RaftReplica {
     /// When ``Event/ticked`` is due at the latest; nil if nothing will happen by itself.
     package var nextDeadline: Int64? {
         guard hasStarted, !isSilent else { return nil }
-        return [waitsToEnd ? nil : role.deadline, outbound.nextDeadline, shutdownDeadline].compactMap(\.self).min()
-    }
-
-    /// A replica that is about to stop begins nothing new, and goes by the deadline of its stop alone.
-    private var waitsToEnd: Bool {
-        guard shutdownDeadline != nil else { return false }
-        switch role {
-        case .unattached, .candidate, .resigned: return true
-        case .prospective, .leader, .follower: return false
-        }
+        return [shutdownDeadline ?? role.deadline, outbound.nextDeadline].compactMap(\.self).min()
     }
 
     /// Does everything that is due, until the role stays what it is. A sole voter goes from unattached to leader in one go.
@@ -30,13 +21,10 @@ extension RaftReplica {
             case .resigned(let resigned): poll(resigned)
             }
         } while before != (role.kind, epoch)
-        pollShutdown()
     }
 
     private mutating func poll(_ unattached: Unattached) {
-        if isVoter, shutdownDeadline == nil,
-            voters.isOnly(local) || unattached.electionDeadline.map({ $0 <= now }) ?? false
-        {
+        if isVoter, voters.isOnly(local) || unattached.electionDeadline.map({ $0 <= now }) ?? false {
             return becomeProspective()
         }
         findLeader()
@@ -63,7 +51,7 @@ extension RaftReplica {
 
     private mutating func poll(_ candidate: Candidate) {
         if candidate.ballots.isWon { return becomeLeader(grantedBy: candidate.ballots.granted) }
-        if candidate.deadline <= now, shutdownDeadline == nil { return becomeProspective() }
+        if candidate.deadline <= now { return becomeProspective() }
         if candidate.backoffDeadline == nil { requestVotes(candidate.ballots, isPreVote: false) }
     }
 
@@ -100,7 +88,7 @@ extension RaftReplica {
     }
 
     private mutating func poll(_ follower: Follower) {
-        if follower.fetchDeadline <= now, shutdownDeadline == nil {
+        if follower.fetchDeadline <= now {
             if isVoter { return becomeProspective() }
             return becomeUnattached(epoch: epoch, leaderID: follower.leader.id)
         }

@@ -48,15 +48,8 @@ extension RaftReplica {
     /// Ends the replica once nobody needs it: all know that it leads no more, or time is up.
     mutating func pollShutdown() {
         guard let deadline = shutdownDeadline, !isSilent else { return }
-        let isNeeded =
-            switch role {
-            case .leader: true
-            case .resigned(let resigned): !resigned.unacknowledged.isEmpty
-            case .unattached, .prospective, .candidate, .follower: false
-            }
-        if !isNeeded || deadline <= now {
-            isSilent = true
-            emit(.shutdownCompleted)
-        }
+        if case .resigned(let resigned) = role, !resigned.unacknowledged.isEmpty, now < deadline { return }
+        isSilent = true
+        emit(.shutdownCompleted)
     }
 }
