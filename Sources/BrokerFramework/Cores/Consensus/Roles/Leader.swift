@@ -6,9 +6,9 @@ struct Leader: Hashable, Sendable {
     /// Whether that record is committed.
     var isEstablished = false
     /// Whether it is a voter itself: one that is being removed leads until that is committed.
-    private var isVoter: Bool
+    private var isVoter = true
     /// The other voters, ascending by id.
-    var followers: [ReplicaProgress]
+    var followers: [ReplicaProgress] = []
     var observers: [ReplicaProgress] = []
     /// In the order in which they came.
     var parkedFetches: [ParkedFetch] = []
@@ -23,9 +23,7 @@ struct Leader: Hashable, Sendable {
     ) {
         self.epoch = epoch
         self.epochStartOffset = epochStartOffset
-        isVoter = voters[local] != nil
-        followers = voters.voters.filter { $0.key.id != local }.map { ReplicaProgress(key: $0.key, announceAt: now) }
-        checkQuorumDeadline = followers.isEmpty ? nil : now + configuration.checkQuorumTimeoutMilliseconds
+        change(to: voters, local: local, at: -1, now: now, configuration: configuration)
     }
 
     /// The largest offset that a majority of the voters has durably, the leader itself up to `ownDurableOffset`.
