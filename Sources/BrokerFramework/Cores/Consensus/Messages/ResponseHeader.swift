@@ -21,6 +21,4 @@ package struct ResponseHeader: Hashable, Sendable {
 
     /// The error to write for the whole message.
     package var topLevelError: ErrorCode { error == .inconsistentClusterId ? error : .none }
-    /// The error to write for the one partition; absent partitions go with a top-level error.
-    package var partitionError: ErrorCode { error == .inconsistentClusterId ? .none : error }
 }

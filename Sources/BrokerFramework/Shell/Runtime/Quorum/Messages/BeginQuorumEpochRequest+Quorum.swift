@@ -33,7 +33,7 @@ extension BrokerWire.BeginQuorumEpochRequest: QuorumRequest {
         let header = answer.header
         guard header.topLevelError == .none else { return .init(topLevelError: header.topLevelError) }
         let partition = BrokerWire.BeginQuorumEpochResponse.PartitionData(
-            partitionIndex: MetadataLog.partition.partition, errorCode: header.partitionError,
+            partitionIndex: MetadataLog.partition.partition, errorCode: header.error,
             leaderID: header.leaderID ?? -1, leaderEpoch: header.leaderEpoch)
         return BrokerWire.BeginQuorumEpochResponse(
             topics: [.init(topicName: MetadataLog.partition.topic, partitions: [partition])],

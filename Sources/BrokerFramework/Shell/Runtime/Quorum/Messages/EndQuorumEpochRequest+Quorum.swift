@@ -40,7 +40,7 @@ extension BrokerWire.EndQuorumEpochRequest: QuorumRequest {
         let header = answer.header
         guard header.topLevelError == .none else { return .init(topLevelError: header.topLevelError) }
         let partition = BrokerWire.EndQuorumEpochResponse.PartitionData(
-            partitionIndex: MetadataLog.partition.partition, errorCode: header.partitionError,
+            partitionIndex: MetadataLog.partition.partition, errorCode: header.error,
             leaderID: header.leaderID ?? -1, leaderEpoch: header.leaderEpoch)
         return BrokerWire.EndQuorumEpochResponse(
             topics: [.init(topicName: MetadataLog.partition.topic, partitions: [partition])],

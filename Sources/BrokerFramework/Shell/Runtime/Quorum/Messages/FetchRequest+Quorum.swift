@@ -48,7 +48,7 @@ extension BrokerWire.FetchRequest: QuorumRequest {
         let header = fetch.header
         guard header.topLevelError == .none else { return .init(topLevelError: header.topLevelError) }
         var partition = BrokerWire.FetchResponse.PartitionData(
-            partitionIndex: MetadataLog.partition.partition, errorCode: header.partitionError,
+            partitionIndex: MetadataLog.partition.partition, errorCode: header.error,
             highWatermark: fetch.highWatermark, logStartOffset: fetch.logStartOffset, records: .bytes(reply.bytes))
         if version >= 12 {
             partition.currentLeader = .init(leaderID: header.leaderID ?? -1, leaderEpoch: header.leaderEpoch)

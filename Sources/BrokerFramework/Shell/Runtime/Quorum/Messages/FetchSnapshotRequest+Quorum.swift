@@ -32,7 +32,7 @@ extension BrokerWire.FetchSnapshotRequest: QuorumRequest {
         let header = part.header
         guard header.topLevelError == .none else { return .init(topLevelError: header.topLevelError) }
         let partition = BrokerWire.FetchSnapshotResponse.PartitionSnapshot(
-            index: MetadataLog.partition.partition, errorCode: header.partitionError,
+            index: MetadataLog.partition.partition, errorCode: header.error,
             snapshotID: .init(endOffset: part.snapshotID.offset, epoch: part.snapshotID.epoch),
             currentLeader: .init(leaderID: header.leaderID ?? -1, leaderEpoch: header.leaderEpoch),
             size: part.sizeInBytes, position: part.position, unalignedRecords: .bytes(reply.bytes))

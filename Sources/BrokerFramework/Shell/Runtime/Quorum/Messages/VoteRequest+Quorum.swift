@@ -34,7 +34,7 @@ extension BrokerWire.VoteRequest: QuorumRequest {
         let header = vote.header
         guard header.topLevelError == .none else { return .init(topLevelError: header.topLevelError) }
         let partition = BrokerWire.VoteResponse.PartitionData(
-            partitionIndex: MetadataLog.partition.partition, errorCode: header.partitionError,
+            partitionIndex: MetadataLog.partition.partition, errorCode: header.error,
             leaderID: header.leaderID ?? -1, leaderEpoch: header.leaderEpoch, voteGranted: vote.isGranted)
         return BrokerWire.VoteResponse(
             topics: [.init(topicName: MetadataLog.partition.topic, partitions: [partition])],
