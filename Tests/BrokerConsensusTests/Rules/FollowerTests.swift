@@ -155,8 +155,8 @@ import Testing
         var bench = Bench()
         _ = bench.follow(2, epoch: 1)
         guard case .beginQuorumEpoch(let response) = bench.begin(3, epoch: 1).reply else { return }
-        #expect(response.header.error == .invalidRequest)
-        #expect(response.header.leaderID == 2)
+        #expect(response.error == .invalidRequest)
+        #expect(response.leaderID == 2)
     }
 
     @Test func `an answer that is no longer waited for is ignored`() {

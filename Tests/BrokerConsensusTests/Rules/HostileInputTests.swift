@@ -69,8 +69,8 @@ import Testing
         mutating func response(to request: RaftRequest, _ epoch: Int32) -> RaftResponse {
             switch request {
             case .vote: return .vote(VoteResponse(header: header(epoch), isGranted: Bool.random(using: &random)))
-            case .beginQuorumEpoch: return .beginQuorumEpoch(BeginQuorumEpochResponse(header: header(epoch)))
-            case .endQuorumEpoch: return .endQuorumEpoch(EndQuorumEpochResponse(header: header(epoch)))
+            case .beginQuorumEpoch: return .beginQuorumEpoch(header(epoch))
+            case .endQuorumEpoch: return .endQuorumEpoch(header(epoch))
             case .fetch(let request):
                 let content: FetchResponse.Content =
                     switch Int.random(in: 0..<8, using: &random) {

@@ -102,8 +102,7 @@ final class Narrator {
                 return say(id, "\(verb) vote for \(to)")
             }
             header = reply.header
-        case .beginQuorumEpoch(let reply): header = reply.header
-        case .endQuorumEpoch(let reply): header = reply.header
+        case .beginQuorumEpoch(let reply), .endQuorumEpoch(let reply): header = reply
         case .fetch(let reply):
             header = reply.header
             switch reply.content {

@@ -10,8 +10,8 @@ package enum RaftRequest: Hashable, Sendable {
 /// An answer to give.
 package enum RaftReply: Hashable, Sendable {
     case vote(VoteResponse)
-    case beginQuorumEpoch(BeginQuorumEpochResponse)
-    case endQuorumEpoch(EndQuorumEpochResponse)
+    case beginQuorumEpoch(ResponseHeader)
+    case endQuorumEpoch(ResponseHeader)
     case fetch(FetchReply)
     case fetchSnapshot(FetchSnapshotResponse)
 }
@@ -19,16 +19,15 @@ package enum RaftReply: Hashable, Sendable {
 /// An answer that came in.
 package enum RaftResponse: Hashable, Sendable {
     case vote(VoteResponse)
-    case beginQuorumEpoch(BeginQuorumEpochResponse)
-    case endQuorumEpoch(EndQuorumEpochResponse)
+    case beginQuorumEpoch(ResponseHeader)
+    case endQuorumEpoch(ResponseHeader)
     case fetch(FetchResponse)
     case fetchSnapshot(FetchSnapshotResponse)
 
     package var header: ResponseHeader {
         switch self {
         case .vote(let response): response.header
-        case .beginQuorumEpoch(let response): response.header
-        case .endQuorumEpoch(let response): response.header
+        case .beginQuorumEpoch(let header), .endQuorumEpoch(let header): header
         case .fetch(let response): response.header
         case .fetchSnapshot(let response): response.header
         }

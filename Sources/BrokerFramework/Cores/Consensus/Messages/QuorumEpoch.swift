@@ -23,12 +23,6 @@ package struct BeginQuorumEpochRequest: Hashable, Sendable {
     }
 }
 
-package struct BeginQuorumEpochResponse: Hashable, Sendable {
-    package let header: ResponseHeader
-
-    package init(header: ResponseHeader) { self.header = header }
-}
-
 /// A leader that gives up tells its voters, the best successors first (RPC 54).
 package struct EndQuorumEpochRequest: Hashable, Sendable {
     package let clusterID: String?
@@ -48,10 +42,4 @@ package struct EndQuorumEpochRequest: Hashable, Sendable {
         self.preferredCandidates = preferredCandidates
         self.leaderEndpoints = leaderEndpoints
     }
-}
-
-package struct EndQuorumEpochResponse: Hashable, Sendable {
-    package let header: ResponseHeader
-
-    package init(header: ResponseHeader) { self.header = header }
 }

@@ -13,7 +13,7 @@ extension RaftReplica {
 
     mutating func received(_ request: BeginQuorumEpochRequest, _ token: RequestToken) {
         let error = follow(request)
-        emit(.reply(token, .beginQuorumEpoch(BeginQuorumEpochResponse(header: header(error)))))
+        emit(.reply(token, .beginQuorumEpoch(header(error))))
     }
 
     private mutating func follow(_ request: BeginQuorumEpochRequest) -> ErrorCode {
@@ -33,13 +33,9 @@ extension RaftReplica {
         return .none
     }
 
-    mutating func received(_ response: BeginQuorumEpochResponse, from node: Int32) {
-        if response.header.error != .none { backOff(from: node) }
-    }
-
     mutating func received(_ request: EndQuorumEpochRequest, _ token: RequestToken) {
         let error = leave(request)
-        emit(.reply(token, .endQuorumEpoch(EndQuorumEpochResponse(header: header(error)))))
+        emit(.reply(token, .endQuorumEpoch(header(error))))
     }
 
     private mutating func leave(_ request: EndQuorumEpochRequest) -> ErrorCode {
@@ -68,9 +64,9 @@ extension RaftReplica {
         return place == 0 ? 0 : min(longest, Self.electionBackoffBaseMilliseconds << Int64(min(place, 10)))
     }
 
-    mutating func received(_ response: EndQuorumEpochResponse, from node: Int32) {
+    mutating func resignationAnswered(_ error: ErrorCode, by node: Int32) {
         guard case .resigned(var resigned) = role else { return }
-        guard response.header.error == .none else { return backOff(from: node) }
+        guard error == .none else { return backOff(from: node) }
         resigned.unacknowledged.removeAll { $0 == node }
         role = .resigned(resigned)
     }

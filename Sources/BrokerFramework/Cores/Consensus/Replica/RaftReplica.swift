@@ -115,8 +115,8 @@ package struct RaftReplica: Sendable {
         guard let node = outbound.end(correlation), takeNews(of: response.header, from: node) else { return }
         switch response {
         case .vote(let response): received(response, from: node)
-        case .beginQuorumEpoch(let response): received(response, from: node)
-        case .endQuorumEpoch(let response): received(response, from: node)
+        case .beginQuorumEpoch(let header): if header.error != .none { backOff(from: node) }
+        case .endQuorumEpoch(let header): resignationAnswered(header.error, by: node)
         case .fetch(let response): received(response, correlation, from: node)
         case .fetchSnapshot(let response): received(response, correlation, from: node)
         }

@@ -29,8 +29,7 @@ extension BrokerWire.BeginQuorumEpochRequest: QuorumRequest {
     }
 
     package static func response(_ reply: QuorumReply, version: Int16) -> BrokerWire.BeginQuorumEpochResponse {
-        guard case .beginQuorumEpoch(let answer) = reply.reply else { return .init(topLevelError: .unknownServerError) }
-        let header = answer.header
+        guard case .beginQuorumEpoch(let header) = reply.reply else { return .init(topLevelError: .unknownServerError) }
         guard header.topLevelError == .none else { return .init(topLevelError: header.topLevelError) }
         let partition = BrokerWire.BeginQuorumEpochResponse.PartitionData(
             partitionIndex: MetadataLog.partition.partition, errorCode: header.error,
@@ -47,6 +46,6 @@ extension BrokerWire.BeginQuorumEpochRequest: QuorumRequest {
         let header = BrokerConsensus.ResponseHeader(
             response.errorCode, partition.errorCode, leaderID: partition.leaderID, epoch: partition.leaderEpoch,
             response.nodeEndpoints.map { LeaderAddress(nodeID: $0.nodeID, host: $0.host, port: Int($0.port)) })
-        return QuorumReply(.beginQuorumEpoch(BrokerConsensus.BeginQuorumEpochResponse(header: header)))
+        return QuorumReply(.beginQuorumEpoch(header))
     }
 }

@@ -36,8 +36,7 @@ extension BrokerWire.EndQuorumEpochRequest: QuorumRequest {
     }
 
     package static func response(_ reply: QuorumReply, version: Int16) -> BrokerWire.EndQuorumEpochResponse {
-        guard case .endQuorumEpoch(let answer) = reply.reply else { return .init(topLevelError: .unknownServerError) }
-        let header = answer.header
+        guard case .endQuorumEpoch(let header) = reply.reply else { return .init(topLevelError: .unknownServerError) }
         guard header.topLevelError == .none else { return .init(topLevelError: header.topLevelError) }
         let partition = BrokerWire.EndQuorumEpochResponse.PartitionData(
             partitionIndex: MetadataLog.partition.partition, errorCode: header.error,
@@ -54,6 +53,6 @@ extension BrokerWire.EndQuorumEpochRequest: QuorumRequest {
         let header = BrokerConsensus.ResponseHeader(
             response.errorCode, partition.errorCode, leaderID: partition.leaderID, epoch: partition.leaderEpoch,
             response.nodeEndpoints.map { LeaderAddress(nodeID: $0.nodeID, host: $0.host, port: Int($0.port)) })
-        return QuorumReply(.endQuorumEpoch(BrokerConsensus.EndQuorumEpochResponse(header: header)))
+        return QuorumReply(.endQuorumEpoch(header))
     }
 }
