@@ -150,19 +150,17 @@ struct ProducerCore<Waiter: Sendable>: Sendable {
             isActive[place] = false
             return true
         }
-        var open: [NodeID: Request] = [:]
-        var sizes: [NodeID: Int] = [:]
         var isMore = true
         // Each round takes at most one batch of each partition, since a request may hold one.
         while isMore {
             isMore = false
+            var open: [NodeID: Request] = [:]
+            var sizes: [NodeID: Int] = [:]
             for step in active.indices {
                 let place = active[(turn + step) % active.count]
                 if take(place, now: now, open: &open, sizes: &sizes, plan: &plan) { isMore = true }
             }
-            for node in open.keys.sorted() { if let request = open[node] { plan.requests.append(request) } }
-            open = [:]
-            sizes = [:]
+            plan.requests += open.values.sorted { $0.node < $1.node }
         }
         turn = active.isEmpty ? 0 : (turn + 1) % active.count
         plan.topicsWithoutLeader = Set(plan.topicsWithoutLeader).sorted()
