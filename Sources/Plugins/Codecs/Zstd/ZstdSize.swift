@@ -81,16 +81,14 @@ struct ZstdSize {
     }
 
     private mutating func add(least: UInt64, most: UInt64) {
-        self.least = Int(clamping: UInt64(self.least).saturatingAdd(least))
-        self.most = Int(clamping: UInt64(self.most).saturatingAdd(most))
+        self.least += min(Int(clamping: least), Int.max - self.least)
+        self.most += min(Int(clamping: most), Int.max - self.most)
     }
 
     /// Reads little-endian numbers.
     private struct Reader {
         let bytes: UnsafeRawBufferPointer
         var position = 0
-
-        init(bytes: UnsafeRawBufferPointer) { self.bytes = bytes }
 
         var isAtEnd: Bool { position == bytes.count }
 
@@ -106,12 +104,5 @@ struct ZstdSize {
             guard count <= bytes.count - position else { throw .malformed("the zstd stream is cut off") }
             position += count
         }
-    }
-}
-
-extension UInt64 {
-    fileprivate func saturatingAdd(_ other: UInt64) -> UInt64 {
-        let (sum, overflow) = addingReportingOverflow(other)
-        return overflow ? .max : sum
     }
 }
