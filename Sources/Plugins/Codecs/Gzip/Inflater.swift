@@ -68,7 +68,6 @@ final class Inflater: CodecContext, @unchecked Sendable {
     private static func plausibleSize(of input: UnsafeRawBufferPointer) -> Int {
         guard input.count >= smallestMember else { return input.count }
         let size = UInt32(littleEndian: input.loadUnaligned(fromByteOffset: input.count - 4, as: UInt32.self))
-        let (most, overflow) = input.count.multipliedReportingOverflow(by: maximumRatio)
-        return min(Int(size), overflow ? Int(size) : most)
+        return min(Int(size), input.count * maximumRatio)
     }
 }

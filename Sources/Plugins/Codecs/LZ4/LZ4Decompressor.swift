@@ -47,10 +47,9 @@ final class LZ4Decompressor: CodecContext, @unchecked Sendable {
         if info.contentSize > 0 { try budget.require(info.contentSize) }
         // The room of a whole block lets the library write into it directly.
         let block = Self.blockSize(info.blockSizeID)
-        let (most, overflow) = rest.count.multipliedReportingOverflow(by: Self.maximumRatio)
-        let plausible = overflow ? block : max(1, min(most, block))
-        var room =
-            info.contentSize > 0 ? max(1, min(Int(clamping: info.contentSize), overflow ? .max : most)) : plausible
+        let most = rest.count * Self.maximumRatio
+        let plausible = max(1, min(most, block))
+        var room = info.contentSize > 0 ? max(1, min(Int(clamping: info.contentSize), most)) : plausible
         while true {
             var consumed = 0
             var produced = 0
