@@ -69,12 +69,7 @@ extension MemoryNode.Content {
 
     mutating func resize(to newSize: Int) {
         while size < newSize {
-            let index = size / MemoryNode.chunkSize
-            let start = size % MemoryNode.chunkSize
-            let length = min(newSize - size, MemoryNode.chunkSize - start)
-            if index == chunks.count { chunks.append(ByteBuffer()) }
-            chunks[index].writeRepeatingByte(0, count: length)
-            size += length
+            write(ByteBuffer(repeating: 0, count: min(newSize - size, MemoryNode.chunkSize)), at: size)
         }
         guard size > newSize else { return }
         let kept = (newSize + MemoryNode.chunkSize - 1) / MemoryNode.chunkSize
