@@ -58,14 +58,10 @@ public struct TopicLimits: TopicPolicy, Plugin {
     }
 
     private func checkRetention(_ change: TopicChange) throws(PluginError) {
-        if limits.retentionMax > .zero, let policy = change.config("cleanup.policy"),
-            ConfigDefinition.items(of: policy).isEmpty
-        {
-            throw .reject("A topic without a cleanup.policy would keep its records for ever.")
-        }
-        guard limits.retentionMax > .zero,
-            ConfigDefinition.items(of: change.config("cleanup.policy") ?? "").contains("delete"),
-            let milliseconds = change.config("retention.ms").flatMap({ Int64($0) })
+        guard limits.retentionMax > .zero, let policy = change.config("cleanup.policy") else { return }
+        let policies = ConfigDefinition.items(of: policy)
+        if policies.isEmpty { throw .reject("A topic without a cleanup.policy would keep its records for ever.") }
+        guard policies.contains("delete"), let milliseconds = change.config("retention.ms").flatMap({ Int64($0) })
         else { return }
         if milliseconds < 0 || .milliseconds(milliseconds) > limits.retentionMax {
             throw .reject(
