@@ -32,9 +32,7 @@ struct CertificateFields {
     /// Why somebody else could pass for its owner, as the rest of a sentence; nil if nobody could.
     var weakness: String? {
         // One that has signed itself is known by all of its bytes.
-        if let name = fields[1].leadingName, Self.bySHA1.contains(name),
-            fields[2].encodedBytes != fields[4].encodedBytes
-        {
+        if let name = fields[1].leadingName, Self.bySHA1.contains(name), issuer != subject {
             return "is signed with SHA-1"
         }
         guard let key = fields[5].children, key.first?.leadingName == Self.rsa,
