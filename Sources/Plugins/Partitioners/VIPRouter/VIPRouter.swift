@@ -84,9 +84,8 @@ public struct VIPRouter: ExplainablePartitioner, Plugin {
 
     public func explain(_ record: PartitionerContext) -> PartitionRoute {
         let (lane, reason) = lane(of: record)
-        guard let key = record.key else { return PartitionRoute(lane, because: reason) }
-        return PartitionRoute(
-            lane.lowerBound + hash.partition(of: key, among: PartitionIndex(lane.count)), because: reason)
+        guard record.key != nil else { return PartitionRoute(lane, because: reason) }
+        return PartitionRoute(partition(for: record), because: reason)
     }
 
     /// The partitions that are open to the record, at least one.
