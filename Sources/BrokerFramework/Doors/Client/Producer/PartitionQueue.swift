@@ -271,10 +271,7 @@ struct PartitionQueue<Waiter: Sendable>: Sendable {
             }
         }
         if sparesUntried { return expired }
-        while let first = waiting.first, now &- first.createdAt >= timeout {
-            waiting.removeFirst()
-            expired.append(first)
-        }
+        while let first = waiting.first, now &- first.createdAt >= timeout { expired.append(waiting.removeFirst()) }
         if let batch = open, now &- batch.createdAt >= timeout {
             open = nil
             expired.append(batch)
