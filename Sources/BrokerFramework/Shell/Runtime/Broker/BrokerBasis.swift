@@ -38,7 +38,7 @@ struct BrokerBasis: Sendable {
     ) -> NetworkServer {
         let dispatcher = Dispatcher(
             handlers: handlers, authorizer: authorizer, quotas: quotas, threads: threads.side,
-            inquiries: threads.inquiries, world: world,
+            inquiries: threads.inquiries, world: world, timers: threads.timers,
             logger: logger, interceptor: interceptor, whenDisconnected: whenDisconnected)
         let identification = Identification(
             plugins.policies, use: use(of: .principalBuilder), world: world, logger: logger)

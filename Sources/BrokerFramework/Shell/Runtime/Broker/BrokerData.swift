@@ -60,7 +60,8 @@ struct BrokerData: Sendable {
             fetchers: ReplicaFetchers(
                 self.config, metadata: metadata, threads: threads, world: world, logger: logger),
             channels: routes, workers: threads.replicas,
-            routers: threads.areShared ? threads.workers : containment.routerThreads, containment: containment,
+            routers: threads.areShared ? threads.workers : containment.routerThreads,
+            batches: threads.areShared ? threads.workers : containment.codecThreads, containment: containment,
             world: world,
             timers: threads.timers, logger: logger)
         let groupSettings = GroupSettings(config, metadata)

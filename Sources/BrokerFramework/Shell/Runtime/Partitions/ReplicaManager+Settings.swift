@@ -27,7 +27,7 @@ extension ReplicaManager {
     ) -> TopicSettings {
         TopicSettings(
             topic: topic.name, image: image, config: config, codecs: codecs, containment: containment,
-            routers: routers, previous: previous
+            routers: routers, batches: batches, previous: previous
         ) {
             [metadata, id = topic.id] in
             PartitionIndex(clamping: metadata.image.topics[id]?.partitions.count ?? 1)

@@ -88,11 +88,14 @@ package final class ReplicaManager: Sendable {
 
     /// Where partitioners are asked about what clients send.
     let routers: any WorkThreads
+    /// For batches that take too long for a network thread.
+    let batches: any WorkThreads
 
     package init(
         metadata: MetadataCache, nodeID: NodeID, storages: LogManager, config: LiveBrokerConfig,
         codecs: CodecRegistry, flusher: Flusher, fetchers: ReplicaFetchers, channels: BrokerChannels,
-        workers: any WorkThreads, routers: any WorkThreads, containment: PluginContainment, world: World,
+        workers: any WorkThreads, routers: any WorkThreads, batches: any WorkThreads, containment: PluginContainment,
+        world: World,
         timers: Timers, logger: Logger
     ) {
         self.metadata = metadata
@@ -109,7 +112,7 @@ package final class ReplicaManager: Sendable {
         self.channels = channels
         throttle = ReplicationThrottle("leader.replication.throttled.rate", config, world: world)
         self.workers = workers
-        self.routers = routers
+        (self.routers, self.batches) = (routers, batches)
     }
 
     // MARK: Where partitions may be touched

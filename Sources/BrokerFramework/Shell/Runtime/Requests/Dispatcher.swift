@@ -19,6 +19,7 @@ package final class Dispatcher: FrameHandler {
     private let allowsEverything: Bool
     let quotas: ClientQuotas
     let world: World
+    private let timers: Timers
     let logger: Logger
     /// Nil where everybody may do everything.
     let audit: AuditLog?
@@ -39,14 +40,15 @@ package final class Dispatcher: FrameHandler {
     ///   - inquiries: for those of them that wait for shards.
     init(
         handlers: HandlerTable, authorizer: ContainedAuthorizer, quotas: ClientQuotas, threads: any WorkThreads,
-        inquiries: any WorkThreads, world: World, logger: Logger, interceptor: (any RequestInterceptor)? = nil,
+        inquiries: any WorkThreads, world: World, timers: Timers, logger: Logger,
+        interceptor: (any RequestInterceptor)? = nil,
         whenDisconnected: @escaping @Sendable (Peer) -> Void
     ) {
         self.handlers = handlers
         self.authorizer = authorizer
         allowsEverything = authorizer.allowsEverything
         self.quotas = quotas
-        self.world = world
+        (self.world, self.timers) = (world, timers)
         self.logger = logger
         audit = authorizer.allowsEverything ? nil : AuditLog(world: world, logger: logger)
         complaints = RateLimit(10, world)
@@ -194,12 +196,13 @@ package final class Dispatcher: FrameHandler {
         _ arrival: Arrival, _ body: ByteBuffer, to handler: Handler, _ metrics: RequestMetrics
     ) {
         arrival.reply.holdNext()
-        arrival.reply.eventLoop.scheduleTask(in: .milliseconds(100)) { [self] in
+        let again: @Sendable () -> Void = { [self] in
             if arrival.peer.hasLeft.load(ordering: .relaxed) { return arrival.reply.sendNothing() }
             do throws(WireError) { try take(arrival, body, to: handler, metrics) } catch {
                 refuse(error, arrival.peer, arrival.reply)
             }
         }
+        _ = timers.schedule(afterMilliseconds: 100) { arrival.reply.eventLoop.execute(again) }
     }
 
     private func takeLarge<Handler: APIHandler>(

@@ -26,7 +26,8 @@ package final class TopicSettings: Sendable {
     ///   - partitionCount: how many partitions the topic has at the time of the call.
     package init(
         topic: String, image: MetadataImage, config: LiveBrokerConfig, codecs: CodecRegistry,
-        containment: PluginContainment, routers: any WorkThreads, previous: TopicSettings? = nil,
+        containment: PluginContainment, routers: any WorkThreads, batches: any WorkThreads,
+        previous: TopicSettings? = nil,
         partitionCount: @escaping @Sendable () -> PartitionIndex
     ) {
         let lookup = config.file.topicLookup(topic, image: image)
@@ -34,7 +35,7 @@ package final class TopicSettings: Sendable {
         self.config = topicConfig
         verifiesTransactions = config.current.flag("transaction.partition.verification.enable")
         self.containment = containment
-        codecLanes = previous?.codecLanes ?? (0..<3).map { _ in SideLane(containment.codecThreads) }
+        codecLanes = previous?.codecLanes ?? (0..<3).map { _ in SideLane(batches) }
         routerLanes = previous?.routerLanes ?? (0..<3).map { _ in SideLane(routers) }
         hasIntake = image.topics[topic].map { image.topics.intake(of: $0.id) != nil } ?? false
         plugins = TopicPlugins(
