@@ -108,6 +108,39 @@ def test_a_voter_is_not_believed_an_address_where_it_does_not_answer(node):
     until(lambda: "does not reach this node" in nodes[2].log(), 30, what="the refusal")
 
 
+@pytest.mark.parametrize("votes, has_witness", [(True, True), (True, False), (False, True)], ids=["voter", "last voter", "broker"])
+def test_a_node_that_was_away_finds_a_leader_that_has_moved_meanwhile(node, votes, has_witness):
+    controllers, nodes = voters_in_the_log(node)
+    start_together(nodes)
+    alone = PROPERTIES.replace("broker,controller", "broker").replace(",CONTROLLER://{controller}", "")
+    away = nodes[2] if votes else node(4, {4: ""}, template=alone.replace("voters={voters}", f"bootstrap.servers={controllers[1]}")).start()
+    away.stop(30)
+    before = shutil.copytree(away.data, away.directory / "before")
+    away.start(60)  # its vote may be needed
+    nodes[1].stop(30)
+    change(nodes[1], controllers[2], controllers[2].replace("127.0.0.1", "127.0.0.9"))
+    nodes[1].start(60)
+    until(lambda: has_stored(nodes[0], b"127.0.0.9"), 60, what="the new address")
+
+    def leads():
+        return int(re.search(r'"leaderId": ?(-?\d+)', (nodes[1].data / "__cluster_metadata-0/quorum-state").read_text())[1])
+
+    def is_elected():
+        if (other := leads()) in (1, 3):
+            nodes[other - 1].freeze()
+            until(lambda end=time.monotonic() + 3: leads() != other or time.monotonic() > end)
+            nodes[other - 1].process.send_signal(signal.SIGCONT)
+        return other == 2
+
+    until(is_elected, 120, 1, "the voter that has moved to lead")
+    away.stop(30)
+    shutil.rmtree(away.data)
+    before.rename(away.data)
+    if not has_witness:
+        nodes[0].kill()
+    assert away.start(60).alive()
+
+
 class Distance(socketserver.BaseRequestHandler):
     """Passes a connection on to the server's `target`, whose answers come its `delay` late."""
 

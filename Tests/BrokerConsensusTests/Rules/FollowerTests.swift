@@ -168,7 +168,7 @@ import Testing
 
     @Test func `an unanswered request is repeated`() {
         var bench = Bench()
-        _ = bench.follow()
+        bench.answer(bench.follow(), .records([]))
         _ = bench.elapse(1000)
         _ = bench.begin(2, epoch: 1)
         #expect(bench.elapse(999).fetchRequests.isEmpty)

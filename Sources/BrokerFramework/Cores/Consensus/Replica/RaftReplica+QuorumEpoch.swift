@@ -26,7 +26,8 @@ extension RaftReplica {
         guard isMeantForUs(voterID: request.voterID, directoryID: request.voterDirectoryID) else {
             return .invalidVoterKey
         }
-        if case .follower(var follower) = role {
+        // One that has never reached it has to ask the others where it is.
+        if case .follower(var follower) = role, follower.hasFetchedFromLeader {
             follower.fetchDeadline = max(follower.fetchDeadline, now + configuration.fetchTimeoutMilliseconds)
             role = .follower(follower)
         }

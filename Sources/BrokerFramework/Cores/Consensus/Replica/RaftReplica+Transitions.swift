@@ -141,16 +141,25 @@ extension RaftReplica {
     /// - Parameter isFromLeader: the leader itself spoke, so that a replica that had lost sight of it returns.
     mutating func learn(leaderID: Int32?, epoch: Int32, endpoints: [Endpoint], isFromLeader: Bool = false) {
         guard epoch >= self.epoch, isConsistent(leaderID: leaderID, epoch: epoch) else { return }
-        let leader = leaderID.map { KnownLeader(id: $0, endpoints: voters[$0]?.endpoints ?? endpoints) }
+        // It may have moved since this replica's log has heard of it.
+        let isOwnWord = isFromLeader && !endpoints.isEmpty
+        let leader = leaderID.map { id in
+            let known = voters[id]?.endpoints ?? endpoints
+            return KnownLeader(id: id, endpoints: isOwnWord ? endpoints.preferring(known.first?.name ?? "") : known)
+        }
         if epoch > self.epoch {
             if let leader { becomeFollower(of: leader, epoch: epoch) } else { becomeUnattached(epoch: epoch) }
             return
         }
         guard let leader, leader.id != local.id else { return }
         switch role {
+        case .unattached(let unattached) where unattached.leaderID != nil && !isFromLeader && !endpoints.isEmpty:
+            // It was not found where this replica's log has it.
+            becomeFollower(of: KnownLeader(id: leader.id, endpoints: endpoints), epoch: epoch)
         case .unattached, .candidate: becomeFollower(of: leader, epoch: epoch)
         case .prospective(let prospective):
-            if isFromLeader || prospective.leader == nil { becomeFollower(of: leader, epoch: epoch) }
+            let sought = prospective.leader.flatMap { isOwnWord || $0.endpoints.isEmpty ? nil : $0 }
+            if isFromLeader || prospective.leader == nil { becomeFollower(of: sought ?? leader, epoch: epoch) }
         case .leader, .follower, .resigned: break
         }
     }

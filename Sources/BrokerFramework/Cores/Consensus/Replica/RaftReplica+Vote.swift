@@ -87,6 +87,12 @@ extension RaftReplica {
             if error == .unsupportedVersion { return becomeCandidate() }
             guard error == .none else { return backOff(from: node) }
             prospective.ballots.record(node, isGranted: response.isGranted)
+            // Who refuses is in touch with the leader, or has more of the log. The leader may have moved.
+            if !response.isGranted, let id = prospective.leader?.id, id != local.id, id == response.header.leaderID,
+                !response.header.leaderEndpoints.isEmpty
+            {
+                prospective.leader = KnownLeader(id: id, endpoints: response.header.leaderEndpoints)
+            }
             role = .prospective(prospective)
         case .candidate:
             guard error == .none else { return backOff(from: node) }

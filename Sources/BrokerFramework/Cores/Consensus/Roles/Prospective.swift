@@ -2,7 +2,7 @@
 struct Prospective: Hashable, Sendable {
     let epoch: Int32
     /// The leader it lost sight of, to return to if the others still follow it.
-    let leader: KnownLeader?
+    var leader: KnownLeader?
     var votedFor: ReplicaKey?
     var ballots: Ballots
     let electionDeadline: Int64
