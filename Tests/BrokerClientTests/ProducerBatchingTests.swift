@@ -120,6 +120,17 @@ import Testing
         #expect(core.reservedByteCount == 80)
     }
 
+    @Test func `nothing lingers while somebody waits for memory`() {
+        var configuration = ProducerConfiguration.immediate(recordsPerBatch: 3)
+        (configuration.bufferByteCount, configuration.lingerMilliseconds) = (100, 1000)
+        var core = Core(configuration)
+        core.add(1)
+        let before = core.plan(now: 0).requests.count
+        _ = core.reserve(90)
+        let after = core.plan(now: 0).requests.count
+        #expect(before == 0 && after == 1)
+    }
+
     @Test func `a record larger than all memory is let in alone`() {
         var configuration = ProducerConfiguration.immediate()
         configuration.bufferByteCount = 100

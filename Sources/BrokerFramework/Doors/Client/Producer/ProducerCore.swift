@@ -66,7 +66,11 @@ struct ProducerCore<Waiter: Sendable>: Sendable {
 
     /// Takes memory for a record; false if there is too little.
     mutating func reserve(_ byteCount: Int) -> Bool {
-        guard hasRoom(for: byteCount) else { return false }
+        guard hasRoom(for: byteCount) else {
+            // Someone who waits for memory waits for whatever is here.
+            flushMark = nextBatchID
+            return false
+        }
         reservedByteCount += byteCount
         return true
     }
@@ -90,10 +94,9 @@ struct ProducerCore<Waiter: Sendable>: Sendable {
             active.append(place)
         }
         let limit = min(configuration.batchByteCount, configuration.maximumRequestByteCount)
-        let isNews = queues[place].append(
+        return queues[place].append(
             record, timestamp: timestamp, waiter: waiter, reserved: reserved, now: now, batchLimit: limit,
             nextID: &nextBatchID)
-        return isNews || reservedByteCount >= configuration.bufferByteCount
     }
 
     /// The partition's queue. Only a new one takes the caller's word for the leader: a leader that failed must not come
@@ -179,9 +182,7 @@ struct ProducerCore<Waiter: Sendable>: Sendable {
     private mutating func take(
         _ place: Int, now: Int64, open: inout [NodeID: Request], sizes: inout [NodeID: Int], plan: inout Plan
     ) -> Bool {
-        // Someone who waits for memory waits for whatever is here.
-        let isFull = reservedByteCount >= configuration.bufferByteCount
-        let linger = isFull ? 0 : configuration.lingerMilliseconds
+        let linger = configuration.lingerMilliseconds
         guard let time = queues[place].readyAt(linger: linger, flushMark: flushMark) else { return false }
         guard time <= now else {
             plan.wake(at: time)

@@ -206,7 +206,7 @@ extension ProducerDriver {
                 state.withLock { $0.core.missed(error) }
                 // The broker may be gone for good, and its partitions with others by now.
                 let topics = state.withLock { Array($0.topics.keys) }
-                try? await cluster.refresh(topics)
+                try? await cluster.fetchMetadata(topics, mayCreate: false)
                 for topic in topics {
                     if let known = await cluster.cached(topic) { learn(known) }
                 }
