@@ -104,6 +104,8 @@ package final class PluginUse: Sendable {
         if let sample = monitor.tally() ?? (isInTrouble.load(ordering: .relaxed) ? 1 : nil) {
             return try watch(fault: fault, sample: sample, body)
         }
+        let outer = monitor.trace.enter()
+        defer { monitor.trace.leave(to: outer) }
         do throws(Failure) { return try body() } catch {
             if let problem = fault(error) {
                 monitor.failed()
