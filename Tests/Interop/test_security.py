@@ -403,3 +403,15 @@ def test_a_password_that_is_not_ascii_is_refused_in_words(start_broker, authorit
     with pytest.raises(AssertionError, match="must be ASCII"):
         start_broker({"listeners": "SSL://127.0.0.1:0", "inter.broker.listener.name": "SSL", "ssl.keystore.location": own,
                       "ssl.keystore.password": "sécret"})
+
+
+def test_the_commands_for_acls_confirm_nothing_that_does_not_hold(secure):
+    cli = CommandLine(secure.executable, secure)
+    cli.ask("acls", "allow", "nora", "--operation", "create:cluster", "--read", "q")
+    cli.ask("acls", "deny", "nora", "--operation", "create:topic:q")
+    assert cli.rows("acls", "explain", "nora", "--operation", "create:topic:q")[0]["allowed"]
+    assert "one name" in cli.fails("acls", "explain", "nora", "--read", "q*")
+    assert "each address" in cli.fails("acls", "deny", "nora", "--read", "q", "--from", "10.0.0.1", "--from", "10.0.0.2")
+    assert "no topic" in cli.fails("acls", "deny", "nora", "--read", "*-secret")
+    assert "not there" in cli.fails("acls", "remove", "nora", "--read", "q", "--read", "r")
+    cli.ask("acls", "remove", "nora", "--all")

@@ -21,7 +21,13 @@ struct AclOptions: ParsableArguments {
             valueName: "operation:resource:name"))
     var operation: [String] = []
     @Option(name: .customLong("from"), help: ArgumentHelp("Only for clients at this IP address.", valueName: "address"))
-    var host: String?
+    var hosts: [String] = []
+
+    var host: String? { hosts.first }
+
+    func validate() throws {
+        if hosts.count > 1 { throw ValidationError("Give the command once for each address of --from.") }
+    }
 
     /// The operations and resources that are named.
     struct Subject: Hashable {
@@ -107,6 +113,12 @@ struct AclOptions: ParsableArguments {
     ) async throws {
         let entries = try entries(permission, user)
         try checkHost()
+        for subject in try subjects where subject.resource == .topic && subject.name != "*" {
+            guard subject.name.contains(where: "*?, ".contains) else { continue }
+            throw CommandFailure(
+                "'\(subject.name)' would match no topic.", kind: .usage,
+                advice: "Repeat the option for each topic. A star counts only at the end.")
+        }
         try await connection.withCluster { cluster in
             try await AdminClient(cluster: cluster).createAcls(entries)
             for entry in entries { Output.note(AclReport.sentence(entry)) }

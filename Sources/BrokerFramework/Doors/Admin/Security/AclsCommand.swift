@@ -107,12 +107,12 @@ struct RemoveAclsCommand: AsyncParsableCommand {
             let admin = AdminClient(cluster: cluster)
             let entries = all ? try await admin.acls(of: AclOptions.principal(user)) : named
             let removed = entries.isEmpty ? [] : try await admin.deleteAcls(entries)
-            guard !removed.isEmpty else {
+            for entry in removed { Output.note("No more: " + AclReport.sentence(entry)) }
+            guard Set(removed).count >= max(1, Set(named).count) else {
                 throw CommandFailure(
-                    "There is no such ACL.", kind: .notFound,
+                    removed.isEmpty ? "There is no such ACL." : "Some of these ACLs were not there.", kind: .notFound,
                     advice: "See what there is with 'broker acls list --user \(user)'.")
             }
-            for entry in removed { Output.note("No more: " + AclReport.sentence(entry)) }
         }
     }
 }

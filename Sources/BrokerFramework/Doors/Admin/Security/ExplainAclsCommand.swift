@@ -39,8 +39,8 @@ struct ExplainAclsCommand: AsyncParsableCommand {
             }
             var out = Output()
             for subject in subjects {
-                guard let operation = subject.operation else {
-                    throw CommandFailure("Ask for one operation at a time, not for all.", kind: .usage)
+                guard let operation = subject.operation, subject.pattern == .literal else {
+                    throw CommandFailure("Ask for one operation and one name at a time, not for all.", kind: .usage)
                 }
                 let answer = explanation.answer(
                     AuthorizableAction(operation, on: subject.resource, named: subject.name))
@@ -102,6 +102,11 @@ struct AclExplanation {
 
     /// The authorizer itself decides; each rule is put to it alone to see what it says.
     func answer(_ action: AuthorizableAction) -> Answer {
+        // For a topic that right goes before all that is said of its name.
+        let creating = AuthorizableAction(.create, on: .cluster, named: "kafka-cluster")
+        if action.operation == .create, action.resource == .topic, allows(creating, entries, settings) {
+            return answer(creating)
+        }
         let isAllowed = allows(action, entries, settings)
         if allows(action, [], ClusterAcls.Configuration(superUsers: settings.superUsers)) {
             return Answer(isAllowed: true, reason: "as a super user", entries: [])
