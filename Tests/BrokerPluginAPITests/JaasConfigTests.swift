@@ -19,4 +19,9 @@ struct JaasConfigTests {
     @Test func `a name in quotes may have an equals sign`() throws {
         #expect(try JaasConfig(#"M required "CN=a"="x" "b==" = "y=";"#).options == ["CN=a": "x", "b==": "y="])
     }
+
+    @Test func `no password is cut at a semicolon`() throws {
+        #expect(throws: JaasConfigError.self) { try JaasConfig("M required user_a=x;y;") }
+        #expect(try JaasConfig(#"M required user_a="x;y"; // ours"#).options == ["user_a": "x;y"])
+    }
 }

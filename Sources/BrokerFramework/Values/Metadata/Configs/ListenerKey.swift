@@ -15,7 +15,9 @@ struct ListenerKey {
         listener = String(parts[2])
         let key = parts[3]
         let rest = key.firstIndex(of: ".").map { key[key.index(after: $0)...] } ?? ""
-        name = String(rest.hasPrefix("sasl.") || rest.hasPrefix("connections.max.reauth") ? rest : key)
+        // A mechanism is looked up in small letters only.
+        let isOfMechanism = rest.hasPrefix("sasl.") || rest.hasPrefix("connections.max.reauth")
+        name = String(isOfMechanism && !key.contains(where: \.isUppercase) ? rest : key)
     }
 
     /// Only what protects connections can differ from listener to listener.
@@ -30,7 +32,7 @@ struct ListenerKey {
     /// Whether it says whom tokens let in, which is the same for all listeners.
     var judgesTokens: Bool {
         let names = ["expected.audience", "expected.issuer", "jwks.endpoint.url", "sub.claim.name"]
-        return names.contains { name == "sasl.oauthbearer.\($0)" }
+        return names.contains { name.hasSuffix("sasl.oauthbearer.\($0)") }
     }
 }
 

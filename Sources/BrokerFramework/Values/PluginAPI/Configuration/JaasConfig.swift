@@ -17,6 +17,11 @@ public struct JaasConfig: Sendable {
             options[name] = option.text
         }
         guard rest.first == ";" else { throw Self.error("must end with a semicolon") }
+        // It may be the rest of a password.
+        rest = rest.drop { $0 == ";" || $0.isWhitespace }
+        guard rest.isEmpty || rest.hasPrefix("//") || rest.hasPrefix("/*") else {
+            throw Self.error("goes on behind its semicolon; a value that has one must stand in quotes")
+        }
     }
 
     /// The next word, without the quotes in it, and what stands before its first `=` outside of them; nil at the semicolon or the end.
