@@ -219,6 +219,28 @@ def test_the_first_volume_that_is_back_does_not_win_over_later_ones(apart):
         until(lambda: list_offset(wire, "t", -1).offset == 10, what="all records")
 
 
+def test_what_was_committed_is_kept_when_it_is_cut_off_for_a_leader_that_was_behind(apart):
+    _, nodes = apart
+    create(nodes, least=1)
+    write(nodes, range(5))
+    for node in nodes[3], nodes[2]:
+        node.stop(30)
+    write({1: nodes[1]}, range(5, 10))
+    nodes[1].stop(30)
+    volume = shutil.copytree(nodes[1].data, nodes[1].directory / "volume")
+    whole = (volume / "t-0" / f"{0:020}.log").read_bytes()
+    empty(nodes[1])
+    start_together(nodes.values())
+    in_sync(nodes)
+    nodes[1].stop(30)
+    shutil.rmtree(nodes[1].data)
+    volume.rename(nodes[1].data)
+    nodes[1].start()
+    until(lambda: "are cut off" in nodes[1].log(100), 30, what="the cut")
+    nodes[1].restart()
+    assert b"".join(file.read_bytes() for file in sorted(nodes[1].data.glob("t-0/*.log*"))) == whole
+
+
 def test_a_replica_that_is_added_is_no_witness_that_brokers_without_their_volumes_had_nothing(apart):
     _, nodes = apart
     client = admin(nodes)

@@ -3,6 +3,7 @@ import BrokerMetadata
 import BrokerModel
 import BrokerPrimitives
 import BrokerReplication
+import BrokerWire
 import BrokerWorld
 import NIOCore
 import Synchronization
@@ -134,6 +135,16 @@ extension Partition {
             try? logs.checkpoint(after: moved)
             _ = state.withLock { $0.formerStarts.removeFirst() }
         }
+    }
+
+    /// Sets aside what was committed and is about to be cut: the leader may have been elected while this disk was missing. May block.
+    ///
+    /// - Returns: how far that went; nil if there is nothing of the kind, or the topic has chosen to lose it.
+    func keepCommitted(beyond diverging: FetchResponse.EpochEndOffset, askedAt asked: FollowedEnd) -> Offset? {
+        let (start, end) = (min(diverging.endOffset, log.endOffset(for: diverging.epoch).endOffset), highWatermark)
+        guard start < end, logs.threads == nil, !settings.config.allowsUncleanElection else { return nil }
+        // The checkpoint of the high watermark may be behind.
+        return log.setAside(start..<max(end, asked.log.offset)) { followedEnd?.leaderEpoch == asked.leaderEpoch }
     }
 
     /// Cuts what the leader does not have: its log has the last epoch of this one only up to `end`. May block.

@@ -326,6 +326,7 @@ final class ReplicaFetcher: Sendable {
             case .none where answer.divergingEpoch != .init():
                 cutAside(partition, key) { [self] () throws(LogError) in
                     let committed = partition.highWatermark
+                    let kept = partition.keepCommitted(beyond: answer.divergingEpoch, askedAt: asked)
                     try partition.cut(
                         epoch: answer.divergingEpoch.epoch, end: answer.divergingEpoch.endOffset, askedAt: asked)
                     if case let end = partition.log.logEndOffset, end < committed {
@@ -333,7 +334,7 @@ final class ReplicaFetcher: Sendable {
                             "records that were committed are cut off, since the leader does not have them",
                             metadata: [
                                 "partition": "\(partition.topic)", "leader": "\(source)",
-                                "offsets": "\(end..<committed)",
+                                "offsets": "\(end..<committed)", "keptAsStrayUpTo": "\(kept ?? end)",
                             ])
                     }
                 }

@@ -23,6 +23,7 @@ public struct TopicConfig: Hashable, Sendable {
     /// As `partition:broker`, or `*`.
     public var throttledOnLeader: Set<String>
     public var throttledOnFollower: Set<String>
+    public var allowsUncleanElection: Bool
     public var preallocate: Bool
     public var retentionBytes: Int64
     public var retentionMilliseconds: Int64
@@ -46,6 +47,7 @@ public struct TopicConfig: Hashable, Sendable {
         zstdLevel = int("compression.zstd.level")
         deleteRetentionMilliseconds = long("delete.retention.ms")
         fileDeleteDelayMilliseconds = long("file.delete.delay.ms")
+        allowsUncleanElection = text("unclean.leader.election.enable") == "true"
         flushMessages = long("flush.messages")
         flushMilliseconds = long("flush.ms")
         indexIntervalBytes = int("index.interval.bytes")
