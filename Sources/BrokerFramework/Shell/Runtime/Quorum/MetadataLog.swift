@@ -57,7 +57,8 @@ package final class MetadataLog {
     static let wayBack =
         "put 0 for the last number in the line of \(partition.topic) in the file recovery-point-offset-checkpoint"
     static let costOfGoingBack =
-        "Topics that ever had partitioner.mode=route must be made anew after that: they would take records for repeats. "
+        "That costs nothing on a node that does not vote, while the voters have all. "
+        + "Otherwise topics that ever had partitioner.mode=route must be made anew after that: they would take records for repeats. "
         + "So may other topics until producer.id.expiration.ms has passed, since producers' ids are given out again. "
         + "Partitions with several replicas may lose what came since, and stop replicating: restore their brokers, too."
 
