@@ -30,7 +30,8 @@ public struct BrokerConfig: Sendable {
                 let common: String? = joined.values[key.name] ?? schemas.broker[key.name]?.standard
                 if schemas.broker.normalized(key.name, value) != common.map({ schemas.broker.normalized(key.name, $0) })
                 {
-                    problems.append("'\(name)' cannot be for one listener: set '\(key.name)'.")
+                    problems.append(
+                        "'\(name)' cannot be for one listener: set it for all, with nothing before 'sasl.'.")
                 }
             } else if schemas.broker[name] == nil {
                 if let problem = schemas.problem(startingWith: name) {
