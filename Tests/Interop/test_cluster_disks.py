@@ -70,7 +70,7 @@ def test_what_was_deleted_stays_so_with_another_leader_and_a_replica_that_was_aw
 
 @pytest.mark.parametrize("harm", [empty, lambda node: shutil.rmtree(node.data / "t-0"), cut_short], ids=["disk", "directory", "segment"])
 def test_the_last_leader_that_has_lost_its_log_takes_nothing_from_the_others(cluster, harm):  # noqa: F811
-    create(cluster, least=1)
+    create(cluster, least=2 if harm is empty else 1)
     write(cluster, range(10))
     for node in (3, 2, 1):
         cluster[node].stop(30)
@@ -219,7 +219,8 @@ def test_the_first_volume_that_is_back_does_not_win_over_later_ones(apart):
         until(lambda: list_offset(wire, "t", -1).offset == 10, what="all records")
 
 
-def test_what_was_committed_is_kept_when_it_is_cut_off_for_a_leader_that_was_behind(apart):
+@pytest.mark.parametrize("is_forced", [False, True])
+def test_what_only_a_missing_volume_has_is_waited_for_or_kept_when_it_is_cut_off(apart, is_forced):
     _, nodes = apart
     create(nodes, least=1)
     write(nodes, range(5))
@@ -231,12 +232,20 @@ def test_what_was_committed_is_kept_when_it_is_cut_off_for_a_leader_that_was_beh
     whole = (volume / "t-0" / f"{0:020}.log").read_bytes()
     empty(nodes[1])
     start_together(nodes.values())
-    in_sync(nodes)
+    with pytest.raises(AssertionError):
+        until(lambda: leader(nodes, "t")[0] != -1, 5)
+    if is_forced:
+        client = admin(nodes)
+        client.elect_leaders(confluent_kafka.ElectionType.UNCLEAN, [confluent_kafka.TopicPartition("t", 0)]).result(30)
+        in_sync(nodes)
     nodes[1].stop(30)
     shutil.rmtree(nodes[1].data)
     volume.rename(nodes[1].data)
     nodes[1].start()
-    until(lambda: "are cut off" in nodes[1].log(100), 30, what="the cut")
+    if is_forced:
+        until(lambda: "are cut off" in nodes[1].log(100), 30, what="the cut")
+    else:
+        assert [value for value, _ in read(nodes, "t", 10)] == list(range(10))
     nodes[1].restart()
     assert b"".join(file.read_bytes() for file in sorted(nodes[1].data.glob("t-0/*.log*"))) == whole
 

@@ -76,7 +76,7 @@ struct PartitionPlanner {
         if let known = last, !next.replicas.contains(known) { last = next.eligibleLeaderReplicas.first }
         elect(&next, after: last, topic, election)
         // The one that was elected may be enough by itself, and the others will lack what it commits.
-        if !next.eligibleLeaderReplicas.isEmpty, commits(next, topic) { next.eligibleLeaderReplicas = [] }
+        if !next.eligibleLeaderReplicas.isEmpty, suffice(next.isr, next, topic) { next.eligibleLeaderReplicas = [] }
         next.fallenReplicas.removeAll { [next] in next.isr.contains($0.id) || !next.replicas.contains($0.id) }
         if next.isr.isEmpty, !usesEligibleLeaders { next.isr = before.isr }
         return PartitionChangeRecord(
@@ -156,16 +156,17 @@ struct PartitionPlanner {
 
     // MARK: Who could lead
 
-    private func commits(_ partition: PartitionImage, _ topic: TopicImage) -> Bool {
+    /// Whether some replicas are enough to commit a record that no other one has.
+    private func suffice(_ replicas: [NodeID], _ partition: PartitionImage, _ topic: TopicImage) -> Bool {
         let configured = config("min.insync.replicas", of: topic).flatMap { Int($0) } ?? 1
-        return partition.isr.count >= partition.requiredInSyncCount(configured)
+        return replicas.count >= partition.requiredInSyncCount(configured)
     }
 
     /// While fewer are in sync than `min.insync.replicas`, nothing is committed: whoever was in sync before still has all of it.
     private func noteEligible(
         _ next: inout PartitionImage, _ before: PartitionImage, _ topic: TopicImage, fallen: NodeID?
     ) {
-        guard usesEligibleLeaders, !commits(next, topic) else {
+        guard usesEligibleLeaders, !suffice(next.isr, next, topic) else {
             return next.eligibleLeaderReplicas = []
         }
         let isr = next.isr
@@ -216,7 +217,7 @@ struct PartitionPlanner {
         of next: PartitionImage, after last: NodeID?, _ topic: TopicImage, _ election: Election
     ) -> NodeID? {
         if usesEligibleLeaders, next.isr.isEmpty, next.eligibleLeaderReplicas.isEmpty,
-            let leader = heirs(of: last, in: next).first(where: live.contains)
+            let leader = heirs(of: last, in: next, topic).first(where: live.contains)
         {
             // One that has run all the time may have what the crash has taken from the others.
             let isEarly =
@@ -235,15 +236,16 @@ struct PartitionPlanner {
 
     /// Who has most of what was committed, when every replica may have lost some: the last one that had all, or those whose logs are
     /// known to go further. Nobody while one that may have much more is still to be heard.
-    private func heirs(of last: NodeID?, in partition: PartitionImage) -> [NodeID] {
+    private func heirs(of last: NodeID?, in partition: PartitionImage, _ topic: TopicImage) -> [NodeID] {
         let others = partition.replicas.filter {
             $0 != last && (brokers[$0] != nil || last == nil && partition.cameBackWithLog($0))
         }
         guard let last else {
-            // Brokers may have started without their volumes, which an empty leader would have them erase when they are back.
+            // Brokers may have started without their volumes, which a leader with less would have them cut when they are back.
             let empty = others.filter { partition.logEnd(of: $0) == LogEnd.none }
             let new = empty.filter { brokers[$0].map(partition.isOnFormerDisk) == true }
             if others.allSatisfy((new + empty.filter(partition.addingReplicas.contains)).contains) { return [] }
+            if suffice(new, partition, topic) { return [] }
             // One of them that has stopped again may be getting its volume.
             guard new.allSatisfy(live.contains) else { return [] }
             return others.allSatisfy { partition.logEnd(of: $0) ?? .unknown != .unknown }

@@ -65,7 +65,8 @@ struct ReplicaReport {
         if lacking.count > Self.shownCount { out.line("  … and \(lacking.count - Self.shownCount) more") }
         if lacking.contains(where: { $0.partition.leader == nil }) {
             out.line(
-                "  Those without a leader wait for a replica that is not there, and may have more than the others.")
+                "  Those without a leader wait for a broker or a disk that is not there, and may have more than the others."
+            )
             out.line(
                 "  If it is gone for good, unclean.leader.election.enable=true for the topic lets them go on without that."
             )
