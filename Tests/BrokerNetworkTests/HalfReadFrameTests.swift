@@ -26,7 +26,7 @@ struct HalfReadFrameTests {
     @Test func `frames that stand still make room for others once the room is used up`() async throws {
         let megabyte = 1 << 20
         let config = NetworkConfig.test(maximumFrame: 8 * megabyte, inFlight: 3 * megabyte)
-        try await withServer(TestHandler.echo(), config) { _, port in
+        try await withServer(TestHandler.echo(), config) { server, port in
             var hoarders: [RawConnection] = []
             for _ in 0..<8 {
                 hoarders.append(
@@ -44,8 +44,8 @@ struct HalfReadFrameTests {
                 answer = await honest.frame()
             }
             #expect(answer == frame)
-            let ends = await hoarders[0].ends()
-            #expect(ends)
+            // Two of them fit, and which stay is chance.
+            while server.connectionCount >= hoarders.count { try await Task.sleep(for: .milliseconds(10)) }
         }
     }
 
