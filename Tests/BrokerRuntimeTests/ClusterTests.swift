@@ -278,7 +278,7 @@ struct ClusterTests {
                     })
             ]), version: 1)
         func partition() -> PartitionImage? { brokers[1].metadata.image.topics["t"]?.partitions.first }
-        while partition() == nil { await Task.yield() }
+        while partition() == nil || brokers[0].metadata.image.topics["t"] == nil { await Task.yield() }
         var batch = RecordBatchBuilder()
         batch.append(timestamp: 1, key: nil, value: ByteBuffer(repeating: 7, count: 500_000))
         for _ in 0..<6 { #expect(try await client.produce(batch.build(), to: "t").errorCode == .none) }
