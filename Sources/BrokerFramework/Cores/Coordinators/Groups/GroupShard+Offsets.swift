@@ -188,19 +188,16 @@ extension GroupShard {
         context.now = now
         // Each of hundreds would write, and keep, all its tombstones.
         if context.deleting.contains(id) { return context.reply(call, .deleteGroup(.coordinatorLoadInProgress)) }
-        if let group = consumerGroups[id] {
-            guard group.members.isEmpty, !context.isChanging(id) else {
-                return context.reply(call, .deleteGroup(.nonEmptyGroup))
-            }
-            let records = tombstones(of: id) + group.tombstones
-            return context.write(records, for: .removal(records, .deleteGroup(.none), call))
-        }
         // One may have nothing yet but what a transaction will make of it.
-        guard groups[id] != nil || !undecided(of: id).isEmpty else {
+        guard consumerGroups[id] != nil || groups[id] != nil || !undecided(of: id).isEmpty else {
             return context.reply(call, .deleteGroup(.groupIdNotFound))
         }
-        guard groups[id]?.state ?? .empty == .empty else { return context.reply(call, .deleteGroup(.nonEmptyGroup)) }
-        let records = tombstones(of: id) + [.groupMetadata(GroupMetadataKey(group: id), nil)]
+        let isInUse = consumerGroups[id].map { !$0.members.isEmpty || context.isChanging(id) }
+        if isInUse ?? (groups[id]?.state ?? .empty != .empty) {
+            return context.reply(call, .deleteGroup(.nonEmptyGroup))
+        }
+        let end = consumerGroups[id]?.tombstones ?? [.groupMetadata(GroupMetadataKey(group: id), nil)]
+        let records = tombstones(of: id) + end
         context.write(records, for: .removal(records, .deleteGroup(.none), call))
     }
 
