@@ -6,8 +6,7 @@ extension ClassicGroup {
     /// A sign of life.
     mutating func heartbeat(_ request: HeartbeatRequest, _ context: inout GroupContext) -> ErrorCode {
         do throws(KafkaError) {
-            try check(request.memberID, request.groupInstanceID)
-            guard request.generationID == generation else { throw KafkaError(.illegalGeneration) }
+            try check(request.memberID, request.groupInstanceID, in: request.generationID)
         } catch { return error.code }
         guard state != .empty, let member = members[request.memberID] else { return .unknownMemberId }
         keepAlive(member, &context)
@@ -37,8 +36,7 @@ extension ClassicGroup {
         let generation = request.generationIDOrMemberEpoch
         if generation < 0, state == .empty { return }
         if generation >= 0 || !request.memberID.isEmpty || request.groupInstanceID != nil {
-            try check(request.memberID, request.groupInstanceID)
-            guard generation == self.generation else { throw KafkaError(.illegalGeneration) }
+            try check(request.memberID, request.groupInstanceID, in: generation)
         } else if !isTransactional {
             // Only members commit while there are members.
             throw KafkaError(.unknownMemberId)

@@ -7,8 +7,7 @@ extension ClassicGroup {
     /// Takes the leader's assignment, or tells a member its share: now, or when the leader has come.
     mutating func sync(_ request: SyncGroupRequest, _ call: CallToken, _ context: inout GroupContext) {
         do throws(KafkaError) {
-            try check(request.memberID, request.groupInstanceID)
-            guard request.generationID == generation else { throw KafkaError(.illegalGeneration) }
+            try check(request.memberID, request.groupInstanceID, in: request.generationID)
             guard request.protocolType == nil || request.protocolType == protocolType,
                 request.protocolName == nil || request.protocolName == protocolName
             else { throw KafkaError(.inconsistentGroupProtocol) }

@@ -135,13 +135,14 @@ package struct ClassicGroup: Sendable {
         return true
     }
 
-    /// Throws unless the id is a member's and, if an instance id is named, the right one's.
-    func check(_ memberID: String, _ instanceID: String?) throws(KafkaError) {
+    /// Throws unless the id is a member's and, if an instance id is named, the right one's; and a generation, this one.
+    func check(_ memberID: String, _ instanceID: String?, in generation: Int32? = nil) throws(KafkaError) {
         if let instanceID {
             guard let current = staticMembers[instanceID] else { throw KafkaError(.unknownMemberId) }
             guard current == memberID else { throw KafkaError(.fencedInstanceId) }
         }
         guard members.keys.contains(memberID) else { throw KafkaError(.unknownMemberId) }
+        if let generation, generation != self.generation { throw KafkaError(.illegalGeneration) }
     }
 
     // MARK: The way of assigning
