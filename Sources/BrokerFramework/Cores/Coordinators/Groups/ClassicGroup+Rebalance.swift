@@ -18,7 +18,8 @@ extension ClassicGroup {
         context.cancel(.sync, of: id)
         let isFirst = state == .empty
         move(to: .preparingRebalance, at: context.now)
-        guard isFirst else { return completeJoinOrWait(&context) }
+        if !isFirst, allHaveJoined { return completeJoin(&context) }
+        guard isFirst else { return context.set(.join, of: id, in: rebalanceTimeout) }
         // The first members of a group seldom come alone: they wait a little for the others.
         let delay = context.settings.initialRebalanceDelay
         guard delay > 0 else { return completeJoin(&context) }
@@ -37,11 +38,6 @@ extension ClassicGroup {
             return context.set(.join, of: id, in: delay)
         }
         completeJoin(&context)
-    }
-
-    private mutating func completeJoinOrWait(_ context: inout GroupContext) {
-        if allHaveJoined { return completeJoin(&context) }
-        context.set(.join, of: id, in: rebalanceTimeout)
     }
 
     mutating func completeJoinIfAllAreThere(_ context: inout GroupContext) {
