@@ -204,14 +204,7 @@ struct PatternParser {
         return (least, most)
     }
 
-    private mutating func number() -> Int? {
-        var digits = ""
-        while let character = next, ("0"..."9").contains(character), digits.count < 6 {
-            digits.unicodeScalars.append(character)
-            position += 1
-        }
-        return Int(digits)
-    }
+    private mutating func number() -> Int? { number(digits: 1...6, radix: 10).map { Int($0) } }
 
     /// The same steps further on.
     private static func shifted(_ steps: [Step], by offset: Int) -> [Step] {
