@@ -263,10 +263,11 @@ struct PatternParser {
     private static let controls: [Unicode.Scalar: UInt32] = ["a": 7, "t": 9, "n": 10, "v": 11, "f": 12, "r": 13]
     private static let digits: [ClosedRange<UInt32>] = [48...57]
     private static let letters: [ClosedRange<UInt32>] = [65...90, 97...122]
+    private static let word: [ClosedRange<UInt32>] = digits + letters + [95...95]
     private static let spaces: [ClosedRange<UInt32>] = [9...10, 12...13, 32...32]
     private static let names: [(String, [ClosedRange<UInt32>])] = [
         ("alnum", digits + letters), ("alpha", letters), ("digit", digits), ("lower", [97...122]), ("upper", [65...90]),
-        ("word", digits + letters + [95...95]), ("space", spaces + [11...11]),
+        ("word", word), ("space", spaces + [11...11]),
         ("xdigit", digits + [65...70, 97...102]),
         ("punct", [33...47, 58...64, 91...96, 123...126]), ("ascii", [0...127]), ("blank", [9...9, 32...32]),
         ("cntrl", [0...31, 127...127]), ("graph", [33...126]), ("print", [32...126]),
@@ -278,12 +279,9 @@ struct PatternParser {
         position += 1
         if let code = Self.controls[character] { return CharacterClass(ranges: [code...code]) }
         switch character {
-        case "d": return CharacterClass(ranges: Self.digits)
-        case "D": return CharacterClass(ranges: Self.digits, isInverted: true)
-        case "w": return CharacterClass(ranges: Self.digits + Self.letters + [95...95])
-        case "W": return CharacterClass(ranges: Self.digits + Self.letters + [95...95], isInverted: true)
-        case "s": return CharacterClass(ranges: Self.spaces)
-        case "S": return CharacterClass(ranges: Self.spaces, isInverted: true)
+        case "d", "D": return CharacterClass(ranges: Self.digits, isInverted: character == "D")
+        case "w", "W": return CharacterClass(ranges: Self.word, isInverted: character == "W")
+        case "s", "S": return CharacterClass(ranges: Self.spaces, isInverted: character == "S")
         case "p", "P": return try category(isInverted: character == "P")
         case "x":
             let isLong = take("{")
