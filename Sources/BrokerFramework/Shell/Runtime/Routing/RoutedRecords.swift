@@ -32,7 +32,13 @@ struct RoutedRecords: Sendable {
             producerID: RouterProducerID.of(source, at: decision.offsets.lowerBound, in: decision.leaderEpoch),
             producerEpoch: decision.epoch, baseSequence: decision.sequence)
         if batches.count == 1, decision.runs.count == 1 {
-            return [RoutedBatch(whole: batches[0], as: sender, to: decision.runs[0].partition)]
+            // It goes as it came, in the name of the broker.
+            var header = batches[0].header
+            header.producerID = sender.producerID
+            header.producerEpoch = sender.producerEpoch
+            header.baseSequence = sender.baseSequence
+            let bytes = RecordBatchBuilder.assemble(header: header, payload: batches[0].payload)
+            return [RoutedBatch(bytes: bytes, partition: decision.runs[0].partition)]
         }
         var parts: [PartitionIndex: [Record]] = [:]
         for (record, partition) in zip(records, destinations(by: decision)) {
@@ -46,13 +52,10 @@ struct RoutedRecords: Sendable {
                 builder.append(
                     timestamp: record.timestamp, key: record.key, value: record.value, headers: record.headers)
             }
-            return RoutedBatch(
-                bytes: settings.compressed(builder, as: compression), partition: partition)
+            return RoutedBatch(bytes: settings.compressed(builder, as: compression), partition: partition)
         }
     }
-}
 
-extension RoutedRecords {
     /// Where each record goes. A power cut may have taken some from their middle: the others still go where they were to go.
     func destinations(by decision: RoutingDecision) -> [PartitionIndex] {
         let all = Array(decision.partitions)
@@ -68,20 +71,6 @@ extension RoutedRecords {
 struct RoutedBatch: Sendable {
     var bytes: ByteBuffer
     var partition: PartitionIndex
-}
-
-extension RoutedBatch {
-    /// A batch that goes as it came, in the name of the broker.
-    fileprivate init(
-        whole batch: RecordBatch, as sender: RecordBatchBuilder, to partition: PartitionIndex
-    ) {
-        var header = batch.header
-        header.producerID = sender.producerID
-        header.producerEpoch = sender.producerEpoch
-        header.baseSequence = sender.baseSequence
-        self.init(
-            bytes: RecordBatchBuilder.assemble(header: header, payload: batch.payload), partition: partition)
-    }
 }
 
 extension TopicSettings {
