@@ -44,12 +44,7 @@ package struct FrameAccumulator {
     }
 
     package mutating func append(_ bytes: ByteBuffer) {
-        if unread.readableBytes == 0 {
-            unread = bytes
-        } else {
-            var bytes = bytes
-            unread.writeBuffer(&bytes)
-        }
+        if unread.readableBytes == 0 { unread = bytes } else { unread.writeImmutableBuffer(bytes) }
     }
 
     package mutating func next() -> Step { partial.readableBytes > 0 ? gather() : cut() }
