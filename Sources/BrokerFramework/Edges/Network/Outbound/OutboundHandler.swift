@@ -82,23 +82,20 @@ final class OutboundHandler: ChannelInboundHandler {
             switch frames.next() {
             case .frame(let frame): answer(frame)
             case .needsMore: return
-            case .badLength(let length):
-                // An alert of TLS 1.0 to 1.3: 15 03 0x.
-                let wantsTLS = (0x1503_0000...0x1503_FFFF).contains(UInt32(bitPattern: length))
-                end(
-                    wantsTLS
-                        ? OutboundError(.notAuthenticated, "\(address) wants connections to be encrypted with TLS")
-                        : OutboundError(.malformedResponse, "\(address) \(Self.words(for: length))"))
+            case .badLength(let length): end(error(forLength: length))
             }
         }
     }
 
     /// What a length that cannot be shows of whoever sent it.
-    private static func words(for length: Int32) -> String {
+    private func error(forLength length: Int32) -> OutboundError {
         switch UInt32(bitPattern: length) {
+        // An alert of TLS 1.0 to 1.3: 15 03 0x.
+        case 0x1503_0000...0x1503_FFFF:
+            OutboundError(.notAuthenticated, "\(address) wants connections to be encrypted with TLS")
         // "HTTP", as an answer begins.
-        case 0x4854_5450: "answers in HTTP, not in Kafka's protocol"
-        default: "sent a frame of length \(length)"
+        case 0x4854_5450: OutboundError(.malformedResponse, "\(address) answers in HTTP, not in Kafka's protocol")
+        default: OutboundError(.malformedResponse, "\(address) sent a frame of length \(length)")
         }
     }
 
