@@ -107,12 +107,18 @@ struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
                     }
                     continue
                 }
-                let read = try self.records(of: batch)
-                count += read.records.count
-                unreadable += read.unreadable
-                let isTransactional = batch.header.attributes.contains(.transactional)
-                for record in read.records {
-                    if isTransactional {
+                guard let payload = partition.decompressed(batch) else {
+                    throw LogError.corrupt(offset: batch.header.baseOffset, reason: "the batch does not decompress")
+                }
+                var records = batch.records(from: payload)
+                while let stored = try records.next() {
+                    // What a newer broker wrote, or nobody: the rest still counts.
+                    guard let key = stored.key, let record = try? Record(key: key, value: stored.value) else {
+                        unreadable += 1
+                        continue
+                    }
+                    count += 1
+                    if batch.header.attributes.contains(.transactional) {
                         shard.replay(record, ofTransactionBy: batch.header.producerID)
                     } else {
                         shard.replay(record)
@@ -122,23 +128,5 @@ struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
             offset = last.header.nextOffset
         }
         return (count, unreadable)
-    }
-
-    private func records(of batch: RecordBatch) throws -> (records: [Record], unreadable: Int) {
-        guard let payload = partition.decompressed(batch) else {
-            throw LogError.corrupt(offset: batch.header.baseOffset, reason: "the batch does not decompress")
-        }
-        var sequence = batch.records(from: payload)
-        var records: [Record] = []
-        var unreadable = 0
-        while let record = try sequence.next() {
-            // What a newer broker wrote, or nobody: the rest still counts.
-            guard let key = record.key, let read = try? Record(key: key, value: record.value) else {
-                unreadable += 1
-                continue
-            }
-            records.append(read)
-        }
-        return (records, unreadable)
     }
 }
