@@ -223,11 +223,7 @@ package final class LogManager: Sendable {
 
     private func forEach(_ body: @escaping @Sendable (DirectoryLogs) -> Void) {
         for logs in open {
-            guard let threads = logs.threads else {
-                body(logs)
-                continue
-            }
-            threads.run { body(logs) }
+            if let threads = logs.threads { threads.run { body(logs) } } else { body(logs) }
         }
     }
 
