@@ -101,7 +101,7 @@ package final class LogDirectory: Sendable {
         var wasRestored = false
         if let checksum = mark?.checksum, try checksum != directory.checksum() { (mark, wasRestored) = (nil, true) }
         let entries = try storage.list("")
-        let partitions = Self.partitions(among: entries)
+        let partitions = entries.filter(\.isDirectory).compactMap { PartitionDirectoryName($0.name) }
         var cleanerOffsets: [String: [TopicPartition: Offset]] = [:]
         // A topic may have any name.
         for entry in entries where !entry.isDirectory {
@@ -127,10 +127,6 @@ package final class LogDirectory: Sendable {
     /// Writes `meta.properties`; part of formatting.
     package static func format(_ storage: any StorageBackend, _ meta: MetaProperties) throws(StorageError) {
         try storage.replaceWhole(MetaProperties.fileName, with: meta.encoded)
-    }
-
-    private static func partitions(among entries: [StorageEntry]) -> [PartitionDirectoryName] {
-        entries.filter(\.isDirectory).compactMap { PartitionDirectoryName($0.name) }
     }
 
     /// A checkpoint's offsets; none if the file is missing or damaged.
