@@ -16,10 +16,11 @@ def jars():
 
 def start(names=("kafka-clients", "slf4j-api", "lz4-java", "snappy-java", "zstd-jni"), *options):
     """Starts the JVM with the jars of these names, unless one runs."""
+    if jpype.isJVMStarted():
+        return
     # Some jars come twice, for the sake of something older.
     path = [str(jar) for jar in sorted(jars().glob("*.jar")) if jar.name.startswith(names) and "-9.4." not in jar.name]
-    if not jpype.isJVMStarted():
-        jpype.startJVM("-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", *options, classpath=path, convertStrings=True)
+    jpype.startJVM("-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", *options, classpath=path, convertStrings=True)
 
 
 def kind(name):

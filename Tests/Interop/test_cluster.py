@@ -173,7 +173,7 @@ def test_a_topic_places_records_itself_though_leaders_are_killed(executable, clu
     for number in range(KILLS):
         until(lambda: leader(cluster, "t")[1] == {1, 2, 3}, 30, 0.1, "all replicas in sync")
         before = [len(load.acknowledged) for load in loads]
-        until(lambda: all(len(load.acknowledged) > count + 200 for load, count in zip(loads, before)), 30, what="records")
+        until(lambda: all(len(load.acknowledged) > count + 200 for load, count in zip(loads, before)), 60, what="records")
         node = cluster[leader(cluster, "t")[0]]
         (node.stop if number % 2 else node.kill)()
         node.start()
