@@ -125,7 +125,8 @@ let frameworkTargets: [Target] = [
         values + [
             "BrokerMetadata", "BrokerController", "BrokerReplication", "BrokerCoordinators", "BrokerQuotas",
             "BrokerConsensus", "BrokerCLibrary", "BrokerWorld", "BrokerCommitLog", "BrokerNetwork", "BrokerMetrics",
-            "BrokerHTTP", "BrokerWire", "CBrokerFiles", "CBrokerPluginTrace", deque, nioCore, nioPosix, logging,
+            "BrokerHTTP", "BrokerWire", "CBrokerFiles", "CBrokerPluginTrace", deque, nioConcurrency, nioCore, nioPosix,
+            logging,
         ]),
 
     framework(

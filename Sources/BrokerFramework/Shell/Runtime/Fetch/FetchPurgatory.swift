@@ -8,7 +8,7 @@ package final class FetchPurgatory: Sendable {
         var isStopping = false
     }
 
-    private let state = Mutex(State())
+    private let state = UnfairMutex(State())
 
     private let lastID = Atomic<UInt64>(0)
 

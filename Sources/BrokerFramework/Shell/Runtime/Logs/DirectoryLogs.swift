@@ -76,7 +76,7 @@ package final class DirectoryLogs: Sendable {
     let world: World
     let logger: Logger
     let pendingDeletes: PendingDeletes
-    let state = Mutex(State())
+    let state = UnfairMutex(State())
     /// Held while checkpoints are gathered and written: an older one must not come last. It knows when the last were begun.
     private let checkpointing = Mutex(Int64.min)
 

@@ -8,7 +8,7 @@ internal import Synchronization
 package final class Flusher: Sendable {
     private let workers: Workers
     /// By partition: how far its next flush must go, 0 for no other, and since when one is under way, in milliseconds.
-    private let pending = Mutex<[ObjectIdentifier: (end: Offset, since: Int64)]>([:])
+    private let pending = UnfairMutex<[ObjectIdentifier: (end: Offset, since: Int64)]>([:])
     /// For flushes that nobody waits for, and the partitions that stand in them.
     private let lanes: [SideLane]
     private let inLanes = Mutex<Set<ObjectIdentifier>>([])

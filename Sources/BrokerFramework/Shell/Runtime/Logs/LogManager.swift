@@ -51,7 +51,7 @@ package final class LogManager: Sendable {
     private let containment: PluginContainment
     private let world: World
     private let logger: Logger
-    private let places = Mutex<[String: Result<DirectoryLogs, LogError>]>([:])
+    private let places = UnfairMutex<[String: Result<DirectoryLogs, LogError>]>([:])
     /// Held by whoever opens a storage.
     private let openings: [String: DirectoryLogs.Turn]
 

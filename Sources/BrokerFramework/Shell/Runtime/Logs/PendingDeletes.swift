@@ -1,6 +1,5 @@
 import BrokerPrimitives
 import BrokerWorld
-import Synchronization
 
 /// What was deleted and stays on the disk for a while, for readers that still use it.
 ///
@@ -12,7 +11,7 @@ final class PendingDeletes: Sendable {
     }
 
     private let world: World
-    private let all = Mutex<[Delete]>([])
+    private let all = UnfairMutex<[Delete]>([])
 
     init(_ world: World) { self.world = world }
 

@@ -16,13 +16,13 @@ package final class LiveBrokerConfig: Sendable {
         var observers: [Observer] = []
     }
 
-    private let state: Mutex<State>
+    private let state: UnfairMutex<State>
     /// Held while observers are told: an older configuration must not come last.
     private let telling = Mutex(())
 
     package init(_ file: BrokerConfig) {
         self.file = file
-        state = Mutex(State(current: file))
+        state = UnfairMutex(State(current: file))
     }
 
     package var current: BrokerConfig { state.withLock { $0.current } }

@@ -10,7 +10,7 @@ package final class MetadataCache: Sendable {
         init(_ image: MetadataImage) { self.image = image }
     }
 
-    private let box = Mutex(Box(MetadataImage()))
+    private let box = UnfairMutex(Box(MetadataImage()))
     private let news = Mutex<(since: Int64, topics: [(name: String, offset: Int64)])>((0, []))
     private let deleted = Mutex<Set<String>>([])
     /// Of this process's registration; −1 before it. The image has that of whichever process has the node's id now.

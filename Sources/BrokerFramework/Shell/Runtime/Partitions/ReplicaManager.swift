@@ -61,7 +61,7 @@ package final class ReplicaManager: Sendable {
     /// How long requests wait for partitions.
     let timers: Timers
     let logger: Logger
-    let state = Mutex(State())
+    let state = UnfairMutex(State())
     let fetchers: ReplicaFetchers
     let channels: BrokerChannels
     let handover = Handover()
@@ -78,7 +78,7 @@ package final class ReplicaManager: Sendable {
     /// With the offset of the metadata that it was found in.
     let lastHealth = Mutex<(offset: Offset, check: HealthCheck)?>(nil)
     /// Of the partitions in storages that their topics have chosen.
-    private let lanes = Mutex<[TopicID: [PartitionIndex: SideLane]]>([:])
+    private let lanes = UnfairMutex<[TopicID: [PartitionIndex: SideLane]]>([:])
     /// Held by the router that works on one.
     let largeBatches = Mutex<Void>(())
     /// How much memory routers hold while they wait.

@@ -31,7 +31,7 @@ package final class PluginContainment: Sendable {
     private let world: World
     private let logger: Logger
     private let quarantined: Set<Key>
-    private let state = Mutex(State())
+    private let state = UnfairMutex(State())
     /// Where calls run that a network thread must not wait for.
     package let threads = SideThreads()
     /// For large batches of topics whose records only a codec sees: they wait for no other topic's plug-ins.

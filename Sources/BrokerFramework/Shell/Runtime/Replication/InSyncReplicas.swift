@@ -22,7 +22,7 @@ final class InSyncReplicas: Sendable {
     private let controller: ControllerDriver
     private let metadata: MetadataCache
     private let nodeID: NodeID
-    private let state = Mutex<(waiting: [Key: Change], isAsking: Bool)>(([:], false))
+    private let state = UnfairMutex<(waiting: [Key: Change], isAsking: Bool)>(([:], false))
 
     init(controller: ControllerDriver, metadata: MetadataCache, nodeID: NodeID) {
         (self.controller, self.metadata, self.nodeID) = (controller, metadata, nodeID)

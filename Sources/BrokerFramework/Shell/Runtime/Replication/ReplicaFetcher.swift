@@ -56,7 +56,7 @@ final class ReplicaFetcher: Sendable {
 
     private let source: NodeID
     private let surroundings: ReplicaFetchers.Surroundings
-    private let state = Mutex(State())
+    private let state = UnfairMutex(State())
     /// In the timers' nanoseconds.
     private let answeredAt: Atomic<Int64>
 

@@ -54,7 +54,7 @@ package final class ReplicaFetchers: Sendable {
     }
 
     private let surroundings: Surroundings
-    private let state = Mutex(State())
+    private let state = UnfairMutex(State())
 
     init(
         _ live: LiveBrokerConfig, metadata: MetadataCache, threads: BrokerThreads, world: World,

@@ -1,10 +1,8 @@
-internal import Synchronization
-
 /// A value that is complete when a number of things have happened, on whatever threads.
 final class Gathering<Value: Sendable>: Sendable {
-    private let state: Mutex<(value: Value, left: Int)>
+    private let state: UnfairMutex<(value: Value, left: Int)>
 
-    init(_ value: Value, left: Int) { state = Mutex((value, left)) }
+    init(_ value: Value, left: Int) { state = UnfairMutex((value, left)) }
 
     /// Looks at the value as it is so far.
     func peek(_ look: (Value) -> Void) { state.withLock { look($0.value) } }

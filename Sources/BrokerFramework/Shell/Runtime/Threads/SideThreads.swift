@@ -1,6 +1,5 @@
 internal import DequeModule
 internal import NIOPosix
-internal import Synchronization
 
 /// Threads for what may take its time, plug-ins above all; each is made when it is needed.
 ///
@@ -29,7 +28,7 @@ package final class SideThreads: WorkThreads {
     private static let (runnerLimit, stuckLimit) = (4, 28)
     /// Of those who work, so many do what takes long.
     private static let longLimit = 2
-    private let state = Mutex(State())
+    private let state = UnfairMutex(State())
 
     package init() {}
 

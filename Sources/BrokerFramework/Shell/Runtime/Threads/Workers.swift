@@ -1,6 +1,5 @@
 import NIOCore
 internal import NIOPosix
-internal import Synchronization
 
 /// The threads for everything that may block: flushing, deleting, recovering.
 package final class Workers: WorkThreads {
@@ -10,19 +9,19 @@ package final class Workers: WorkThreads {
         var waiters: [CheckedContinuation<Void, Never>] = []
     }
 
-    private let pool: Mutex<NIOThreadPool?>
+    private let pool: UnfairMutex<NIOThreadPool?>
     /// Gets the work while there is no pool.
     private let execute: @Sendable (@escaping @Sendable () -> Void) -> Void
-    private let state = Mutex(State())
+    private let state = UnfairMutex(State())
 
     package init(count: Int) {
-        pool = Mutex(Self.started(count))
+        pool = UnfairMutex(Self.started(count))
         execute = { $0() }
     }
 
     /// Leaves the work to `execute`, in place of threads of its own.
     package init(execute: @escaping @Sendable (@escaping @Sendable () -> Void) -> Void) {
-        pool = Mutex(nil)
+        pool = UnfairMutex(nil)
         self.execute = execute
     }
 
