@@ -11,7 +11,9 @@ extension Partition {
         let router = try router()
         if let answer = try carryOver(admitted.header, in: router.intake.log, after: log) { return answer }
         if router.isFull {
-            throw PartitionError(.notEnoughReplicas, "Too many records wait to be routed; the broker's log says why.")
+            throw PartitionError(
+                .notEnoughReplicas,
+                "Too many records wait to be routed: they come too fast, or the broker's log says why.")
         }
         let batch = admitted.bytes
         let taken = try router.intake.append(batch, from: .client)

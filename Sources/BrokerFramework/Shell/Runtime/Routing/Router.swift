@@ -35,8 +35,8 @@ final class Router: Sendable {
         var waiting = Acknowledgements()
         /// Whether that takes longer than anybody should wait.
         var isBehind = false
-        /// Whether it has used up its room meanwhile.
-        var isFull = false
+        /// How many bytes wait for a decision, at most; and how many may, once it was found at work.
+        var backlog: (byteCount: Int64, room: Int64) = (0, .max)
         /// Why it does not go on.
         var problem: PartitionError?
         /// The partitions that lack their part of the oldest decision, if that was tried. Only they are tried again.
@@ -107,6 +107,7 @@ final class Router: Sendable {
         guard partitions?.isRouting.load(ordering: .acquiring) == true else { return }
         let begins = state.withLock { state in
             state.hasNews = true
+            state.backlog.byteCount += Int64(batch?.buffer.readableBytes ?? 0)
             if !state.isRunning { state.newest = batch }
             return !exchange(&state.isRunning, with: true)
         }
@@ -165,8 +166,8 @@ final class Router: Sendable {
         }.give()
     }
 
-    /// Whether it is to take no more until it goes on: no retention bounds an intake.
-    var isFull: Bool { state.withLock { $0.isFull } }
+    /// Whether it is to take no more for now: no retention bounds an intake.
+    var isFull: Bool { state.withLock { $0.backlog.byteCount > $0.backlog.room } }
 
     /// Whether it brings nothing anywhere any more.
     var isOver: Bool { state.withLock { $0.isOver } }
@@ -250,6 +251,7 @@ final class Router: Sendable {
             noteRest(at: position)
             let isDone = state.withLock { state in
                 state.isRunning = state.hasNews
+                if !state.hasNews { state.backlog = (0, .max) }
                 return !state.hasNews
             }
             if isDone { return nil }
@@ -271,7 +273,7 @@ final class Router: Sendable {
 
     /// Finds what was decided before this broker began.
     private func look() throws(PartitionError) {
-        let start = intake.log.logStartOffset
+        let (start, byteCount) = (intake.log.logStartOffset, intake.log.byteCount)
         var decisions: Deque<Written> = []
         try visit(from: start, to: intake.log.logEndOffset) { batch in
             if let decision = RoutingDecision(batch), decision.offsets.upperBound > start {
@@ -282,10 +284,7 @@ final class Router: Sendable {
         // Each is written when those before it are carried out. Their records may be gone again, and a replica that was made since does not
         // know that it had them. One broker alone may have lost them with its power, and knows exactly which.
         if partitions?.hasCompany == true { decisions.removeFirst(max(0, decisions.count - 1)) }
-        state.withLock { state in
-            state.position = start
-            state.decisions = decisions
-        }
+        state.withLock { ($0.position, $0.decisions, $0.backlog.byteCount) = (start, decisions, byteCount) }
     }
 
     /// Whether everything is where it was to be brought: after a restart that is so for most, which need not be read then.
@@ -315,6 +314,7 @@ final class Router: Sendable {
         state.withLock { state in
             state.decisions.append(Written(decision: decision, end: written.end))
             state.isRestUnknown = true
+            for batch in batches { state.backlog.byteCount -= Int64(batch.buffer.readableBytes) }
         }
         return Work(decision: decision, records: records, end: written.end)
     }
@@ -351,7 +351,7 @@ final class Router: Sendable {
     private func carriedOut() {
         state.withLock { state in
             guard let written = state.decisions.popFirst() else { return Acknowledgements.Due() }
-            (state.problem, state.missing, state.isBehind, state.isFull) = (nil, [], false, false)
+            (state.problem, state.missing, state.isBehind) = (nil, [], false)
             state.position = written.next
             return state.waiting.settled(below: written.decision.offsets.upperBound)
         }.give()
@@ -469,13 +469,13 @@ final class Router: Sendable {
     ///
     /// - Parameter position: from before the round began.
     func release(below position: Offset?, in round: inout ReleaseRound) {
-        let hasRoom = intake.log.byteCount < round.room(for: intake)
+        let room = round.room(for: intake)
         let release = state.withLock { state in
-            state.isFull = !hasRoom && state.isBehind && state.isRunning
+            if state.isRunning { state.backlog.room = room }
             return state.release
         }
         if let release, !round.flush(release.ends) { return }
-        if let release, partitions?.hasCompany == true, hasRoom,
+        if let release, partitions?.hasCompany == true, intake.log.byteCount < room,
             world.monotonicMilliseconds - release.since < Self.memory
         {
             return
