@@ -76,6 +76,26 @@ struct HalfDoneTests {
         #expect(try log.segments().map(\.baseOffset) == [0, 6, 8])
     }
 
+    @Test(arguments: [false, true])
+    func `a log that ends below its start tells the last epoch of its records or its file, also after another crash`(
+        isFileAhead: Bool
+    ) throws {
+        var storage = CrashStorage()
+        let log = try open(storage)
+        try log.append(batch(), epoch: 1)
+        try log.flush(now: 0)
+        try log.append(batch(), epoch: 5)
+        if isFileAhead {
+            let epochs = ByteBuffer(string: "0\n1\n7 25\n")
+            try storage.replaceWhole(log.directory + "/leader-epoch-checkpoint", with: epochs, durably: .content)
+        }
+        for _ in 0..<2 {
+            storage = storage.reopened()
+            let again = try open(storage, facts: LogRecoveryFacts(wasClean: false, logStartOffset: 30))
+            #expect(again.toldEnds(isNeeded: true).first?.epoch == (isFileAhead ? 7 : 5))
+        }
+    }
+
     @Test func `appends do not wait for the disk while a segment is sealed`() throws {
         let storage = MeddlingStorage()
         let log = try written(storage)

@@ -18,6 +18,9 @@ extension LogLoader {
         // Of an emptied log only its epoch tells an election how far it has come. The metadata has snapshots for that.
         let isEmptied = end == state.logStartOffset && end > 0 && !facts.isAlwaysFlushed
         state.epochs.truncate(toEnd: end + (isEmptied ? 1 : 0))
+        let isSetAside = report.rows.contains(.endsBelowStart)
+        // The file may also be ahead of the records that were left.
+        if isSetAside, let known = state.epochs.entries.last { readEpochs.removeAll { $0.epoch <= known.epoch } }
         // One that wrote nothing may have given way to more records of the epoch before it, since the last flush.
         let (read, flushed, sound) = (LeaderEpochs(readEpochs), facts.recoveryPoint, report.firstGap ?? end)
         for entry in before.entries where !facts.wasClean && entry.startOffset >= flushed && entry.startOffset < sound {
@@ -29,6 +32,9 @@ extension LogLoader {
         }
         state.epochs.truncate(toStart: state.logStartOffset)
         if state.epochs != before { state.epochsAreDirty = true }
+        guard isSetAside, !readEpochs.isEmpty else { return }
+        // After another crash no record tells them. If this fails, the next flush writes them.
+        try? files.storage.replaceWhole(files.epochs, with: CheckpointText.encode(state.epochs), durably: .content)
     }
 
     private mutating func epochsOfAllBatches() throws(StorageError) -> [LeaderEpochs.Entry] {

@@ -305,6 +305,7 @@ struct LogLoader: ~Copyable {
         try file.truncate(to: 0)
         try files.storage.secureDirectory(files.directory)
         state.active.file = file
-        readEpochs = []
+        // The last one tells an election how far the log had come, and the file of epochs may be a segment behind.
+        if facts.isAlwaysFlushed { readEpochs = [] }
     }
 }
