@@ -577,3 +577,14 @@ def test_a_refused_batch_is_not_overtaken_across_a_renewed_login(secure):
     create(alice, "t")
     assert alice.call(HANDSHAKE, 1, mechanism="PLAIN").error == alice.call(AUTHENTICATE, 1, auth=b"\0alice\0alice").error == 0
     assert produce(alice, "t", batch(producer_id=1, epoch=0, sequence=1)).error
+
+
+def test_many_acls_are_deleted_at_once_unless_each_filter_has_to_look_at_all(secure):
+    acls = [{"type": TOPIC, "name": f"t{number}", "pattern": 3, "principal": f"User:u{number % 3}", "host": "*",
+             "operation": READ, "permission": ALLOW} for number in range(3000)]
+    with secure().connect(60) as wire:
+        wire.call(CREATE_ACLS, 2, creations=acls)
+        wide = [{**acl, "pattern": 2, "principal": None} for acl in acls]
+        assert {result.error for result in wire.call(DELETE_ACLS, 2, filters=wide).results} == {44}
+        results = wire.call(DELETE_ACLS, 2, filters=wide[:10] + acls[10:]).results
+    assert [[found.name for found in result.acls] for result in results] == [[acl["name"]] for acl in acls]

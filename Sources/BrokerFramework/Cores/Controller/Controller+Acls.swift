@@ -33,12 +33,23 @@ extension Controller {
     package func deleteAcls(_ request: DeleteAclsRequest) -> Decision<DeleteAclsResponse> {
         var decision = Decision(reply: DeleteAclsResponse())
         var deleted: Set<AccessControlEntry> = []
-        var matchCount = 0
-        for filter in request.filters {
+        var (matchCount, lookCount) = (0, 0)
+        let all = Array(image.acls.all)
+        lazy var byPrincipal = Dictionary(grouping: all, by: \.principal)
+        lazy var byName = Dictionary(grouping: all, by: \.name)
+        for asked in request.filters {
             var result = DeleteAclsResponse.DeleteAclsFilterResult(errorMessage: nil)
             do throws(KafkaError) {
-                let filter = try AclFilter(filter)
-                for entry in image.acls.all where filter.matches(entry) {
+                let filter = try AclFilter(asked)
+                var candidates = all
+                // To group them is worth it only for several.
+                if request.filters.count > 4 {
+                    let named = filter.exactName.map { byName[$0] ?? [] } ?? all
+                    let owned = asked.principalFilter.map { byPrincipal[$0] ?? [] } ?? all
+                    candidates = named.count < owned.count ? named : owned
+                }
+                lookCount += candidates.count
+                for entry in candidates where filter.matches(entry) {
                     result.matchingAcls.append(.init(entry))
                     guard deleted.insert(entry).inserted else { continue }
                     decision.records += image.acls.ids(of: entry).map {
@@ -51,7 +62,8 @@ extension Controller {
             }
             // Each filter's answer has all that it means, whether others mean the same or not.
             matchCount += result.matchingAcls.count
-            guard matchCount <= Self.maximumAclsPerRequest else {
+            // The quorum waits meanwhile.
+            guard matchCount <= Self.maximumAclsPerRequest, lookCount <= all.count + 1_000_000 else {
                 return Decision(reply: request.response(to: .tooManyAcls, version: 0))
             }
             decision.reply.filterResults.append(result)
@@ -76,7 +88,8 @@ extension KafkaError {
 
     fileprivate static let tooManyAcls = KafkaError(
         .policyViolation,
-        "One request can change \(Controller.maximumAclsPerRequest) ACLs at most. Ask for fewer at a time.")
+        "One request can change \(Controller.maximumAclsPerRequest) ACLs at most, and search for few. Ask for fewer at a time."
+    )
 }
 
 extension AccessControlEntry {

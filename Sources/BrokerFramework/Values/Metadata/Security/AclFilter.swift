@@ -48,6 +48,9 @@ package struct AclFilter: Sendable {
         return value
     }
 
+    /// The name that all ACLs have that it means, if there is one.
+    package var exactName: String? { matchesName ? nil : name }
+
     package func matches(_ entry: AccessControlEntry) -> Bool {
         (resource ?? entry.resource) == entry.resource && (pattern ?? entry.pattern) == entry.pattern
             && (operation ?? entry.operation.code) == entry.operation.code
