@@ -96,8 +96,9 @@ extension GroupShard {
         guard draft.group != nil else { return context.answer([change], nil) }
         draft.changes.append(change)
         draft.byteCount += nameByteCount + 1_000 * change.records.count
+        draft.byteCount += 4 * group.topicCounts.count
         for case .consumerGroupTargetAssignmentMetadata in change.records {
-            draft.byteCount += 2 * group.partitionCount
+            draft.byteCount += 2 * group.partitionCount + group.nameByteCount / 50
         }
         if isConverted { write(&draft) }
     }
