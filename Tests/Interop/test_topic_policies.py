@@ -95,3 +95,8 @@ def test_the_topics_of_coordinators_are_not_judged_where_the_controller_is_anoth
     finally:
         for node in nodes:
             node.discard()
+
+
+def test_a_policy_sees_the_broker_s_defaults(start_broker):
+    admin = AdminClient({"bootstrap.servers": start_broker({**RULES, "log.retention.hours": 15 * 24}).address})
+    assert refusal(admin.create_topics([NewTopic("shop.a", 1, 1)])["shop.a"])[0] == POLICY_VIOLATION

@@ -14,7 +14,7 @@ extension Controller {
     ) -> TopicChange {
         var after = description(of: created, configs: configs)
         if !topic.assignments.isEmpty { after.assignments = created.partitions.map(\.replicas) }
-        return TopicChange(.create, before: nil, after: after, defaults: topicDefaults, isDryRun: isDryRun)
+        return TopicChange(.create, before: nil, after: after, isDryRun: isDryRun)
     }
 
     /// What giving a topic more partitions means, for a judge.
@@ -25,7 +25,7 @@ extension Controller {
         var after = before
         after.partitionCount = count
         after.assignments = assignments
-        return TopicChange(.addPartitions, before: before, after: after, defaults: topicDefaults, isDryRun: isDryRun)
+        return TopicChange(.addPartitions, before: before, after: after, isDryRun: isDryRun)
     }
 
     /// What setting a topic's configs means, for a judge; nil where nothing changes.
@@ -34,7 +34,7 @@ extension Controller {
         guard present != configs else { return nil }
         return TopicChange(
             .alterConfigs, before: description(of: topic, configs: present),
-            after: description(of: topic, configs: configs), defaults: topicDefaults, isDryRun: isDryRun)
+            after: description(of: topic, configs: configs), isDryRun: isDryRun)
     }
 
     private func description(of topic: TopicImage, configs: [String: String]) -> TopicDescription {
@@ -48,8 +48,8 @@ extension Controller {
         return description
     }
 
-    /// What topics have that set nothing.
-    private var topicDefaults: [String: String] {
+    /// What topics have that set nothing. The changes that a judge gets lack them: a request may have thousands.
+    package var topicDefaults: [String: String] {
         // No topic has this name.
         let lookup = settings.config.topicLookup("", image: image)
         var defaults: [String: String] = [:]

@@ -350,7 +350,8 @@ final class QuorumController {
         let decision = command.decide(input, using: &generator)
         if let client = context.client, !unjudged.isEmpty {
             let bound = NIOLoopBound(self, eventLoop: eventLoop)
-            return policyReview.judge(unjudged, for: client, after: verdicts) { result in
+            return policyReview.judge(unjudged, defaults: active.controller.topicDefaults, for: client, after: verdicts)
+            { result in
                 switch result {
                 case .success(let verdicts):
                     bound.eventLoop.execute {

@@ -54,7 +54,7 @@ package final class TopicPolicyReview: Sendable {
     /// Judges changes aside, and calls `then` once, from any thread: with these verdicts and the earlier ones, or with the
     /// error for who asked.
     package func judge(
-        _ changes: [TopicChange], for asker: RequestContext, after known: Verdicts,
+        _ changes: [TopicChange], defaults: [String: String], for asker: RequestContext, after known: Verdicts,
         then: @escaping @Sendable (Result<Verdicts, KafkaError>) -> Void
     ) {
         guard known.rounds < Self.maximumRounds else {
@@ -76,7 +76,9 @@ package final class TopicPolicyReview: Sendable {
             var verdicts = known
             verdicts.rounds += 1
             for change in changes where verdicts.byChange[change] == nil {
-                verdicts.byChange[change] = judge(change, for: asker)
+                var whole = change
+                whole.defaults = defaults
+                verdicts.byChange[change] = judge(whole, for: asker)
             }
             guard isOver.claim() else { return }
             patience.cancel()
