@@ -272,3 +272,15 @@ def test_a_reader_does_not_wait_for_an_idle_partition_nor_leave_a_large_batch_to
     # Half a second for each batch would be more than a command is given.
     order = cli.ask("consume", name, "--count", 51, "-f", "%p")
     assert order.index(b"1") < 10
+
+
+def test_a_reader_does_not_take_the_end_of_a_transaction_for_a_younger_record(cli, topic):
+    name = topic()
+    producer = Confluent().producer(cli.broker, **{"transactional.id": name})
+    producer.init_transactions(30)
+    for hours in (3, 2, 0):
+        producer.begin_transaction()
+        producer.produce(name, str(hours), partition=0, timestamp=int(time.time() - 3600 * hours) * 1000)
+        producer.commit_transaction(30)
+    assert cli.ask("consume", name, "--until", "-1h") == b"3\n2\n"
+    assert "milliseconds" in cli.fails("topics", "delete-records", name, "--before", "@1700000000000000")

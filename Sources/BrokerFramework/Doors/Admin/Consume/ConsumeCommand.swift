@@ -19,7 +19,7 @@ struct ConsumeCommand: AsyncParsableCommand {
             PLACES TO BEGIN (--from, -o)
               beginning, end     the first record there is, or the next one to come
               42                 an offset
-              -10                so many records before the end of each partition
+              -10                so many offsets before the end of each partition
               @2026-03-01        a time: ISO 8601 (UTC unless it says so), milliseconds since \
             1970, @-90m, @-2d, @+10s, @now, @today, @yesterday; s@ is the same
               e@…                a time to end at, as --until
@@ -219,8 +219,8 @@ struct ConsumeCommand: AsyncParsableCommand {
         defer { looking.cancel() }
         while written < limit, writer.isRead, !Interruption.isRequested {
             if let time = awaited, time <= World.system.wallTime() {
-                // No record that belongs here is still to come.
-                ends.merge(try await bounds.ends(at: time), uniquingKeysWith: min)
+                // No record that belongs here is still to come. Not searched by time, which finds transactions' markers, too.
+                ends.merge(try await bounds.ends(), uniquingKeysWith: min)
                 awaited = nil
             }
             for partition in open.sorted() {
@@ -246,6 +246,7 @@ struct ConsumeCommand: AsyncParsableCommand {
                 guard open.contains(partition), record.offset < ends[partition] ?? .max else { continue }
                 if let stop, record.timestamp >= stop {
                     open.remove(partition)
+                    await consumer.pause([partition])
                     continue
                 }
                 if let key, record.key?.readableBytesView.elementsEqual(key.utf8) != true { continue }

@@ -12,10 +12,7 @@ struct PartitionBounds {
     func find(
         start: StartPosition, endsAtEnd: Bool
     ) async throws(ClientError) -> (starts: [TopicPartition: SeekPosition], ends: [TopicPartition: Offset]) {
-        var ends: [TopicPartition: Offset] = [:]
-        if endsAtEnd || start.dependsOnEnd {
-            ends = try await offsets(.latest).mapValues { $0.offset ?? 0 }
-        }
+        let ends = endsAtEnd || start.dependsOnEnd ? try await ends() : [:]
         if case .offset(let offset) = start { try await check(offset, ends) }
         var starts: [TopicPartition: SeekPosition] = [:]
         for partition in partitions {
@@ -31,13 +28,8 @@ struct PartitionBounds {
         return (starts, endsAtEnd ? ends : [:])
     }
 
-    /// The offset of each partition's first record that is as young as `time`, which has passed, or its end.
-    func ends(at time: Timestamp) async throws(ClientError) -> [TopicPartition: Offset] {
-        var ends = try await offsets(.latest).mapValues { $0.offset ?? 0 }
-        for (partition, found) in try await offsets(.timestamp(time)) {
-            if let offset = found.offset { ends[partition] = offset }
-        }
-        return ends
+    func ends() async throws(ClientError) -> [TopicPartition: Offset] {
+        try await offsets(.latest).mapValues { $0.offset ?? 0 }
     }
 
     /// The offset that a place is at in each partition; for a time to come the end.
@@ -45,7 +37,9 @@ struct PartitionBounds {
         let starts = try await offsets(.earliest).mapValues { $0.offset ?? 0 }
         switch place {
         case .beginning: return starts
-        case .timestamp(let time): return try await ends(at: time)
+        case .timestamp(let time):
+            let ends = try await ends()
+            return try await offsets(.timestamp(time)).compactMapValues(\.offset).merging(ends) { found, _ in found }
         case .end, .offset, .last:
             return try await find(start: place, endsAtEnd: false).starts.reduce(into: starts) { offsets, found in
                 if case .offset(let offset) = found.value { offsets[found.key] = max(offset, starts[found.key] ?? 0) }

@@ -2,6 +2,7 @@ import ArgumentParser
 import BrokerClient
 import BrokerModel
 import BrokerPrimitives
+internal import BrokerWorld
 
 /// `topics delete-records`.
 struct DeleteRecordsCommand: AsyncParsableCommand {
@@ -9,7 +10,8 @@ struct DeleteRecordsCommand: AsyncParsableCommand {
         commandName: "delete-records", abstract: "Delete the oldest records of a topic, up to a place.",
         discussion: """
             This cannot be undone. Everything before the place goes, in each partition; the topic and its configuration stay. \
-            A time stands for the first record that is as young: those without a timestamp count as older.
+            A time stands for the first record that is as young: those without a timestamp count as older. \
+            -10 keeps ten offsets, which are fewer records where transactions or compaction have left gaps.
 
             EXAMPLES
               broker topics delete-records orders --before 42
@@ -34,6 +36,10 @@ struct DeleteRecordsCommand: AsyncParsableCommand {
     private func place() throws -> StartPosition {
         guard case .start(let place) = before else {
             throw ValidationError("--before is an offset, 'end', or a time: 42, end, -10, @2026-03-01, @-7d.")
+        }
+        if case .timestamp(let time) = place, time > World.system.wallTime() + 86_400_000 {
+            throw ValidationError(
+                "That time is more than a day ahead; numbers are milliseconds. 'end' deletes all records.")
         }
         return place
     }
