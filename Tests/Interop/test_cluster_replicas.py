@@ -10,6 +10,7 @@ import signal
 import subprocess
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -95,6 +96,19 @@ def test_replicas_are_moved_off_a_dead_broker_at_a_rate(cluster, tmp_path):
         plan.write_text('{"partitions": [{"topic": "%s", "partition": 0, "replicas": %s}]}' % (name, replicas))
         commands.ask("reassign", "apply", plan, "--throttle", "50MB", "--timeout", 5, *options)
     assert "throttled" in str(commands.rows("topics", "describe", other))
+
+
+def test_who_watches_a_move_that_is_cancelled_is_not_told_that_it_is_done(cluster, tmp_path):
+    topic = create(cluster, [1], {})
+    cluster[2].stop()
+    commands = CommandLine(cluster[1].executable, cluster[1])
+    plan = tmp_path / "plan.json"
+    plan.write_text('{"partitions": [{"topic": "%s", "partition": 0, "replicas": [3, 2]}]}' % topic)
+    with ThreadPoolExecutor() as threads, cluster[1].connect() as wire:
+        watch = threads.submit(commands.fails, "reassign", "apply", plan, "--watch", "--timeout", 8)
+        until(lambda: commands.rows("reassign", "status"), 30, what="the move")
+        wire.call(ALTER_PARTITION_REASSIGNMENTS, 0, topics=[{"name": topic, "partitions": [{"index": 0, "replicas": [1]}]}])
+        assert "is not where it was to go" in watch.result()
 
 
 def test_what_compaction_has_left_out_does_not_count_as_lost_after_a_crash(cluster):

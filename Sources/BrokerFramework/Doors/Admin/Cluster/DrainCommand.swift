@@ -33,7 +33,7 @@ struct DrainCommand: AsyncParsableCommand {
                 throw CommandFailure(
                     "Nobody could take what broker \(node) has.", advice: "Start another broker first.")
             }
-            var held = try await desk.findPartitions { $0.replicas.contains(node) }
+            var held = try await desk.findPartitions { $1.replicas.contains(node) }
             var plan = try await desk.plan(of: node, brokers: others, balances: false)
             let voter = try await admin.describeQuorum().voters.first { $0.id == node }
             guard voter != nil || !plan.changes.isEmpty || known.brokers.contains(where: { $0.id == node }) else {
@@ -43,7 +43,10 @@ struct DrainCommand: AsyncParsableCommand {
             if dryRun { return }
             while true {
                 try await desk.apply(plan.changes.map { ($0.partition, $0.after) })
-                held = try await remainder(after: held.union(plan.changes.map(\.partition)), desk)
+                // What is left then, it was given meanwhile.
+                held = try await desk.waitForTheEnd(of: held.union(plan.changes.map(\.partition))) {
+                    $1.replicas.contains(node)
+                }
                 if held.isEmpty { break }
                 plan = try await desk.plan(of: node, brokers: others, balances: false)
                 ReassignmentDesk.show(plan, output)
@@ -73,25 +76,5 @@ struct DrainCommand: AsyncParsableCommand {
         throw CommandFailure(
             "Node \(node) still has topics that you may not describe, such as '\(hidden)'.",
             advice: "Drain it as a user who may describe all topics.")
-    }
-
-    /// Waits until these have left the node, and answers those that it was given meanwhile.
-    private func remainder(after moving: Set<TopicPartition>, _ desk: ReassignmentDesk) async throws -> Set<
-        TopicPartition
-    > {
-        // Brokers hear of a move's beginning, and of its end, a little later than the controller.
-        var deadline: ContinuousClock.Instant?
-        while true {
-            try await desk.waitForTheEnd(of: moving)
-            let held = try await desk.findPartitions { $0.replicas.contains(node) }
-            guard let stayed = held.intersection(moving).min() else { return held }
-            let end = deadline ?? ContinuousClock.now + desk.patience
-            deadline = end
-            guard ContinuousClock.now < end else {
-                throw CommandFailure(
-                    "\(stayed) is still on node \(node).", advice: "Its move may have been cancelled: drain again.")
-            }
-            try await Task.sleep(for: .milliseconds(200))
-        }
     }
 }

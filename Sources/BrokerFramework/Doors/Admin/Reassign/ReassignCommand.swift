@@ -98,7 +98,7 @@ struct ApplyReassignmentCommand: AsyncParsableCommand {
             Output.note(
                 "\(HumanUnits.count(targets.count, "partition")) on the way; see 'broker reassign status'.")
             if watch {
-                try await desk.waitForTheEnd(of: Set(targets.map(\.partition)))
+                try await desk.waitForArrival(at: targets)
                 Output.note("Done.")
             }
             guard rate != nil else { return }

@@ -42,11 +42,13 @@ struct ReassignmentDesk {
     }
 
     /// Of all topics, as a broker knows them.
-    func findPartitions(where isWanted: (PartitionMetadata) -> Bool) async throws -> Set<TopicPartition> {
+    func findPartitions(where isWanted: (TopicPartition, PartitionMetadata) -> Bool) async throws -> Set<TopicPartition>
+    {
         var found: Set<TopicPartition> = []
         for topic in try await admin.listTopics(includingInternal: true) {
-            for partition in topic.partitions where isWanted(partition) {
-                found.insert(TopicPartition(topic: topic.name, partition: partition.index))
+            for partition in topic.partitions {
+                let name = TopicPartition(topic: topic.name, partition: partition.index)
+                if isWanted(name, partition) { found.insert(name) }
             }
         }
         return found
@@ -121,7 +123,7 @@ struct ReassignmentDesk {
         while true {
             let moves = try await progress().filter { partitions?.contains($0.reassignment.partition) ?? true }
             if moves.isEmpty { return Progress.clear() }
-            let leaderless = try await findPartitions { $0.leader == nil }
+            let leaderless = try await findPartitions { $1.leader == nil }
             if moves.contains(where: { !leaderless.contains($0.reassignment.partition) }) {
                 end = ContinuousClock.now + patience
             } else if ContinuousClock.now > end {
@@ -136,6 +138,36 @@ struct ReassignmentDesk {
                 ($0.0 + $1.copiedByteCount, $0.1 + $1.byteCount)
             }
             shown.report("\(moves.count) on the way, \(HumanUnits.size(copied)) of \(HumanUnits.size(total)) copied …")
+            try await Task.sleep(for: .milliseconds(200))
+        }
+    }
+
+    /// Returns when the partitions have these replicas. A move also ends when it is cancelled.
+    func waitForArrival(at targets: [(partition: TopicPartition, replicas: [NodeID]?)]) async throws {
+        var wanted = Dictionary(targets.map { ($0.partition, $0.replicas) }) { $1 }.compactMapValues(\.self)
+        // An intake goes where its topic's partitions are.
+        wanted = wanted.filter { TopicName.owner(ofIntake: $0.key.topic) == nil }
+        _ = try await waitForTheEnd(of: Set(targets.map(\.partition))) { name, partition in
+            wanted[name].map { Set($0) != Set(partition.replicas) } ?? false
+        }
+    }
+
+    /// Also throws if one of them `isMisplaced` then; answers the others that are.
+    func waitForTheEnd(of moving: Set<TopicPartition>, isMisplaced: (TopicPartition, PartitionMetadata) -> Bool)
+        async throws -> Set<TopicPartition>
+    {
+        // Brokers hear of a move's beginning, and of its end, a little later than the controller.
+        var deadline: ContinuousClock.Instant?
+        while true {
+            try await waitForTheEnd(of: moving)
+            let misplaced = try await findPartitions(where: isMisplaced)
+            guard let stayed = misplaced.intersection(moving).min() else { return misplaced }
+            let end = deadline ?? ContinuousClock.now + patience
+            deadline = end
+            guard ContinuousClock.now < end else {
+                throw CommandFailure(
+                    "\(stayed) is not where it was to go.", advice: "Its move may have been cancelled: run this again.")
+            }
             try await Task.sleep(for: .milliseconds(200))
         }
     }
