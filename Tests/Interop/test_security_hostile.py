@@ -588,3 +588,12 @@ def test_many_acls_are_deleted_at_once_unless_each_filter_has_to_look_at_all(sec
         assert {result.error for result in wire.call(DELETE_ACLS, 2, filters=wide).results} == {44}
         results = wire.call(DELETE_ACLS, 2, filters=wide[:10] + acls[10:]).results
     assert [[found.name for found in result.acls] for result in results] == [[acl["name"]] for acl in acls]
+
+
+def test_a_broker_that_has_lost_its_authorizer_says_so(secure):
+    broker = secure()
+    with broker.connect() as wire:
+        allow(wire, "alice", TOPIC, "t")
+    del broker.overrides["authorizer"]
+    broker.restart()
+    until(lambda: "this broker allows everything" in broker.log(), what="a warning")

@@ -36,7 +36,8 @@ package enum Properties {
     private static func naturalLines(of text: some StringProtocol) -> [[Unicode.Scalar]] {
         var lines: [[Unicode.Scalar]] = [[]]
         var previous: Unicode.Scalar?
-        for scalar in text.unicodeScalars {
+        // A byte order mark would make another key of the first, and nobody sees it.
+        for scalar in text.unicodeScalars.drop(while: { $0 == "\u{FEFF}" }) {
             if scalar == "\r" || scalar == "\n" && previous != "\r" {
                 lines.append([])
             } else if scalar != "\n" {

@@ -68,7 +68,7 @@ struct ReplicaReport {
                 "  Those without a leader wait for a broker or a disk that is not there, and may have more than the others."
             )
             out.line(
-                "  If it is gone for good, unclean.leader.election.enable=true for the topic lets them go on without that."
+                "  If it is gone for good, unclean.leader.election.enable=true for the topic lets them go on without that; unset it afterwards."
             )
         }
     }

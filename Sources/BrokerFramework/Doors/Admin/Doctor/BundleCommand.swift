@@ -74,7 +74,7 @@ struct BundleCommand: AsyncParsableCommand {
         let plain = line.replacing(/:\/\/[^\/\s]*@/, with: "://…@")
         let short = plain.replacing(/(:\/\/[^?\s]*)\?\S+/) { "\($0.1)?…" }
         return short.replacing(
-            /(Unknown config|Invalid value) '[^']*'/
+            /(Unknown config|Invalid value) '.*?'(?= for '|\. Did you|[^']*$)/
         ) { "\($0.1) '…'" }
     }
 

@@ -66,7 +66,7 @@ struct ExplainAclsCommand: AsyncParsableCommand {
     /// What the brokers' configuration says beside the ACLs.
     private func settings(_ admin: AdminClient) async throws -> ClusterAcls.Configuration {
         var settings = ClusterAcls.Configuration()
-        guard let broker = try await admin.describeCluster().brokers.first else { return settings }
+        guard let broker = try await admin.describeCluster().liveBrokers.first else { return settings }
         let configs = try await admin.describeConfigs(
             ConfigResource(.broker, "\(broker.id)"), keys: ["super.users", "allow.everyone.if.no.acl.found"])
         for config in configs {

@@ -29,7 +29,7 @@ struct CreateTokenCommand: AsyncParsableCommand {
 
     @Option(help: "The user whose token it is, if not your own; that wants the right create-tokens.")
     var owner: String?
-    @Option(help: "A user who may renew it, too; may be repeated.")
+    @Option(help: "A user who may renew and revoke it, too; may be repeated.")
     var renewer: [String] = []
     @Option(help: "For how long it can be renewed, such as 2d. If left out, as long as the brokers allow.")
     var lifetime: TimeSpan?
@@ -37,10 +37,18 @@ struct CreateTokenCommand: AsyncParsableCommand {
     var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
+    private static func user(_ name: String) -> String { String(name.trimmingPrefix("User:")) }
+
+    func validate() throws {
+        if owner.map(Self.user) == "" {
+            throw ValidationError("--owner is empty. Leave it out for a token of your own.")
+        }
+    }
+
     func run() async throws {
         try await connection.withCluster { cluster in
             let token = try await AdminClient(cluster: cluster).createToken(
-                owner: owner, renewers: renewer, lifetime: lifetime?.milliseconds)
+                owner: owner.map(Self.user), renewers: renewer.map(Self.user), lifetime: lifetime?.milliseconds)
             var out = Output()
             switch output {
             case .text:

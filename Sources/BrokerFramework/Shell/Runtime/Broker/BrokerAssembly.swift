@@ -118,6 +118,9 @@ struct BrokerAssembly {
             clients.server.setAccepting(true)
             warnOfVoidConfig(data.metadata.image)
             warnOfBlindElections(data.metadata.image)
+            if plugins.authorizer.allowsEverything, data.metadata.image.acls.count > 0 {
+                logger.warning("the cluster has ACLs, but this broker allows everything; authorizer=acl heeds them")
+            }
             for logs in data.storages.open { try? logs.checkpointIfNeeded() }
             data.partitions.beginLeading()
             data.groups.start()

@@ -126,9 +126,9 @@ extension LogDirectoryFormat {
         let isNew = if case .standalone = voters { true } else { false }
         guard isNew || clusterID != nil else {
             throw BrokerStartError(
-                "\(path) is not formatted, and the nodes of a cluster need one id. Run "
-                    + "'broker format server.properties --cluster-id ID' first, with the same ID for each node. With "
-                    + "controller.quorum.bootstrap.servers instead of controller.quorum.voters the others tell it, if they run."
+                "\(path) is not formatted, and the nodes of a cluster need one id. For a new cluster run "
+                    + "'broker format server.properties --cluster-id ID' first, with the same ID for each node. To join "
+                    + "a broker that has run alone, set controller.quorum.bootstrap.servers instead of controller.quorum.voters: the others tell it, if they run."
             )
         }
         var generator = world.generator
