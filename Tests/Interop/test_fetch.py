@@ -4,6 +4,7 @@ import time
 import pytest
 
 from broker import PROMPT
+from conftest import create_topic
 from messages import FETCH
 from records import LZ4, Record, batch, read_batches
 from talk import (FENCED_LEADER_EPOCH, OFFSET_OUT_OF_RANGE, UNKNOWN_LEADER_EPOCH, UNKNOWN_TOPIC_ID,
@@ -198,3 +199,13 @@ def test_who_always_asks_in_the_same_order_gets_every_partition_in_its_turn(conn
         assert [row.index for row in told.partitions] == list(range(100))
         served |= {row.index for row in told.partitions if row.records}
     assert len(served) == 100
+
+
+def test_a_fetch_that_meets_the_cleaner_gets_no_error(start_broker):
+    broker = start_broker({"log.cleaner.backoff.ms": 10, "log.initial.task.delay.ms": 0})
+    name = create_topic(broker, cleanup_policy="compact", segment_ms=1, min_cleanable_dirty_ratio=0)
+    with broker.connect() as wire:
+        produce(wire, name, batch([Record(bytes(40_000), key=b"stays")]))
+        for _ in range(500):
+            produce(wire, name, batch([Record(key=b"k")]))
+            assert [fetch(wire, name).error for _ in range(20)] == [0] * 20

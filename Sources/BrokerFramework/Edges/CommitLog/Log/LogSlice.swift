@@ -11,6 +11,7 @@ package struct LogSlice: Sendable {
     package let byteCount: Int
     /// Whether the reader has more to read in a later segment.
     package var hasMoreBehind = false
+    var generation: UInt64 = 0
     private let file: (any StorageFile)?
     private let lease: SegmentLease?
 

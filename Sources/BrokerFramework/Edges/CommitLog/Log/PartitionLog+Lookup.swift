@@ -65,7 +65,7 @@ extension PartitionLog {
                 let found = try look()
                 if state.withLock({ $0.generation == generation }) { return found }
             } catch {
-                guard state.withLock({ $0.generation != generation || $0.isExchanging }) else { throw error }
+                guard hasChanged(since: generation) else { throw error }
             }
         }
     }

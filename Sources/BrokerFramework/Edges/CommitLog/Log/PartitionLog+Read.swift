@@ -75,16 +75,24 @@ extension PartitionLog {
             let slice: LogSlice?
             do { slice = try follow(plan, wanted, maxBytes: maxBytes, upperBound: upperBound, minimumOneBatch) } catch {
                 // What was read may have been cut away meanwhile, or be about to get its name.
-                if state.withLock({ $0.generation != plan.generation || $0.isExchanging }) { continue }
+                if hasChanged(since: plan.generation) { continue }
                 throw error
             }
             if state.withLock({ $0.generation != plan.generation }) { continue }
             if var slice {
+                slice.generation = plan.generation
                 slice.hasMoreBehind = plan.nextSegment < upperBound
                 return slice
             }
             wanted = plan.nextSegment
         }
+    }
+
+    /// Whether a slice that cannot be read may only have met with the cleaner or retention: the log is to be read anew then.
+    package func isOutdated(_ slice: LogSlice) -> Bool { hasChanged(since: slice.generation) }
+
+    func hasChanged(since generation: UInt64) -> Bool {
+        state.withLock { $0.generation != generation || $0.isExchanging }
     }
 
     private func plan(_ offset: Offset, upperBound: Offset, isFirst: Bool) throws(LogError) -> ReadPlan? {

@@ -61,22 +61,27 @@ extension Partition {
             if isThrottled, throttle.note() > 0 { return fetched }
         }
         do throws(LogError) {
-            let slice = try log.read(
-                from: wanted.offset, maxBytes: wanted.maxBytes, upperBound: limit,
-                minimumOneBatch: wanted.minOneBatch)
-            if slice.isEmpty { return fetched }
-            fetched.hasMoreBehind = slice.hasMoreBehind
-            if isThrottled { _ = throttle.note(slice.byteCount) }
-            if wanted.isolation == .readCommitted {
-                let end = max(wanted.offset, min(limit, log.offset(behind: slice)))
-                fetched.aborted = try log.abortedTransactions(in: wanted.offset..<end)
-                // Retention may have taken them along with their segment.
-                if case let start = log.logStartOffset, start > wanted.offset {
-                    throw .offsetOutOfRange(wanted.offset, logStart: start, logEnd: limit)
+            while true {
+                let slice = try log.read(
+                    from: wanted.offset, maxBytes: wanted.maxBytes, upperBound: limit,
+                    minimumOneBatch: wanted.minOneBatch)
+                if slice.isEmpty { return fetched }
+                fetched.hasMoreBehind = slice.hasMoreBehind
+                if isThrottled { _ = throttle.note(slice.byteCount) }
+                if wanted.isolation == .readCommitted {
+                    let end = max(wanted.offset, min(limit, log.offset(behind: slice)))
+                    fetched.aborted = try log.abortedTransactions(in: wanted.offset..<end)
+                    // Retention may have taken them along with their segment.
+                    if case let start = log.logStartOffset, start > wanted.offset {
+                        throw .offsetOutOfRange(wanted.offset, logStart: start, logEnd: limit)
+                    }
                 }
+                // Last, since it fails if the cleaner has come between, which forgets the transactions whose records it removes.
+                do throws(LogError) {
+                    fetched.records = try records(in: slice, for: wanted)
+                    break
+                } catch { if !log.isOutdated(slice) { throw error } }
             }
-            // Last, since it fails if the cleaner has come between, which forgets the transactions whose records it removes.
-            fetched.records = try records(in: slice, for: wanted)
             if let follower = wanted.follower, case .region = fetched.records {
                 fetched.isRecent = state.withLock {
                     $0.replica.isCaughtUp(follower.id, at: world.monotonicMilliseconds)
