@@ -73,7 +73,9 @@ struct DescribeClusterCommand: AsyncParsableCommand {
             guard ContinuousClock.now < end else {
                 throw CommandFailure(
                     "Not all replicas and voters are in sync yet.", kind: .timedOut,
-                    advice: "'broker cluster describe' shows which, and --timeout says how long to wait.")
+                    advice:
+                        "'broker cluster describe' shows which, and --timeout says how long to wait. A node that has left counts until 'broker cluster forget'."
+                )
             }
             try await Task.sleep(for: .milliseconds(200))
         }
