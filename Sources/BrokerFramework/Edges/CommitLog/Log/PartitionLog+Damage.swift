@@ -45,14 +45,18 @@ extension PartitionLog {
 
     /// The one that holds `offset`, or the next; none behind the last.
     private func batch(at offset: Offset, below end: Offset) throws(LogError) -> [RecordBatch] {
-        let slice = try read(from: offset, maxBytes: 1, upperBound: end)
-        guard slice.segmentBaseOffset < end else { return [] }
-        if let batch = try slice.batches().first, (offset..<end).contains(batch.header.lastOffset) {
-            let found = try read(from: batch.header.lastOffset, maxBytes: 1, upperBound: end)
-            if (found.segmentBaseOffset, found.position) == (slice.segmentBaseOffset, slice.position) { return [batch] }
+        try undisturbed { () throws(LogError) -> [RecordBatch] in
+            let slice = try read(from: offset, maxBytes: 1, upperBound: end)
+            guard slice.segmentBaseOffset < end else { return [] }
+            if let batch = try slice.batches().first, (offset..<end).contains(batch.header.lastOffset) {
+                let found = try read(from: batch.header.lastOffset, maxBytes: 1, upperBound: end)
+                if (found.segmentBaseOffset, found.position) == (slice.segmentBaseOffset, slice.position) {
+                    return [batch]
+                }
+            }
+            throw .corrupt(
+                offset: offset,
+                reason: "segment \(slice.segmentBaseOffset), byte \(slice.position): a wrong offset or length")
         }
-        throw .corrupt(
-            offset: offset,
-            reason: "segment \(slice.segmentBaseOffset), byte \(slice.position): a wrong offset or length")
     }
 }

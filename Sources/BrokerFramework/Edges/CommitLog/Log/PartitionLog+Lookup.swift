@@ -57,8 +57,8 @@ extension PartitionLog {
         try undisturbed { () throws(LogError) in try find(timestamp, decompressing) }
     }
 
-    /// Looks again if segments were joined or taken away meanwhile: their records would pass for gone.
-    private func undisturbed(_ look: () throws(LogError) -> TimestampedOffset?) throws(LogError) -> TimestampedOffset? {
+    /// Looks again if segments were joined or taken away meanwhile: their records would pass for gone, or for damaged.
+    package func undisturbed<Found, Failure>(_ look: () throws(Failure) -> Found) throws(Failure) -> Found {
         while true {
             let generation = state.withLock { $0.generation }
             do {

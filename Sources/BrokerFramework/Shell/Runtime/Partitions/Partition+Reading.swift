@@ -10,8 +10,10 @@ internal import Synchronization
 extension Partition {
     /// The record at an offset; nil if there is none any more. May block.
     func record(at offset: Offset) throws -> Record? {
-        let slice = try log.read(from: offset, maxBytes: 1, upperBound: highWatermark)
-        guard let batch = try slice.batches().first, let payload = decompressed(batch) else { return nil }
+        let batches = try log.undisturbed {
+            try log.read(from: offset, maxBytes: 1, upperBound: highWatermark).batches()
+        }
+        guard let batch = batches.first, let payload = decompressed(batch) else { return nil }
         var records = batch.records(from: payload)
         while let record = try records.next() { if record.offset == offset { return record } }
         return nil
@@ -256,7 +258,8 @@ extension Partition {
     /// Where records go on from `offset`. In a copy of a compacted log an epoch ends where a hole begins, though it may have gone on:
     /// a consumer who stands in that hole has missed nothing, and must not take the log for truncated.
     private func endOfHole(at offset: Offset) -> Offset {
-        max(offset, (try? log.read(from: offset, maxBytes: 1, upperBound: .max).baseOffset()) ?? offset)
+        let next = try? log.undisturbed { try log.read(from: offset, maxBytes: 1, upperBound: .max).baseOffset() }
+        return max(offset, next ?? offset)
     }
 
     private func isHole(_ start: Offset, upTo end: Offset) -> Bool { start < end && endOfHole(at: start) >= end }
