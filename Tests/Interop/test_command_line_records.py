@@ -283,4 +283,9 @@ def test_a_reader_does_not_take_the_end_of_a_transaction_for_a_younger_record(cl
         producer.produce(name, str(hours), partition=0, timestamp=int(time.time() - 3600 * hours) * 1000)
         producer.commit_transaction(30)
     assert cli.ask("consume", name, "--until", "-1h") == b"3\n2\n"
-    assert "milliseconds" in cli.fails("topics", "delete-records", name, "--before", "@1700000000000000")
+
+
+def test_a_slip_is_not_taken_for_an_answer(cli, topic):
+    assert "milliseconds" in cli.fails("topics", "delete-records", topic(), "--before", "@1700000000000000")
+    assert "Ongoing" in cli.fails("transactions", "list", "--state", "ongoing")
+    assert "--owner is empty" in cli.fails("tokens", "create", "--owner", "")

@@ -53,6 +53,10 @@ extension AdminClient {
                 let response = try await cluster.connection(to: node).send(
                     ListTransactionsRequest(stateFilters: states.sorted(), producerIDFilters: producers.sorted()))
                 try response.errorCode.check("transactions of broker \(node)")
+                if let state = response.unknownStateFilters.first {
+                    throw ClientError(
+                        .server, "'\(state)' is no state of transactions, such as Ongoing", server: .invalidRequest)
+                }
                 found += response.transactionStates.map {
                     TransactionListing(id: $0.transactionalID, producerID: $0.producerID, state: $0.transactionState)
                 }
