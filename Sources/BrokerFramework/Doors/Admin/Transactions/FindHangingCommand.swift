@@ -10,7 +10,8 @@ struct FindHangingCommand: AsyncParsableCommand {
         commandName: "find-hanging", abstract: "Find transactions that no coordinator will ever end.",
         discussion: """
             Such a transaction holds up readers of committed records, and cleaning. They come from clients and brokers older than \
-            Kafka 4.0, or from copied directories. 'abort --partition' ends one.
+            Kafka 4.0, or from copied directories. 'abort --partition' ends one. While a partition of __transaction_state has \
+            no leader, its sound transactions are listed, too: look at 'broker cluster describe' first.
 
             EXAMPLES
               broker transactions find-hanging
