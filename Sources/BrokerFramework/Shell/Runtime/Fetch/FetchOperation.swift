@@ -140,9 +140,12 @@ final class FetchOperation: Sendable {
             read.sparesMemory = memoryByteCount > 1 << 20
         }
 
-        private mutating func dropRecords() {
-            for index in answers.indices { answers[index].partition?.records = .none }
-            byteCount = 0
+        /// Leaves out the last records, as far as that is needed for so many more bytes.
+        private mutating func makeRoom(for count: Int) {
+            for index in answers.indices.reversed() where count > maxBytes - byteCount {
+                byteCount -= answers[index].partition?.records.byteCount ?? 0
+                answers[index].partition?.records = .none
+            }
         }
 
         mutating func note(_ result: consuming Result<FetchedPartition, PartitionError>, at index: Int) {
@@ -150,8 +153,9 @@ final class FetchOperation: Sendable {
             case .success(var fetched):
                 if fetched.records.byteCount > 0 { firstWithRecords = min(firstWithRecords, index) }
                 // Partitions that are read at the same time do not know of each other.
-                if byteCount > 0, fetched.records.byteCount > maxBytes - byteCount {
-                    if index == firstWithRecords { dropRecords() } else { fetched.records = .none }
+                let count = fetched.records.byteCount
+                if byteCount > 0, count > maxBytes - byteCount {
+                    if index == firstWithRecords { makeRoom(for: count) } else { fetched.records = .none }
                 }
                 byteCount += fetched.records.byteCount
                 if case .bytes = fetched.records {
