@@ -110,6 +110,7 @@ extension PartitionLog {
             if let index = state.sealedIndex(of: segment.baseOffset) {
                 state.sealed[index].file = storage.file(path)
             }
+            state.isExchanging = false
             state.generation += 1
         }
         do throws(StorageError) {
