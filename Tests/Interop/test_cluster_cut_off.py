@@ -4,6 +4,7 @@ import select
 import socket
 import socketserver
 import threading
+import time
 
 from broker import until
 from messages import FIND_COORDINATOR, INIT_PRODUCER_ID
@@ -40,6 +41,22 @@ def test_a_leader_that_is_cut_off_for_long_hangs_up_on_who_waits_in_vain(executa
 
             assert not hangs_up()
             until(hangs_up, 60)
+
+
+def test_a_leader_that_is_cut_off_acknowledges_nothing_alone_at_first(executable):
+    with running(under_one_controller(executable, 2, more=PATIENT)) as (first, second):
+        topic = create({1: first, 2: second}, [2, 1], {})
+        put(second, topic, b"x")
+        time.sleep(0.6)  # it knows of the other
+        first.freeze()
+        with second.connect(30) as wire:
+            until(lambda: produce(wire, topic, acks=1, timeout=100).error == 7, 20, what="a wait for the follower")
+
+        def goes_on():
+            with contextlib.suppress(Closed), second.connect(30) as wire:
+                return produce(wire, topic, acks=1, timeout=100).error == 0
+
+        until(goes_on, 60)
 
 
 def test_a_transactional_id_that_is_known_needs_no_controller(executable):

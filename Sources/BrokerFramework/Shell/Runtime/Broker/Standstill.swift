@@ -2,7 +2,7 @@ import BrokerWorld
 import NIOCore
 import Synchronization
 
-/// Notices when others may have given this broker up, or it could not hear of that, because one of its event loops stood still.
+/// Notices when others may have given this broker up, or it could not hear of that, because it stood still or is cut off.
 ///
 /// Until it can have heard, `acks=1` counts as `acks=all`: what it acknowledged alone would be cut off by the next leader. And who
 /// asks where logs end, or what groups have committed, waits.
@@ -75,7 +75,8 @@ final class Standstill: Sendable {
                 times.caughtUp = max(times.caughtUp, timers.deadline(afterMilliseconds: Self.catchingUp))
             }
             times.due = timers.deadline(afterMilliseconds: milliseconds)
-            doubtsFrom.store(now < times.caughtUp ? .min : times.due, ordering: .relaxed)
+            let certainFrom = max(times.caughtUp, contact.withLock { $0.missedUntil })
+            doubtsFrom.store(now < certainFrom ? .min : times.due, ordering: .relaxed)
         }
     }
 }
