@@ -30,7 +30,10 @@ package final class ControllerChannel: Sendable {
     private enum Asker { case broker, clients }
 
     init(_ configuration: OutboundConfiguration, named: VoterSet?, heartbeatTimeout: Int64) {
-        (self.configuration, self.named, self.heartbeatTimeout) = (configuration, named, heartbeatTimeout)
+        var abrupt = configuration
+        // A deletion that was given up must not arrive when the topic has been made anew.
+        abrupt.closesAbruptly = true
+        (self.configuration, self.named, self.heartbeatTimeout) = (abrupt, named, heartbeatTimeout)
     }
 
     private func endpoint(of leader: KnownLeader) -> Endpoint? {
