@@ -721,9 +721,12 @@ def grown(executable, tmp_path):
         second.discard(), first.discard()
 
 
-def test_a_copy_from_before_the_cluster_grew_does_not_start_beside_it(grown):
+@pytest.mark.parametrize("names_voters", [False, True])
+def test_a_copy_from_before_the_cluster_grew_does_not_start_beside_it(grown, names_voters):
     first, second, copy = grown
     first.kill()
+    if names_voters:
+        first.properties.write_text(re.sub(r"bootstrap.servers=(.*),", r"voters=1@\1,2@", first.properties.read_text()))
     shutil.rmtree(first.data)
     shutil.copytree(copy, first.data)
     with pytest.raises(AssertionError, match="before the cluster grew"):

@@ -6,16 +6,19 @@ import BrokerPrimitives
 import BrokerWire
 import Logging
 
-/// The other controllers of `controller.quorum.bootstrap.servers`, and what they tell a node before it takes part.
+/// The other controllers that the configuration names, and what they tell a node before it takes part.
 struct BootstrapServers {
     private let servers: [Endpoint]
+    /// Whether they are those of `controller.quorum.voters`, which begin a cluster together.
+    private let areVoters: Bool
     private var outbound: OutboundConfiguration
 
     init(_ config: BrokerConfig, security: OutboundSecurity) {
         let own = ListenerPlan.controllerEndpoint(config).address
-        let named = config.list("controller.quorum.bootstrap.servers").filter { $0 != own }
-        servers =
-            config.list("controller.quorum.voters").isEmpty ? named.compactMap { Endpoint("CONTROLLER://\($0)") } : []
+        let voters = config.list("controller.quorum.voters").map { String($0.drop { $0 != "@" }.dropFirst()) }
+        let named = voters.isEmpty ? config.list("controller.quorum.bootstrap.servers") : voters
+        servers = named.filter { $0 != own }.compactMap { Endpoint("CONTROLLER://\($0)") }
+        areVoters = !voters.isEmpty
         outbound = OutboundConfiguration(config, requestTimeout: 2000)
         outbound.connectTimeoutMilliseconds = 2000
         outbound.security = security
@@ -25,7 +28,8 @@ struct BootstrapServers {
     ///
     /// Nil if the node joins none, or knows its cluster already; or if nobody answers for half a minute.
     func clusterID(_ logger: Logger, _ storage: () throws -> any StorageBackend) async -> String? {
-        guard !servers.isEmpty, let storage = try? storage(), (try? LogDirectoryFormat.isFormatted(storage)) == false
+        guard !servers.isEmpty, !areVoters, let storage = try? storage(),
+            (try? LogDirectoryFormat.isFormatted(storage)) == false
         else { return nil }
         for attempt in 0..<60 {
             for server in servers {
@@ -56,7 +60,8 @@ struct BootstrapServers {
             else { continue }
             throw BrokerStartError(
                 "This directory names this node as the only voter, but \(server.address) knows others. If it is a copy from "
-                    + "before the cluster grew, move it away and start empty. If that node has left the quorum, stop it."
+                    + "before the cluster grew, move it away and start empty. If that node has left the quorum, stop it. If it is "
+                    + "new, start it empty, and give all controller.quorum.bootstrap.servers in place of controller.quorum.voters."
             )
         }
     }
