@@ -45,9 +45,9 @@ struct LagWatchTests {
         #expect(watch.look([done, open], memberCount: 1, at: 0) == nil)
     }
 
-    @Test func `offsets far beyond the end count as the end`() {
+    @Test func `offsets beyond the end do not tell what was read`() {
         var watch = LagWatch()
         let beyond = PartitionLag(committed: CommittedOffset(Int64.max), startOffset: 0, endOffset: 7)
-        #expect(watch.look([beyond, beyond], memberCount: 1, at: 0) == .caughtUp)
+        #expect(watch.look([beyond, beyond], memberCount: 1, at: 0) == .unknown)
     }
 }

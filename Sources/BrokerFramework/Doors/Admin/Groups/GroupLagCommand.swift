@@ -16,7 +16,7 @@ struct GroupLagCommand: AsyncParsableCommand {
               advancing   reads at least as fast as records come
               behind      reads, but more comes than it reads: add members, or make them faster
               stalled     has members, and none has committed anything for 6 s
-              unknown     a partition has no leader, or is gone
+              unknown     a partition has no leader, is gone, or ends before the group's offset
               unread      has no members
 
             EXAMPLES
@@ -103,7 +103,7 @@ extension LagWatch.Verdict {
         case .advancing(let seconds?): "advancing: through in about \(seconds + 1) s"
         case .behind(let pace): "behind: \(pace) records/s more come than it reads"
         case .stalled: "stalled: its members commit nothing"
-        case .unknown: "unknown: a partition has no leader, or is gone"
+        case .unknown: "unknown: a partition has no leader, is gone, or ends before the group's offset"
         }
     }
 }

@@ -13,7 +13,7 @@ struct LagWatch: Sendable {
         case behind(recordsPerSecond: Int64)
         /// Has members and commits nothing.
         case stalled
-        /// The end of a partition is not known.
+        /// The end of a partition is not known, or lies before what the group has committed.
         case unknown
     }
 
@@ -42,9 +42,9 @@ struct LagWatch: Sendable {
         var look = Look(time: now)
         var rest: Offset = 0
         for lag in lags {
-            guard let end = lag.endOffset else { return .unknown }
-            // Clients may commit any number, but have not read beyond the end.
-            look.read += min(max(lag.committed?.offset ?? 0, lag.startOffset ?? 0), end)
+            let next = max(lag.committed?.offset ?? 0, lag.startOffset ?? 0)
+            guard let end = lag.endOffset, next <= end else { return .unknown }
+            look.read += next
             look.written += end
             rest += lag.lag ?? 0
         }

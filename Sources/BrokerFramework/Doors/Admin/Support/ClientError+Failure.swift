@@ -69,7 +69,7 @@ extension CommandFailure {
         switch error.server {
         case .unknownTopicOrPartition?:
             return "See which topics exist with 'broker topics list', or create it with 'broker topics create'."
-        case .leaderNotAvailable?: return "No broker that has it is up: 'broker topics describe' shows which have."
+        case .leaderNotAvailable?: return "'broker cluster describe' shows who is missing, and what helps."
         case .requestTimedOut?: return "See whether enough brokers are up: 'broker cluster describe', 'broker doctor'."
         case .transactionalIdNotFound?: return "See which there are with 'broker transactions list'."
         case .groupIdNotFound?: return "See which groups exist with 'broker groups list'."
