@@ -68,12 +68,14 @@ extension PartitionLog {
             else {
                 return LogSlice(segmentBaseOffset: wanted, position: 0, byteCount: 0, file: nil)
             }
-            if plan.needsIndexes {
-                try loadIndexes(of: plan.segment)
-                continue
-            }
             let slice: LogSlice?
-            do { slice = try follow(plan, wanted, maxBytes: maxBytes, upperBound: upperBound, minimumOneBatch) } catch {
+            do {
+                if plan.needsIndexes {
+                    try loadIndexes(of: plan.segment)
+                    continue
+                }
+                slice = try follow(plan, wanted, maxBytes: maxBytes, upperBound: upperBound, minimumOneBatch)
+            } catch {
                 // What was read may have been cut away meanwhile, or be about to get its name.
                 if hasChanged(since: plan.generation) { continue }
                 throw error
