@@ -21,7 +21,7 @@ final class CertificateCheck: ChannelInboundHandler {
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if event is TLSUserEvent, let certificate = handler.peerCertificate {
             // Only a whole handshake looks at that, not one that resumes a session.
-            if certificate.notValidAfter < time(nil) {
+            if certificate.hasExpired {
                 return context.fireErrorCaught(PluginError.reject("its certificate has expired"))
             }
             if let weakness = CertificateFields(certificate)?.weakness {
@@ -30,4 +30,8 @@ final class CertificateCheck: ChannelInboundHandler {
         }
         context.fireUserInboundEventTriggered(event)
     }
+}
+
+extension NIOSSLCertificate {
+    var hasExpired: Bool { notValidAfter < time(nil) }
 }

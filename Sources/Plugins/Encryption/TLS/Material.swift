@@ -3,7 +3,7 @@ import NIOSSL
 
 /// The keys and certificates that settings lead to.
 struct Material {
-    private var chain: [NIOSSLCertificate] = []
+    private(set) var chain: [NIOSSLCertificate] = []
     private var key: NIOSSLPrivateKey?
     private(set) var authorities: [NIOSSLCertificate] = []
 
