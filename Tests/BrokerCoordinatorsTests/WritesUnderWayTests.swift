@@ -86,6 +86,18 @@ struct WritesUnderWayTests {
         #expect(bench.shard.consumerGroups["g"]?.state == .stable)
     }
 
+    @Test func `members of a group with very many topic names come one by one, so that other groups get their turn`() {
+        let (bench, topics) = (GroupBench(), BenchTopics(["t": 1]))
+        var consumers = (0..<4).map { BenchConsumer(id: "\($0)") }
+        consumers[0].topics = (0..<70_000).map(String.init)
+        bench.holdsWrites = true
+        for index in consumers.indices { bench.heartbeat(&consumers[index], topics) }
+        for count in 1...4 {
+            bench.decide(nil)
+            #expect(bench.shard.consumerGroups["g"]?.members.count == count)
+        }
+    }
+
     @Test("Whoever joins while the group is being deleted is in a group")
     func joinDuringDeletion() throws {
         let bench = GroupBench()
