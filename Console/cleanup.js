@@ -1,12 +1,15 @@
 import { Table, bytes, h, note, time } from "./view.js";
 
-/** For one partition after the other, what each policy would take away with those configs. */
+/** For one partition after the other, what each policy would take away with those configs. Throws if that may not be all. */
 export async function* removals(cluster, name, configs) {
+  const unfinished = [];
   for (const { partitionIndex, leaderId } of (await cluster.topics([name])).get(name).partitions) {
     if (leaderId < 0) throw new Error(`Partition ${partitionIndex} has no leader.`);
     const { policies } = await cluster.ask("PlanCleanup", { topicName: name, partitionIndex, configs }, leaderId);
     yield policies.filter((policy) => policy.recordCount > 0).map((policy) => ({ ...policy, partition: partitionIndex }));
+    if (policies.some((policy) => policy.unjudgedOffset >= 0)) unfinished.push(partitionIndex);
   }
+  if (unfinished.length > 0) throw new Error(`More may go: only a part was judged of partition ${unfinished.join(", ")}.`);
 }
 
 /** What the topic's cleanup policies would take away now, or with other configs. */

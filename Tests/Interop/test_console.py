@@ -142,6 +142,18 @@ def test_what_people_do_with_a_topic(start_broker, open_console):
     expect(page.locator("tbody tr")).to_have_count(3)
 
 
+def test_a_preview_that_does_not_get_through_promises_nothing(start_broker, open_console):
+    broker = start(start_broker, log_cleaner_io_max_bytes_per_second="1000")
+    for _ in range(60):
+        produce(broker, "t", ["x" * 1000])
+    page = open_console(broker.console, "topics/t")
+    page.get_by_role("link", name="Cleanup").click()
+    page.get_by_label("Configs to try").fill("cleanup.policy=compact max.compaction.lag.ms=1")
+    page.get_by_role("button", name="Try").click()
+    expect(page.get_by_text("only a part was judged of partition 0")).to_be_visible(timeout=60_000)
+    expect(page.get_by_text("The policies would take nothing away.")).to_be_hidden()
+
+
 def test_records_are_shown_and_written_as_they_are(start_broker, open_console):
     broker = start(start_broker, num_partitions="7")
     producer = Confluent().producer(broker)
