@@ -201,6 +201,26 @@ struct MembershipTests {
         #expect(bench.joined(bench.join(member: ids[1]))?.errorCode == ErrorCode.none)
     }
 
+    @Test func `a static member comes back to a group that is full`() {
+        let bench = GroupBench { ($0.initialRebalanceDelay, $0.maximumSize) = (10, 1) }
+        for _ in 0..<2 {
+            let call = bench.join(instance: "one")
+            bench.advance(100)
+            #expect(bench.joined(call)?.errorCode == ErrorCode.none)
+        }
+    }
+
+    @Test func `a static member does not inherit the pattern of the one before it`() {
+        let (bench, topics) = (GroupBench(), BenchTopics(["t": 1, "u": 1]))
+        var consumers = [BenchConsumer(id: "a", instance: "i", topics: nil, pattern: "t|u")]
+        bench.reconcile(&consumers, topics)
+        consumers[0].epoch = -2
+        bench.heartbeat(&consumers[0], topics)
+        consumers = [BenchConsumer(id: "b", instance: "i")]
+        bench.reconcile(&consumers, topics)
+        #expect(consumers[0].owned.count == 1)
+    }
+
     @Test("What all members say about themselves together is bounded")
     func metadataLimit() throws {
         let bench = GroupBench()

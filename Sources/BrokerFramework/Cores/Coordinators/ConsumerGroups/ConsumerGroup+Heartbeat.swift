@@ -278,6 +278,8 @@ extension ConsumerMember {
                 .unsupportedAssignor,
                 "There is no assignor \(name.excerpt). This broker has \(assignors.names.joined(separator: ", ")).")
         }
+        // Who joins says all, whoever was in its place before.
+        if request.memberEpoch == 0 { (rack, topics, pattern, assignor) = (nil, [], nil, nil) }
         rack = request.rackID ?? rack
         topics = request.subscribedTopicNames.map(Self.topics(among:)) ?? topics
         pattern = request.subscribedTopicRegex.map { $0.isEmpty ? nil : $0 } ?? pattern

@@ -65,7 +65,7 @@ extension ClassicGroup {
     }
 
     private func hasRoom(for join: GroupJoin, _ settings: GroupSettings) -> Bool {
-        let member = members[join.request.memberID]
+        let member = members[join.request.groupInstanceID.flatMap { staticMembers[$0] } ?? join.request.memberID]
         let known = member?.metadataByteCount ?? 0
         guard metadataByteCount - known + join.metadataByteCount <= GroupSettings.maximumMetadataByteCount else {
             return false
