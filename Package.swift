@@ -80,7 +80,8 @@ let codecs =
     + codec("Zstd", library: "CZstd", pkgConfig: "libzstd", debianPackage: "libzstd-dev")
     + [
         .target(
-            name: "CodecSupport", dependencies: ["BrokerPluginAPI", nioCore], path: "Sources/Plugins/Codecs/Support",
+            name: "CodecSupport", dependencies: ["BrokerPluginAPI", nioConcurrency, nioCore],
+            path: "Sources/Plugins/Codecs/Support",
             swiftSettings: strict),
         .target(
             name: "Codecs", dependencies: ["BrokerPluginAPI", "CodecGzip", "CodecSnappy", "CodecLZ4", "CodecZstd"],

@@ -1,5 +1,5 @@
 public import BrokerPluginAPI
-internal import Synchronization
+internal import NIOConcurrencyHelpers
 
 /// What a library works with besides its input: allocated once, used for one call at a time.
 public protocol CodecContext: AnyObject, Sendable {
@@ -12,7 +12,8 @@ public protocol CodecContext: AnyObject, Sendable {
 /// Each context has one holder at a time. At most `capacity` idle ones are kept; what is beyond that is freed when it
 /// is given back. Safe on any thread; the lock covers a pop or a push, never a call to the library.
 public final class ContextPool<Context: CodecContext>: Sendable {
-    private let idle = Mutex<[Context]>([])
+    /// No `Mutex`, which is handed to threads that sleep: on busy processors that costs more than a small batch.
+    private let idle = NIOLockedValueBox<[Context]>([])
     private let capacity: Int
     private let make: @Sendable () throws(CodecError) -> Context
 
@@ -26,15 +27,15 @@ public final class ContextPool<Context: CodecContext>: Sendable {
     public func withContext<Answer>(
         _ body: (Context) throws(CodecError) -> Answer
     ) throws(CodecError) -> Answer {
-        let context = if let kept = idle.withLock({ $0.popLast() }) { kept } else { try make() }
+        let context = if let kept = idle.withLockedValue({ $0.popLast() }) { kept } else { try make() }
         defer {
             if context.isWorthKeeping {
-                idle.withLock { if $0.count < capacity { $0.append(context) } }
+                idle.withLockedValue { if $0.count < capacity { $0.append(context) } }
             }
         }
         return try body(context)
     }
 
     /// How many contexts wait to be used.
-    public var idleCount: Int { idle.withLock { $0.count } }
+    public var idleCount: Int { idle.withLockedValue { $0.count } }
 }

@@ -55,7 +55,7 @@ package final class PluginMonitor: Sendable {
 
     /// So that threads do not wait for one another; each has one of them.
     private final class Stripe: Sendable {
-        let state = Mutex(State())
+        let state = UnfairMutex(State())
         /// Calls that were only counted.
         let tally = Atomic<UInt64>(0)
     }
