@@ -9,7 +9,7 @@ struct LogDirsCommand: AsyncParsableCommand {
         commandName: "log-dirs", abstract: "Show how much room topics take in the brokers' log directories.",
         discussion: """
             The largest come first. A topic's size is that of its segments on that broker, \
-            without indexes; LAG is how many records behind the partition's end the replica is.
+            without indexes.
 
             EXAMPLES
               broker log-dirs
@@ -79,12 +79,12 @@ struct LogDirsCommand: AsyncParsableCommand {
     private func writePartitions(_ replicas: [LogDirectoryDescription.Replica], to out: inout Output) {
         let shown = Self.shown(replicas, all: all)
         if !shown.isEmpty {
-            var table = TextTable(["TOPIC", "PARTITION", "SIZE", "LAG"])
+            var table = TextTable(["TOPIC", "PARTITION", "SIZE"])
             for replica in shown {
                 table.append([
                     replica.partition.topic,
                     "\(replica.partition.partition)" + (replica.isFuture ? " (moving here)" : ""),
-                    HumanUnits.size(replica.byteCount), "\(replica.offsetLag)",
+                    HumanUnits.size(replica.byteCount),
                 ])
             }
             table.write(to: &out, indent: 2)

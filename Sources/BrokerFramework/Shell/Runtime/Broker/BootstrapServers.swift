@@ -59,9 +59,9 @@ struct BootstrapServers {
                 answer.brokers.contains(where: { $0.brokerID >= 0 && $0.brokerID != cluster.nodeID })
             else { continue }
             throw BrokerStartError(
-                "This directory names this node as the only voter, but \(server.address) knows others. If it is a copy from "
-                    + "before the cluster grew, move it away and start empty. If that node has left the quorum, stop it. If it is "
-                    + "new, start it empty, and give all controller.quorum.bootstrap.servers in place of controller.quorum.voters."
+                "This directory names this node as the only voter, but \(server.address) knows others. If those are new, keep "
+                    + "this directory: stop them, empty theirs, and give all nodes controller.quorum.bootstrap.servers, not .voters. "
+                    + "If you have restored a copy from before the cluster grew, move it away. Stop nodes that have left the quorum."
             )
         }
     }

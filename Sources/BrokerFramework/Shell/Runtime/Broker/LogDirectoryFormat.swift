@@ -143,7 +143,7 @@ extension LogDirectoryFormat {
         guard foreign.isEmpty else {
             throw BrokerStartError(
                 "\(path) is not a broker's directory, but not empty either (\(foreign[0].name), …). "
-                    + "Choose another directory with --data.")
+                    + "Choose another directory with --data; if it is a broker's, restore its meta.properties.")
         }
     }
 
