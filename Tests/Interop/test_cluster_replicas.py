@@ -721,12 +721,12 @@ def grown(executable, tmp_path):
         second.discard(), first.discard()
 
 
-@pytest.mark.parametrize("names_voters", [False, True])
-def test_a_copy_from_before_the_cluster_grew_does_not_start_beside_it(grown, names_voters):
+@pytest.mark.parametrize("named", [r"\g<0>", r"voters=1@\1,2@\2", r"\g<0>\ncontroller.quorum.voters=1@\1"],
+                         ids=["bootstrap servers", "voters", "itself as voter"])
+def test_a_copy_from_before_the_cluster_grew_does_not_start_beside_it(grown, named):
     first, second, copy = grown
     first.kill()
-    if names_voters:
-        first.properties.write_text(re.sub(r"bootstrap.servers=(.*),", r"voters=1@\1,2@", first.properties.read_text()))
+    first.properties.write_text(re.sub(r"bootstrap.servers=(.*),(.*)", named, first.properties.read_text()))
     shutil.rmtree(first.data)
     shutil.copytree(copy, first.data)
     with pytest.raises(AssertionError, match="before the cluster grew"):

@@ -9,16 +9,19 @@ import Logging
 /// The other controllers that the configuration names, and what they tell a node before it takes part.
 struct BootstrapServers {
     private let servers: [Endpoint]
-    /// Whether they are those of `controller.quorum.voters`, which begin a cluster together.
-    private let areVoters: Bool
+    /// Whether `controller.quorum.voters` is set: a new node begins a cluster with those, and joins none.
+    private let hasVoters: Bool
     private var outbound: OutboundConfiguration
 
     init(_ config: BrokerConfig, security: OutboundSecurity) {
         let own = ListenerPlan.controllerEndpoint(config).address
-        let voters = config.list("controller.quorum.voters").map { String($0.drop { $0 != "@" }.dropFirst()) }
-        let named = voters.isEmpty ? config.list("controller.quorum.bootstrap.servers") : voters
+        let voters = config.list("controller.quorum.voters")
+        let others = voters.filter { !$0.hasPrefix("\(config.nodeID)@") }.map {
+            String($0.drop { $0 != "@" }.dropFirst())
+        }
+        let named = others.isEmpty ? config.list("controller.quorum.bootstrap.servers") : others
         servers = named.filter { $0 != own }.compactMap { Endpoint("CONTROLLER://\($0)") }
-        areVoters = !voters.isEmpty
+        hasVoters = !voters.isEmpty
         outbound = OutboundConfiguration(config, requestTimeout: 2000)
         outbound.connectTimeoutMilliseconds = 2000
         outbound.security = security
@@ -28,7 +31,7 @@ struct BootstrapServers {
     ///
     /// Nil if the node joins none, or knows its cluster already; or if nobody answers for half a minute.
     func clusterID(_ logger: Logger, _ storage: () throws -> any StorageBackend) async -> String? {
-        guard !servers.isEmpty, !areVoters, let storage = try? storage(),
+        guard !servers.isEmpty, !hasVoters, let storage = try? storage(),
             (try? LogDirectoryFormat.isFormatted(storage)) == false
         else { return nil }
         for attempt in 0..<60 {

@@ -66,7 +66,7 @@ package enum LogDirectoryFormat {
                 self = .unknown
             } else {
                 throw BrokerStartError(
-                    "Format the first node of a new cluster with --standalone. A node that joins needs no formatting, but a running cluster that lets it in. "
+                    "Format the first node of a new cluster with --standalone. A node that joins needs no formatting and no controller.quorum.voters, but a running cluster that lets it in. "
                         + "controller.quorum.bootstrap.servers names several, and this node among them."
                 )
             }
