@@ -98,6 +98,20 @@ struct WritesUnderWayTests {
         }
     }
 
+    @Test(arguments: [false, true])
+    func `who waits in such a group asks again where those before have come to nothing`(writeFails: Bool) {
+        let (bench, topics) = (GroupBench(), BenchTopics(["t": 1]))
+        var consumers = (0..<4).map { BenchConsumer(id: "\($0)", assignor: $0 < 2 || writeFails ? nil : "none") }
+        consumers[0].topics = (0..<70_000).map(String.init)
+        for index in consumers.indices {
+            bench.heartbeat(&consumers[index], topics)
+            bench.holdsWrites = true
+        }
+        bench.decide(writeFails ? .coordinatorNotAvailable : nil)
+        bench.hear(&consumers[3])
+        #expect(consumers[3].refusal == .coordinatorLoadInProgress && bench.held.isEmpty)
+    }
+
     @Test("Whoever joins while the group is being deleted is in a group")
     func joinDuringDeletion() throws {
         let bench = GroupBench()

@@ -39,6 +39,8 @@ extension GroupShard {
         var group: ConsumerGroup?
         /// Roughly, of their records. Sharing out counts, too: other groups wait meanwhile.
         var byteCount = 0
+        /// How many came to nothing: that takes as long, and no write ends it.
+        var futileCount = 0
         /// Well within a batch, which is written whole or not at all.
         static let maximumByteCount = 256 << 10
 
@@ -86,12 +88,16 @@ extension GroupShard {
             change.answer = (.heartbeat(decision.response), call)
             isConverted = consumerGroups[id] == nil || change.records.count > decision.records.count
             if !isLeaving {
+                if change.records.isEmpty, group.checkedVersion != heartbeat.topics.version { draft.futileCount += 1 }
                 consumerGroups[id]?.take(heartbeat.matchers)
                 consumerGroups[id]?.checkedVersion = heartbeat.topics.version
                 group.checkedVersion = heartbeat.topics.version
             }
             if draft.group != nil || !change.records.isEmpty { draft.group = group }
-        } catch { change.answer = (.heartbeat(.failure(error)), call) }
+        } catch {
+            change.answer = (.heartbeat(.failure(error)), call)
+            draft.futileCount += 1
+        }
         // An answer that goes by a draft waits for it, too.
         guard draft.group != nil else { return context.answer([change], nil) }
         draft.changes.append(change)
@@ -188,17 +194,26 @@ extension GroupShard {
         context.change(id, by: [.init(records: turnedBack(group, by: group.removal(of: members)))])
     }
 
-    /// The change is over, whether it counts or not: whoever has waited is served.
-    mutating func goOn(with id: String) {
+    /// The change is over, whether it counts or not: whoever has waited is served. Where that comes to nothing the rest ask
+    /// again, since other groups wait meanwhile; but not who leaves.
+    mutating func goOn(with id: String, hasFailed: Bool) {
         measure(id)
         var draft = Draft()
-        for waiting in context.endChange(of: id) {
+        let width = consumerGroups[id].map { $0.topicCounts.count + $0.partitionCount + $0.nameByteCount / 50 } ?? 0
+        let waiters = context.endChange(of: id)
+        if hasFailed { draft.futileCount = waiters.count }
+        for waiting in waiters {
+            let isFutile = draft.futileCount * width > 50_000
             switch waiting {
+            case .heartbeat(let heartbeat, _) where isFutile && heartbeat.request.memberEpoch >= 0:
+                context.refuse(waiting, .coordinatorLoadInProgress)
+            case .join where isFutile: context.refuse(waiting, .coordinatorLoadInProgress)
             case .dismissal(let members): dismiss(members.sorted(), of: id)
             case .heartbeat(let heartbeat, let call): decide(heartbeat, call, &draft)
             case .join(let join):
                 write(&draft)
                 self.join(join, at: context.now)
+                if !context.isChanging(id) { draft.futileCount += 1 }
             case .leave(let member, let call):
                 write(&draft)
                 remove([member], from: id, call, at: context.now)

@@ -145,7 +145,7 @@ struct GroupContext: Sendable {
         return write
     }
 
-    private mutating func refuse(_ waiting: Waiting, _ code: ErrorCode) {
+    mutating func refuse(_ waiting: Waiting, _ code: ErrorCode) {
         switch waiting {
         case .dismissal: break
         case .leave(let member, let call):

@@ -235,7 +235,7 @@ package struct GroupShard: CoordinatorShard {
                 consumerGroups[group]?.checkedVersion = -1
             }
             context.answer(changes, failure)
-            goOn(with: group)
+            goOn(with: group, hasFailed: failure != nil)
         case .transactionalCommit(let producer, let records, let reply, let call):
             if failure == nil { for record in records { replay(record, ofTransactionBy: producer) } }
             context.reply(call, failure.map { reply.failed($0) } ?? reply)
