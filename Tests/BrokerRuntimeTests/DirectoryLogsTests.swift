@@ -6,6 +6,7 @@ import BrokerPrimitives
 import BrokerRuntime
 import BrokerTestKit
 import BrokerWire
+import BrokerWorld
 import Dispatch
 import Logging
 import NIOCore
@@ -23,9 +24,11 @@ struct DirectoryLogsTests {
 
     private func open() throws -> DirectoryLogs { try open(storage, Self.topic) }
 
-    private func open(_ storage: any StorageBackend, _ topic: TopicImage) throws -> DirectoryLogs {
+    private func open(_ storage: any StorageBackend, _ topic: TopicImage, world: World = TestWorld().world) throws
+        -> DirectoryLogs
+    {
         let logs = DirectoryLogs(
-            opened: try LogDirectory.open(storage), world: TestWorld().world,
+            opened: try LogDirectory.open(storage), world: world,
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         var (image, delta) = (MetadataImage(), MetadataDelta())
         for record in topic.records { try image.apply(record, to: &delta) }
@@ -86,6 +89,24 @@ struct DirectoryLogsTests {
         for seed in 0..<20 as Range<UInt64> {
             #expect(try !disk.crash(seed: seed).list("").contains { $0.name == "t-0" })
         }
+    }
+
+    @Test func `on a slow volume a deletion leaves the rest for later, and a new log begins empty`() throws {
+        let disk = CrashStorage()
+        var world = TestWorld().world
+        world.monotonicNanoseconds = { Int64(disk.callCount) * 1_000_000_000 }
+        let logs = try open(disk, Self.topic, world: world)
+        for partition in 0..<3 as Range<PartitionIndex> {
+            var batch = producerBatch(2).build()
+            _ = try log(logs, partition).append(&batch, leaderEpoch: 0, origin: .client, now: 0)
+        }
+        func left() throws -> [String] { try disk.list("").map(\.name).filter { $0.count == 3 }.sorted() }
+        logs.delete([Self.topic])
+        #expect(try left() == ["t-1", "t-2"])
+        var batch = producerBatch(2).build()
+        #expect(try log(logs, 1, 2).append(&batch, leaderEpoch: 0, origin: .client, now: 0).baseOffset == 0)
+        logs.removeDeleted()
+        #expect(try left() == ["t-1"])
     }
 
     @Test func `what the metadata quorum has not committed is not missed by the next start`() throws {

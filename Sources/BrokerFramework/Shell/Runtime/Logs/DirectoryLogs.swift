@@ -24,6 +24,8 @@ package final class DirectoryLogs: Sendable {
         var cleaned: [String: Offset] = [:]
         /// Set if it is to go, and its directory still stands in the way: as what.
         var leaves: PartitionDirectoryName.Suffix?
+        /// Whether the checkpoints were to forget it before that: once for all that wait, and not for each that is made anew.
+        var isForgotten = false
 
         /// Whether the next start may trust it without reading.
         var isInOrder: Bool { log.map { $0.isClosed && $0.gap == nil } ?? facts.wasClean || leaves != nil }
@@ -186,13 +188,15 @@ package final class DirectoryLogs: Sendable {
 
     // MARK: Deleting
 
-    /// Lets go of topics' logs: their directories get another name now and are removed later. What cannot be moved is
+    /// Lets go of topics' logs: their directories get another name now and are removed later. What cannot be moved in time is
     /// tried again, and nothing takes its place before. Deleted topics share one flush, for which the controller's thread waits.
     ///
     /// - Parameter partitions: those that have moved to other brokers; nil if the topics were deleted.
     package func delete(_ topics: [TopicImage], only partitions: [PartitionIndex]? = nil) {
         if partitions == nil { state.withLock { $0.deletedTopics.formUnion(topics.map(\.id)) } }
         var hadLogs = false
+        // On a slow volume the broker would be given up meanwhile.
+        let end = world.monotonicMilliseconds + 500
         for topic in topics {
             let numbers = partitions ?? topic.partitions.indices.map { PartitionIndex($0) }
             let names = numbers.map { TopicPartition(topic: topic.name, partition: $0) }
@@ -206,7 +210,7 @@ package final class DirectoryLogs: Sendable {
                     }
                     state.withLock { $0.entries[partition]?.leaves = .delete }
                     entry.log?.abandon()
-                    clearSoon(partition)
+                    if world.monotonicMilliseconds < end { clearSoon(partition) } else { clearLater(partition) }
                     hadLogs = true
                 }
             }
@@ -237,9 +241,17 @@ package final class DirectoryLogs: Sendable {
             logger.error(
                 "a partition's directory cannot be moved away yet",
                 metadata: ["partition": "\(partition)", "error": "\(error)"])
-            pendingDeletes.add(after: 1000) { [weak self] in
-                try self?.inTurn(partition) { () throws(StorageError) in try self?.clear(partition) }
-            }
+            clearLater(partition)
+        }
+    }
+
+    private func clearLater(_ partition: TopicPartition) {
+        state.withLock { state in
+            state.entries[partition]?.isForgotten = true
+            state.outdated.insert(partition)
+        }
+        pendingDeletes.add(after: 1000) { [weak self] in
+            try self?.inTurn(partition) { () throws(StorageError) in try self?.clear(partition) }
         }
     }
 
@@ -265,7 +277,7 @@ package final class DirectoryLogs: Sendable {
         }
         state.withLock { state in
             state.entries[partition] = nil
-            state.outdated.insert(partition)
+            if !entry.isForgotten { state.outdated.insert(partition) }
             // Or the next log of that name writes them, on a network thread.
             state.needsCheckpoint = true
         }
