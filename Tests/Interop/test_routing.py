@@ -1,6 +1,7 @@
 """`partitioner.mode=route`: the topic's partitioner decides, whoever produces, and each record is there once."""
 import pathlib
 import random
+import shutil
 import threading
 
 import confluent_kafka
@@ -260,3 +261,29 @@ def test_damage_in_an_intake_holds_up_nothing_that_comes_later(start_broker, dam
         assert produce(wire, name, batch([Record(b"later", b"k")])).error == 0
     until(lambda: [value for _, value in read_all(broker, name, 0)][11:] == ["third", "later"], what="each record once")
     assert "an intake is damaged" in broker.log()
+
+
+@pytest.mark.parametrize("slip", ["older metadata", "emptied intake"])
+def test_new_records_do_not_pass_for_repeats_after_a_slip_with_the_directory(start_broker, tmp_path, slip):
+    broker = start_broker()
+    name, sent = create_topic(broker, **ROUTED), []
+
+    def send():
+        sent.append(b"%d" % len(sent))
+        with broker.connect() as wire:
+            assert produce(wire, name, batch([Record(sent[-1], b"k")])).error == 0
+            until(lambda: end_offset(wire, name) == len(sent), what="each record once")
+            assert [values(fetch(wire, name, offset))[0] for offset in range(len(sent))] == sent
+
+    send(), broker.stop()
+    (metadata,) = pathlib.Path(broker.directory).glob("**/__cluster_metadata-0")
+    shutil.copytree(metadata.parent, tmp_path / "copy")
+    broker.start(), broker.kill(), broker.start(), send(), broker.stop()
+    if slip == "older metadata":
+        shutil.copytree(tmp_path / "copy", metadata.parent, dirs_exist_ok=True, ignore=shutil.ignore_patterns(f"{name}-0"))
+    else:
+        for segment in metadata.parent.glob("__intake*/*.log"):
+            segment.write_bytes(b"")
+    broker.start(), send(), broker.stop()
+    broker.start(), send(), broker.kill()
+    broker.start(), send()

@@ -293,6 +293,9 @@ package final class PartitionLog: Sendable {
         state.withLock { $0.producers[producer]?.hasPassed(epoch: epoch, sequence: sequence) ?? false }
     }
 
+    /// Takes whatever a router brings next for new.
+    package func forget(_ router: ProducerID) { state.withLock { $0.producers.forget(router) } }
+
     /// All producers the log remembers, by id.
     package var activeProducers: [ProducerState] { state.withLock { $0.producers }.list }
 

@@ -104,6 +104,8 @@ package struct ProducerStateTable: Hashable, Sendable {
     /// Lets a producer go on with any sequence number.
     mutating func letSkipAhead(_ id: ProducerID) { producers[id]?.maySkipAhead = true }
 
+    mutating func forget(_ router: ProducerID) { producers[router] = nil }
+
     /// Forgets producers that have been idle for `lifetime` and have no open transaction, and verifications as old. What the
     /// broker itself has brought here is known for ever: it may bring it again after any time.
     package mutating func removeExpired(now: Timestamp, lifetime: Int64) {

@@ -53,8 +53,8 @@ extension DirectoryLogs {
         if !strays.isEmpty { try? directory.storage.synchronizeDirectory("") }
     }
 
-    /// Recovers every log, if the directory was not left in order; otherwise looks at the ends of those that have other replicas, which
-    /// would go by them. Answers the logs that may lack records.
+    /// Recovers every log, if the directory was not left in order; otherwise looks at the ends of intakes and of logs with other
+    /// replicas, since others go by them. Answers the logs that may lack records.
     ///
     /// - Parameters:
     ///   - isCurrent: false for a directory that the broker has not had last, such as a backup.
@@ -67,7 +67,8 @@ extension DirectoryLogs {
         let wasInOrder = opened.wasClean && isCurrent
         let owned = state.withLock { $0.entries }.compactMap { name, entry -> (TopicPartition, TopicImage)? in
             guard entry.leaves == nil, let topic = image.topics[entry.topicID] else { return nil }
-            return !wasInOrder || topic.partitions[Int(name.partition)].replicas.count > 1 ? (name, topic) : nil
+            let isCopied = topic.partitions[Int(name.partition)].replicas.count > 1
+            return !wasInOrder || isCopied || TopicName.owner(ofIntake: topic.name) != nil ? (name, topic) : nil
         }.sorted { $0.0 < $1.0 }
         if !owned.isEmpty {
             if !wasInOrder {

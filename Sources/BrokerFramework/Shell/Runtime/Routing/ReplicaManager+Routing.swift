@@ -106,12 +106,25 @@ extension ReplicaManager {
 
     /// The same for a partition that this broker leads.
     func take(_ batch: RoutedBatch, of topic: TopicID, then: @escaping @Sendable (PartitionError?) -> Void) {
-        OwnAppend(use: .asTheyAre) { partition throws(PartitionError) in
-            try partition.append(batch.bytes, from: .router)
+        OwnAppend(use: .asTheyAre) { [self] partition throws(PartitionError) in
+            if let header = try? RecordBatch(batch.bytes).header { try checkEpoch(of: header, in: partition) }
+            return try partition.append(batch.bytes, from: .router)
         }.run(
             at: { () throws(PartitionError) in try place(of: topic, batch.partition) }, within: Self.copyingTime,
             timers,
             then: then)
+    }
+
+    /// A log that is newer than the metadata, after a restore, would take all that a router brings for repeats.
+    private func checkEpoch(of header: RecordBatchHeader, in partition: Partition) throws(PartitionError) {
+        let (router, epoch) = (header.producerID, header.producerEpoch)
+        guard epoch < .max, partition.log.hasFromRouter(router, epoch: epoch + 1, sequence: 0) else { return }
+        let intake = TopicPartition(
+            topic: TopicName.intake(of: partition.id), partition: RouterProducerID.source(of: router))
+        guard metadata.image.topics.partition(intake)?.leaderEpoch == LeaderEpoch(epoch) else { return }
+        // Among others it may only be behind.
+        guard hasCompany else { return partition.log.forget(router) }
+        throw PartitionError(.unknownLeaderEpoch, "A log is newer than the metadata: restore into empty directories.")
     }
 
     /// For so many milliseconds other replicas may take to copy what was brought here, before it is brought again: a request that waits
