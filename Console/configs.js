@@ -33,6 +33,7 @@ export function configsTab(cluster, name) {
   async function loss(config) {
     if (config.name.startsWith("max.connections")) return note("Too few keep everybody out, this console included.", "warn");
     if (config.name === "min.insync.replicas") return note("Partitions with fewer replicas in sync refuse acks=all.", "warn");
+    if (config.name.startsWith("unclean")) return note("With true, a replica that lacks records may lead; those are lost.", "warn");
     if (!/retention|clean|compact|segment|roll/.test(config.name)) return null;
     try {
       if (!isTopic) throw new Error("It holds on this broker alone, for every topic that does not say otherwise.");

@@ -106,6 +106,7 @@ package struct LogInspector {
     ) throws(StorageError) {
         let file = storage.file(path)
         let size = Int(try file.size())
+        if size == 0, try storage.readWhole(path) == nil { throw StorageError(.notFound, "there is no file \(path)") }
         var scanner = BatchScanner(file, from: 0, limit: size, pieceSize: 1 << 20)
         var next = base ?? 0
         while true {
