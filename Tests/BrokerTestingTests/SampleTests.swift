@@ -52,8 +52,8 @@ struct SampleTests {
     // Everything goes an hour after it was written.
     let forget = PluginRegistration.cleanupPolicy("forget") { log in
         func isOld(_ segment: CleanupSegment) -> Bool { log.now - segment.largestTimestamp > 3_600_000 }
-        return CleanupPlan(
-            deleteBelow: log.segments.last(where: isOld)?.nextOffset, sealsActive: log.active.map(isOld) ?? false)
+        let old = log.segments.prefix(while: isOld)
+        return CleanupPlan(deleteBelow: old.last?.nextOffset, sealsActive: log.active.map(isOld) ?? false)
     }
     let topic = TestTopic("visits", configs: ["cleanup.policy": "forget"])
     try await withTestBroker(topics: [topic], clock: .virtual, plugins: [Use(forget)]) { broker in
