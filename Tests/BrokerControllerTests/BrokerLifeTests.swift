@@ -46,6 +46,15 @@ struct BrokerLifeTests {
         #expect(try beat(3, epoch: epoch - 1, &cluster).errorCode == .staleBrokerEpoch)
     }
 
+    @Test func `a broker that has registered before directories were written down tells its own afterwards`() throws {
+        var (cluster, old) = (try Cluster(), registration(3))
+        old.logDirs = []
+        let epoch = try ask(old, &cluster).brokerEpoch
+        try cluster.commit([.featureLevel(FeatureLevelRecord(name: "metadata.version", featureLevel: 17))])
+        #expect(try ask(registration(3), &cluster).brokerEpoch == epoch)
+        #expect(cluster.controller.image.brokers[3]?.onlyDirectory == id(500))
+    }
+
     @Test func `two brokers with one id are told apart by their directories and addresses`() throws {
         var cluster = try Cluster()
         cluster.controller = Controller(

@@ -192,9 +192,13 @@ extension BrokerRegistrationRequest: ControllerCommand {
         let known = input.controller.image.brokers[brokerID]
         if let known, known.incarnation == incarnationID {
             // Asked for again, since the answer did not arrive, or to tell more.
-            return Decision(
-                records: input.controller.hear(logs, from: brokerID),
-                reply: BrokerRegistrationResponse(brokerEpoch: known.epoch))
+            var records = input.controller.hear(logs, from: brokerID)
+            // The log may lack directories that this controller knows.
+            if logs.isEmpty, input.controller.image.hasDirectories, [[], logDirs].contains(known.logDirectories) {
+                records.append(
+                    .brokerRegistrationChange(.init(brokerID: brokerID, brokerEpoch: known.epoch, logDirs: logDirs)))
+            }
+            return Decision(records: records, reply: BrokerRegistrationResponse(brokerEpoch: known.epoch))
         }
         if let refusal = input.controller.refusal(of: self, isLocal: input.context.isLocal) {
             return Decision(reply: BrokerRegistrationResponse(errorCode: refusal))

@@ -37,13 +37,18 @@ extension PartitionImage {
     }
 }
 
+extension MetadataImage {
+    /// Whether the directories of brokers and replicas are written down: since 3.7-IV2.
+    package var hasDirectories: Bool { features["metadata.version"] ?? 0 >= 17 }
+}
+
 extension AssignReplicasToDirsRequest: ControllerCommand {
     /// Of a broker's replicas that could lead, but are listed in a directory that it no longer has, or in none; nil if there
     /// are no such.
     package init?(correcting image: MetadataImage, for id: NodeID) {
-        guard let broker = image.brokers[id], let present = broker.onlyDirectory else { return nil }
-        // Partitions have directories since 3.7-IV2.
-        guard image.features["metadata.version"] ?? 0 >= 17 else { return nil }
+        guard image.hasDirectories, let broker = image.brokers[id], let present = broker.onlyDirectory else {
+            return nil
+        }
         // Kafka takes no more at a time.
         var room = 2250
         let topics = image.topics.all.compactMap { topic -> TopicData? in
@@ -90,7 +95,8 @@ extension AssignReplicasToDirsRequest: ControllerCommand {
                                 : partition.replicas.map { _ in KafkaUUID.unassignedDirectory }
                             places[index] = directory.id
                             record.directories = places
-                            if places != partition.directories { records.append(.partitionChange(record)) }
+                            // Also if this controller knows it: the log of an older metadata.version does not.
+                            records.append(.partitionChange(record))
                             return .init(partitionIndex: wanted.partitionIndex)
                         })
                 })

@@ -199,7 +199,9 @@ final class BrokerLifecycle: Sendable {
         let correction = AssignReplicasToDirsRequest(correcting: image, for: nodeID)
         if let correction { controller.submit(correction, within: intervalMilliseconds) { _ in } }
         let topics = image.topics.all.filter { $0.partitions.contains { $0.awaitsLogEnd(of: nodeID) } }
-        guard !topics.isEmpty else {
+        // It has registered before metadata.version was raised: an empty disk would pass for this one.
+        let lacksDirectory = image.hasDirectories && image.brokers[nodeID]?.logDirectories == []
+        guard !topics.isEmpty || lacksDirectory else {
             return settledOffset.store(correction == nil ? image.offset : -1, ordering: .relaxed)
         }
         partitions.workers.run { [self] in
