@@ -180,10 +180,11 @@ let plugins: [Target] =
         .target(name: "CBrokerFile", path: "Sources/Plugins/StorageBackends/CFile"),
         storage("File", ["CBrokerFile", nioConcurrency]),
         storage("Memory"),
-        policies("Authorizers", ["AllowAll", "DenyAll", "ACL"], [collections]),
+        policies("Authorizers", ["AllowAll", "DenyAll", "ACL"], [collections, nioConcurrency]),
         policies("CleanupPolicies", ["Delete", "Compact"], ["BrokerModel", nioCore]),
         policies("GroupAssignors", ["Uniform", "Range"], ["BrokerModel"]),
-        policies("Partitioners", ["KeyHash", "RoundRobin", "Sticky", "VIPRouter"], ["BrokerModel", nioCore]),
+        policies(
+            "Partitioners", ["KeyHash", "RoundRobin", "Sticky", "VIPRouter"], ["BrokerModel", nioConcurrency, nioCore]),
         policies("PrincipalBuilders", ["Authenticated"]),
         policies("QuotaPolicies", ["Entities"]),
         policies("ReplicaPlacers", ["Striped"], ["BrokerModel"]),

@@ -1,5 +1,5 @@
 public import BrokerPluginAPI
-internal import Synchronization
+internal import NIOConcurrencyHelpers
 
 /// Goes by the cluster's ACLs, as Kafka's StandardAuthorizer does: who is denied something is denied it whatever else is said;
 /// what nobody is allowed is denied.
@@ -43,7 +43,7 @@ public final class ClusterAcls: AclAuthorizer, Plugin {
     private let superUsers: Set<ExactText>
     private let allowsWithoutAcl: Bool
     /// Nil until the ACLs are known: only super users may do anything then.
-    private let snapshot = Mutex<Snapshot?>(nil)
+    private let snapshot = NIOLockedValueBox<Snapshot?>(nil)
 
     public init(_ configuration: Configuration = Configuration()) {
         superUsers = Set(Self.superUsers(configuration.superUsers).map { ExactText($0) })
@@ -55,17 +55,17 @@ public final class ClusterAcls: AclAuthorizer, Plugin {
     }
 
     public func aclsChanged(adding added: [AccessControlEntry], removing removed: [AccessControlEntry]) {
-        var index = snapshot.withLock { $0 }?.index ?? AclIndex(knowsResources: allowsWithoutAcl)
+        var index = snapshot.withLockedValue { $0 }?.index ?? AclIndex(knowsResources: allowsWithoutAcl)
         for entry in removed { index.remove(entry) }
         for entry in added { index.insert(entry) }
-        snapshot.withLock { $0 = Snapshot(index) }
+        snapshot.withLockedValue { $0 = Snapshot(index) }
     }
 
     public func authorize(
         _ actions: [AuthorizableAction], for context: RequestContext
     ) -> [AuthorizationResult] {
         if superUsers.contains(ExactText(context.principal)) { return actions.map { _ in .allowed } }
-        guard let index = snapshot.withLock({ $0 })?.index else { return actions.map { _ in .denied } }
+        guard let index = snapshot.withLockedValue({ $0 })?.index else { return actions.map { _ in .denied } }
         return actions.map { allows($0, context, index) ? .allowed : .denied }
     }
 
@@ -81,7 +81,7 @@ public final class ClusterAcls: AclAuthorizer, Plugin {
         _ operation: AclOperation, onSome resource: ResourceType, for context: RequestContext
     ) -> AuthorizationResult {
         if superUsers.contains(ExactText(context.principal)) { return .allowed }
-        guard let index = snapshot.withLock({ $0 })?.index else { return .denied }
+        guard let index = snapshot.withLockedValue({ $0 })?.index else { return .denied }
         // No resource has this name, so only what holds for all of them does for it.
         let any = AuthorizableAction(operation, on: resource, named: "\0")
         if allows(any, context, index) { return .allowed }

@@ -1,18 +1,18 @@
 public import BrokerModel
 public import BrokerPluginAPI
-internal import Synchronization
+internal import NIOConcurrencyHelpers
 
 /// Gives each record to the partition after the last one's, per topic, whatever its key.
 public final class RoundRobinPartitioner: ExplainablePartitioner, Plugin {
     public static let name = "round-robin"
     public static let summary = "One partition after the other, whatever the key."
 
-    private let next = Mutex<[String: UInt32]>([:])
+    private let next = NIOLockedValueBox<[String: UInt32]>([:])
 
     public init(_ configuration: NoConfiguration = NoConfiguration()) {}
 
     public func partition(for record: PartitionerContext) -> PartitionIndex {
-        let turn = next.withLock { next in
+        let turn = next.withLockedValue { next in
             let turn = next[record.topic, default: 0]
             next[record.topic] = turn &+ 1
             return turn

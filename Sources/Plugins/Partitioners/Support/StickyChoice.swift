@@ -1,7 +1,7 @@
 import BrokerModel
 import BrokerPluginAPI
 import NIOCore
-import Synchronization
+import NIOConcurrencyHelpers
 
 /// Stays with one partition of a topic until so many bytes have gone there, then moves to another by chance (KIP-794).
 ///
@@ -19,7 +19,7 @@ final class StickyChoice: Sendable {
 
     private let limit: Int
     private let random: @Sendable () -> UInt64
-    private let stays = Mutex<[Place: Stay]>([:])
+    private let stays = NIOLockedValueBox<[Place: Stay]>([:])
 
     init(byteCount: Int, random: @escaping @Sendable () -> UInt64) {
         limit = byteCount
@@ -31,7 +31,7 @@ final class StickyChoice: Sendable {
         let range = range ?? 0..<max(record.partitionCount, 1)
         let place = Place(topic: record.topic, first: range.lowerBound)
         let byteCount = (record.key?.readableBytes ?? 0) + (record.value?.readableBytes ?? 0)
-        return stays.withLock { stays in
+        return stays.withLockedValue { stays in
             let index = stays.index(forKey: place)
             if let index, stays.values[index].byteCount < limit, range.contains(stays.values[index].partition) {
                 stays.values[index].byteCount += byteCount

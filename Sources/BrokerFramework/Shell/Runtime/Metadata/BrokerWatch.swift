@@ -42,7 +42,7 @@ package final class BrokerWatch: Sendable {
     /// For how long a broker may say nothing; nil where only those whose processes end are missed.
     private let longestSilenceMilliseconds: Int64?
     private let beat = Mutex<Timers.Timer?>(nil)
-    private let state = Mutex(State())
+    private let state = UnfairMutex(State())
     /// The state's, where reading it costs nothing.
     private let isAnyAway = Atomic(false)
 

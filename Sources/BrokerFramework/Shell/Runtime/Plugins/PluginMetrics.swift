@@ -2,7 +2,6 @@ internal import BrokerMetrics
 internal import BrokerPluginAPI
 internal import CoreMetrics
 internal import Logging
-internal import Synchronization
 
 /// What a broker's plug-ins count and measure themselves, for `/metrics`.
 ///
@@ -15,7 +14,7 @@ package final class PluginMetrics: Sendable {
 
     /// Nobody's dimensions may fill the memory: what is made beyond is kept by no one.
     private static let seriesLimit = 10_000
-    private let series = Mutex<[Key: PluginSeries]>([:])
+    private let series = UnfairMutex<[Key: PluginSeries]>([:])
 
     package init() {}
 
@@ -108,7 +107,7 @@ private struct PluginMetricsFactory: MetricsFactory {
 private final class PluginSeries: CounterHandler, FloatingPointCounterHandler, MeterHandler, RecorderHandler,
     TimerHandler
 {
-    private let state = Mutex((value: 0.0, count: 0))
+    private let state = UnfairMutex((value: 0.0, count: 0))
     private let isGauge: Bool
 
     init(isGauge: Bool) { self.isGauge = isGauge }

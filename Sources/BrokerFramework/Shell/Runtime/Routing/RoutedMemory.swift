@@ -1,12 +1,11 @@
 import BrokerModel
 import BrokerPrimitives
-import Synchronization
 
 /// The bytes that routers hold while they wait. Safe on any thread.
 final class RoutedMemory: Sendable {
     private static let limit = 128 << 20
 
-    private let held = Mutex<(all: Int, byTopic: [TopicID: Int])>((0, [:]))
+    private let held = UnfairMutex<(all: Int, byTopic: [TopicID: Int])>((0, [:]))
 
     /// Whether a topic's routers may read on. One that has as much as is left leaves that to others.
     func hasRoom(for topic: TopicID) -> Bool { held.withLock { $0.all + $0.byTopic[topic, default: 0] < Self.limit } }
