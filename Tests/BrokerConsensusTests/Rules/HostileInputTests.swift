@@ -6,7 +6,7 @@ import Testing
 /// Whatever stands in a message, no replica traps.
 @Suite struct HostileInputTests {
     private struct Liar {
-        var random: RaftRandom
+        var random: SeededChance
 
         mutating func number() -> Int64 {
             [Int64.min, -1, 0, 1, 2, 3, 4, 5, 100, Int64.max - (1 << 34), Int64.max].randomElement(using: &random) ?? 0
@@ -97,7 +97,7 @@ import Testing
         var halted = 0
         var led = 0
         for seed in UInt64(1)...150 {
-            var liar = Liar(random: RaftRandom(seed: seed))
+            var liar = Liar(random: SeededChance(seed: seed))
             var bench = Bench(voters: Int32(1 + seed % 3))
             var effects = bench.step(.started)
             for _ in 0..<60 {

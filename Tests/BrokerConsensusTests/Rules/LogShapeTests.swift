@@ -1,10 +1,11 @@
+import BrokerPrimitives
 import Testing
 
 @testable import BrokerConsensus
 
 @Suite struct LogShapeTests {
     @Test func `the shape answers as a list of every record's epoch does`() {
-        var random = RaftRandom(seed: 5)
+        var random = SeededChance(seed: 5)
         for _ in 0..<200 {
             var shape = LogShape()
             var model: [Int32] = []

@@ -1,3 +1,5 @@
+import BrokerPrimitives
+
 @testable import BrokerConsensus
 
 /// What a seed's world looks like: its size, how it is tuned, and which faults it knows at all (swarm testing: leaving
@@ -21,8 +23,8 @@ struct Swarm {
     }
 
     init(seed: UInt64) {
-        var random = RaftRandom(seed: seed &* 0x9E37_79B9 &+ 77)
-        let isOn = { (random: inout RaftRandom) in Bool.random(using: &random) }
+        var random = SeededChance(seed: seed &* 0x9E37_79B9 &+ 77)
+        let isOn = { (random: inout SeededChance) in Bool.random(using: &random) }
         voters = [1, 2, 3, 3, 3, 4, 5, 5][Int.random(in: 0..<8, using: &random)]
         observers = Int.random(in: 0...2, using: &random)
         var configuration = RaftConfiguration()

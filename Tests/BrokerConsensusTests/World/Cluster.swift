@@ -17,7 +17,7 @@ final class Cluster {
     let voters: VoterSet
     let configuration: RaftConfiguration
     private(set) var nodes: [Node]
-    var random: RaftRandom
+    var random: SeededChance
     var time: Int64 = 0
     var faults: Faults
     var blocked: Set<Link> = []
@@ -42,7 +42,7 @@ final class Cluster {
             })
         self.configuration = configuration
         self.faults = faults
-        random = RaftRandom(seed: seed)
+        random = SeededChance(seed: seed)
         invariants = Invariants(voters: voters)
     }
 

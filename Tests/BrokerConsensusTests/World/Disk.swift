@@ -1,4 +1,5 @@
 import BrokerConsensus
+import BrokerPrimitives
 
 /// A record of the simulated log. `value` is unique in a run; a LeaderChange has minus its epoch.
 struct Entry: Hashable {
@@ -94,7 +95,7 @@ struct Disk {
     }
 
     /// The process is gone, and with it what was not durable: all, some or none of it. Says whether something was lost.
-    mutating func crash(using random: inout RaftRandom) -> Bool {
+    mutating func crash(using random: inout SeededChance) -> Bool {
         let before = log
         var common = log.start
         while common < min(log.end, durableLog.end), log[common] == durableLog[common] { common += 1 }

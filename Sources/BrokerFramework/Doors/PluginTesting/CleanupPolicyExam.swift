@@ -1,5 +1,6 @@
 public import BrokerModel
 public import BrokerPluginAPI
+internal import BrokerPrimitives
 internal import NIOCore
 
 /// Whether a cleanup policy keeps what ``BrokerPluginAPI/CleanupPolicy`` and ``BrokerPluginAPI/RecordCleanupPolicy`` promise.
@@ -97,7 +98,7 @@ struct ModelLog: Equatable {
     private let memoryByteCount: Int
 
     init(seed: UInt64) {
-        var chance = SeededChance(seed)
+        var chance = SeededChance(seed: seed)
         memoryByteCount = seed % 3 == 0 ? 200 : 1 << 20
         now = CleanupPolicyExam.now
         var offset: Offset = 0

@@ -1,4 +1,5 @@
 public import BrokerPluginAPI
+internal import BrokerPrimitives
 public import NIOCore
 
 /// Whether a codec keeps what ``BrokerPluginAPI/CompressionCodec`` promises.
@@ -60,7 +61,7 @@ public struct CodecExam {
     }
 
     private static let corpus: [(name: String, plain: ByteBuffer)] = {
-        var chance = SeededChance(1)
+        var chance = SeededChance(seed: 1)
         let noise = ByteBuffer(bytes: (0..<100_000).map { _ in UInt8.random(in: 0...255, using: &chance) })
         let words = (0..<20_000).map { _ in ["alpha", "beta", "gamma", "delta"][Int.random(in: 0..<4, using: &chance)] }
         return [
@@ -132,7 +133,7 @@ public struct CodecExam {
     private func damage(_ codec: any CompressionCodec, _ findings: inout Findings) {
         findings.expect("no bytes at all are malformed", decompressed(codec, ByteBuffer()) == nil, "they are accepted")
         let claims = claims ?? .standard(for: codec.type)
-        var chance = SeededChance(2)
+        var chance = SeededChance(seed: 2)
         for (plain, trials) in [
             (Self.corpus[1].plain, 50), (Self.sentence, 300), (Self.corpus[2].plain, 50), (Self.corpus[3].plain, 50),
         ] {

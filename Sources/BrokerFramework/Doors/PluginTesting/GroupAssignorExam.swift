@@ -40,7 +40,7 @@ public struct GroupAssignorExam {
 
     private func answers(_ findings: inout Findings) throws {
         let (one, other) = (try make(), try make())
-        var chance = SeededChance(1)
+        var chance = SeededChance(seed: 1)
         for memberCount in 1...8 {
             for _ in 0..<12 {
                 let counts = Dictionary(uniqueKeysWithValues: (0..<4).map { (Self.topic($0), Int(chance.next() % 9)) })
@@ -68,7 +68,7 @@ public struct GroupAssignorExam {
     /// Members come and go; all read the same.
     private func lives(_ findings: inout Findings) throws {
         let assignor = try make()
-        var chance = SeededChance(2)
+        var chance = SeededChance(seed: 2)
         var members = [GroupAssignmentMember(id: "m0", topics: [Self.topic(0), Self.topic(1)])]
         let counts = [Self.topic(0): 12, Self.topic(1): 7]
         for number in 1..<60 {

@@ -1,5 +1,6 @@
 internal import BrokerModel
 public import BrokerPluginAPI
+internal import BrokerPrimitives
 
 /// Whether a replica placer keeps what ``BrokerPluginAPI/ReplicaPlacer`` promises.
 public struct PlacementExam {
@@ -39,7 +40,7 @@ public struct PlacementExam {
 
     /// Clusters of any shape, some brokers fenced, never all.
     private static let clusters: [[PlacementBroker]] = (1...12).flatMap { count -> [[PlacementBroker]] in
-        var chance = SeededChance(UInt64(count))
+        var chance = SeededChance(seed: UInt64(count))
         let ids = (0..<count).map { NodeID($0 * 7 + 1) }
         return [
             ids.map { PlacementBroker(id: $0) },
@@ -54,7 +55,7 @@ public struct PlacementExam {
 
     private func answers(_ findings: inout Findings) throws {
         let (one, other) = (try make(), try make())
-        var chance = SeededChance(1)
+        var chance = SeededChance(seed: 1)
         for brokers in Self.clusters {
             for factor in 1...brokers.count {
                 for (count, hasGrown) in [(1, false), (7, true), (40, false)] {
@@ -102,7 +103,7 @@ public struct PlacementExam {
 
     private func spread(_ findings: inout Findings) throws {
         let placer = try make()
-        var chance = SeededChance(2)
+        var chance = SeededChance(seed: 2)
         for (racks, size, factor) in [(1, 6, 1), (1, 6, 3), (2, 3, 2), (3, 3, 3), (3, 2, 1)] {
             let brokers = (0..<racks * size).map { PlacementBroker(id: NodeID($0 + 1), rack: "r\($0 % racks)") }
             let count = brokers.count * 20

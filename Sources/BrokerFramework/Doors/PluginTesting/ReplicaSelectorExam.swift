@@ -1,5 +1,6 @@
 internal import BrokerModel
 public import BrokerPluginAPI
+internal import BrokerPrimitives
 
 /// Whether a replica selector keeps what ``BrokerPluginAPI/ReplicaSelector`` promises.
 public struct ReplicaSelectorExam {
@@ -14,7 +15,7 @@ public struct ReplicaSelectorExam {
     private func examine(_ findings: inout Findings) throws {
         let (one, other) = (try make(), try make())
         let client = RequestContext(principal: "User:exam", host: "192.0.2.1", listener: "EXAM", clientID: "exam")
-        var chance = SeededChance(1)
+        var chance = SeededChance(seed: 1)
         for count in 1...6 {
             for _ in 0..<20 {
                 let replicas = (0..<count).map { number in

@@ -20,7 +20,7 @@ package struct RaftReplica: Sendable {
     var role: Role
     var flushes: PendingFlushes
     var outbound = OutboundRequests()
-    var random: RaftRandom
+    var random: SeededChance
     var now: Int64 = .min
     var effects: [Effect] = []
     /// What lies in `quorum-state`; nil if there is no such file yet.
@@ -55,7 +55,7 @@ package struct RaftReplica: Sendable {
         self.log = log
         highWatermark = max(log.startOffset, log.latestSnapshot?.id.offset ?? 0)
         flushes = PendingFlushes(durableEndOffset: log.endOffset)
-        random = RaftRandom(seed: seed)
+        random = SeededChance(seed: seed)
         persisted = electionState
         // An epoch in the log that is newer than the file: the file was lost or is old. The log's epoch is certain.
         let epoch = max(electionState?.epoch ?? 0, log.lastEpoch)

@@ -1,5 +1,5 @@
-/// A small seeded generator (SplitMix64; Steele, Lea and Flood, 2014): the chance a replica's timers are drawn from.
-package struct RaftRandom: RandomNumberGenerator, Hashable, Sendable {
+/// A small seeded generator (SplitMix64; Steele, Lea and Flood, 2014): the same seed gives the same numbers everywhere.
+package struct SeededChance: RandomNumberGenerator, Hashable, Sendable {
     private var state: UInt64
 
     package init(seed: UInt64) { state = seed }
