@@ -72,14 +72,14 @@ extension Controller {
     }
 
     fileprivate func refusal(of context: ControllerRequestContext) -> KafkaError? {
-        guard context.rights.allows(.cluster(.alter)) else {
-            return KafkaError(.clusterAuthorizationFailed, "Not authorized.")
-        }
+        guard context.rights.allows(.cluster(.alter)) else { return KafkaError.noRight }
         return settings.keepsAcls ? nil : .noAcls
     }
 }
 
 extension KafkaError {
+    static let noRight = KafkaError(.clusterAuthorizationFailed, "Not authorized.")
+
     /// What there is to say of ACLs where nobody heeds them.
     package static let noAcls = KafkaError(
         .securityDisabled,
@@ -149,12 +149,10 @@ extension CreateAclsRequest: ControllerRequest {
     }
 
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        if let refusal = input.controller.refusal(of: input.context) {
-            return Decision(reply: response(to: refusal, version: input.context.version))
-        }
+        if let refusal = input.controller.refusal(of: input.context) { return refused(input.context, with: refusal) }
         let decision = input.controller.createAcls(self, using: &random)
         guard decision.records.count <= Controller.maximumAclsPerRequest else {
-            return Decision(reply: response(to: .tooManyAcls, version: input.context.version))
+            return refused(input.context, with: .tooManyAcls)
         }
         return decision
     }
@@ -176,9 +174,7 @@ extension DeleteAclsRequest: ControllerRequest {
     }
 
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        if let refusal = input.controller.refusal(of: input.context) {
-            return Decision(reply: response(to: refusal, version: input.context.version))
-        }
+        if let refusal = input.controller.refusal(of: input.context) { return refused(input.context, with: refusal) }
         return input.controller.deleteAcls(self)
     }
 

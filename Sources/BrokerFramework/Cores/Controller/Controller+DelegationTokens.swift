@@ -24,7 +24,7 @@ extension Controller {
         _ request: CreateDelegationTokenRequest, for context: ControllerRequestContext,
         using generator: inout some RandomNumberGenerator
     ) throws(KafkaError) -> Decision<CreateDelegationTokenResponse> {
-        let secrets = try tokenSecrets()
+        guard let secrets = settings.tokenSecrets else { throw .noTokens }
         let (now, requester) = (settings.wallTime(), context.principal)
         let owner = request.owner ?? requester
         guard owner == requester || context.rights.allows(.tokens(of: owner)) else {
@@ -59,50 +59,18 @@ extension Controller {
                 token, secret: secrets.secret(of: token.tokenID), version: context.version))
     }
 
-    private var usualTokenPeriod: Int64 { settings.config.long("delegation.token.expiry.time.ms") }
+    fileprivate var usualTokenPeriod: Int64 { settings.config.long("delegation.token.expiry.time.ms") }
 
-    private func tokenSecrets() throws(KafkaError) -> any DelegationTokenSecrets {
-        guard let secrets = settings.tokenSecrets else { throw .noTokens }
-        return secrets
-    }
-
-    private func token(
+    fileprivate func token(
         with secret: ByteBuffer, for context: ControllerRequestContext, mayBeOver: Bool = false
     ) throws(KafkaError) -> DelegationTokenRecord {
-        guard let token = try tokenSecrets().token(with: Array(buffer: secret), in: image) else {
+        guard let secrets = settings.tokenSecrets else { throw .noTokens }
+        guard let token = secrets.token(with: Array(buffer: secret), in: image) else {
             throw KafkaError(.delegationTokenNotFound)
         }
         guard mayBeOver || !token.isOver(at: settings.wallTime()) else { throw KafkaError(.delegationTokenExpired) }
         guard token.canBeRenewed(by: context.principal) else { throw KafkaError(.delegationTokenOwnerMismatch) }
         return token
-    }
-
-    /// Lets a token be good for another while.
-    fileprivate func renewToken(
-        _ request: RenewDelegationTokenRequest, for context: ControllerRequestContext
-    ) throws(KafkaError) -> Decision<RenewDelegationTokenResponse> {
-        let token = try token(with: request.hmac, for: context)
-        let period = request.renewPeriodMs > 0 ? min(usualTokenPeriod, request.renewPeriodMs) : usualTokenPeriod
-        let renewed = token.ending(at: settings.wallTime() + period)
-        return Decision(
-            records: [.delegationToken(renewed)],
-            reply: RenewDelegationTokenResponse(expiryTimestampMs: renewed.expirationTimestamp))
-    }
-
-    /// Lets a token end earlier; at once if the period is negative.
-    fileprivate func expireToken(
-        _ request: ExpireDelegationTokenRequest, for context: ControllerRequestContext
-    ) throws(KafkaError) -> Decision<ExpireDelegationTokenResponse> {
-        let token = try token(with: request.hmac, for: context, mayBeOver: request.expiryTimePeriodMs < 0)
-        guard request.expiryTimePeriodMs >= 0 else {
-            return Decision(
-                records: [token.removal],
-                reply: ExpireDelegationTokenResponse(expiryTimestampMs: request.expiryTimePeriodMs))
-        }
-        let changed = token.ending(at: settings.wallTime() + request.expiryTimePeriodMs)
-        return Decision(
-            records: [.delegationToken(changed)],
-            reply: ExpireDelegationTokenResponse(expiryTimestampMs: changed.expirationTimestamp))
     }
 }
 
@@ -167,9 +135,7 @@ extension CreateDelegationTokenRequest: ControllerRequest {
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
         do throws(KafkaError) {
             return try input.controller.createToken(self, for: input.context, using: &random)
-        } catch {
-            return Decision(reply: response(to: error, version: input.context.version))
-        }
+        } catch { return refused(input.context, with: error) }
     }
 }
 
@@ -180,10 +146,16 @@ extension RenewDelegationTokenRequest: ControllerRequest {
 
     package func subjects(in image: MetadataImage) -> [String] { ["a delegation token"] }
 
+    /// Lets a token be good for another while.
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        do throws(KafkaError) { return try input.controller.renewToken(self, for: input.context) } catch {
-            return Decision(reply: response(to: error, version: input.context.version))
-        }
+        do throws(KafkaError) {
+            let token = try input.controller.token(with: hmac, for: input.context)
+            let usual = input.controller.usualTokenPeriod
+            let period = renewPeriodMs > 0 ? min(usual, renewPeriodMs) : usual
+            let renewed = token.ending(at: input.controller.settings.wallTime() + period)
+            return Decision(
+                records: [.delegationToken(renewed)], reply: Response(expiryTimestampMs: renewed.expirationTimestamp))
+        } catch { return refused(input.context, with: error) }
     }
 }
 
@@ -194,9 +166,16 @@ extension ExpireDelegationTokenRequest: ControllerRequest {
 
     package func subjects(in image: MetadataImage) -> [String] { ["a delegation token"] }
 
+    /// Lets a token end earlier; at once if the period is negative.
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        do throws(KafkaError) { return try input.controller.expireToken(self, for: input.context) } catch {
-            return Decision(reply: response(to: error, version: input.context.version))
-        }
+        do throws(KafkaError) {
+            let token = try input.controller.token(with: hmac, for: input.context, mayBeOver: expiryTimePeriodMs < 0)
+            guard expiryTimePeriodMs >= 0 else {
+                return Decision(records: [token.removal], reply: Response(expiryTimestampMs: expiryTimePeriodMs))
+            }
+            let changed = token.ending(at: input.controller.settings.wallTime() + expiryTimePeriodMs)
+            return Decision(
+                records: [.delegationToken(changed)], reply: Response(expiryTimestampMs: changed.expirationTimestamp))
+        } catch { return refused(input.context, with: error) }
     }
 }

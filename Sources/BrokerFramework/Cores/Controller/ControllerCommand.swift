@@ -61,10 +61,9 @@ extension ControllerRequest {
         actions(in: image).map { "\($0.resource) \($0.name.excerpt)" }
     }
 
-    /// The decision where the asker has no right to any of it.
-    func refused(_ context: ControllerRequestContext) -> Decision<Response> {
-        let error = KafkaError(.clusterAuthorizationFailed, "Not authorized.")
-        return Decision(reply: response(to: error, version: context.version))
+    /// The decision where nothing of it is done: as a rule, since the asker has no right to.
+    func refused(_ context: ControllerRequestContext, with error: KafkaError = .noRight) -> Decision<Response> {
+        Decision(reply: response(to: error, version: context.version))
     }
 }
 
