@@ -40,7 +40,10 @@ extension Controller {
         for asked in request.filters {
             var result = DeleteAclsResponse.DeleteAclsFilterResult(errorMessage: nil)
             do throws(KafkaError) {
-                let filter = try AclFilter(asked)
+                let filter = try AclFilter(
+                    resource: asked.resourceTypeFilter, pattern: asked.patternTypeFilter,
+                    name: asked.resourceNameFilter, principal: asked.principalFilter, host: asked.hostFilter,
+                    operation: asked.operation, permission: asked.permissionType)
                 var candidates = all
                 // To group them is worth it only for several.
                 if request.filters.count > 4 {
@@ -115,15 +118,6 @@ extension AccessControlEntry {
         }
         if host.isEmpty { return "The host should not be empty; * is any." }
         return PrincipalName.problem(with: principal).map { "The principal '\(principal.excerpt)' \($0)." }
-    }
-}
-
-extension AclFilter {
-    fileprivate init(_ filter: DeleteAclsRequest.DeleteAclsFilter) throws(KafkaError) {
-        try self.init(
-            resource: filter.resourceTypeFilter, pattern: filter.patternTypeFilter, name: filter.resourceNameFilter,
-            principal: filter.principalFilter, host: filter.hostFilter, operation: filter.operation,
-            permission: filter.permissionType)
     }
 }
 

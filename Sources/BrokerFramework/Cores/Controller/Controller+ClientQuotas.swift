@@ -52,16 +52,12 @@ extension Controller {
         guard !parts.isEmpty else { throw invalid("Invalid empty client quota entity.") }
         if let ip = entity.ip {
             guard parts.count == 1 else { throw invalid("An ip cannot be combined with a user or client-id.") }
-            if case .exactly(let text) = ip, let problem = Self.problem(with: text, address(text)) {
-                throw invalid(problem)
+            if case .exactly(let text) = ip {
+                guard let usual = address(text) else { throw invalid("'\(text.prefix(64))' is not an IP address.") }
+                guard usual == text else { throw invalid("Write '\(text)' as \(usual): quotas are found by that.") }
             }
         }
         return entity
-    }
-
-    private static func problem(with text: String, _ address: String?) -> String? {
-        guard let address else { return "'\(text.prefix(64))' is not an IP address." }
-        return address == text ? nil : "Write '\(text)' as \(address): quotas are found by that."
     }
 
     private func alter(
