@@ -8,19 +8,16 @@ extension Controller {
     /// Decides that a broker that is gone for good is forgotten. What it led or was in sync with goes to those that are
     /// still there.
     package func unregister(_ request: UnregisterBrokerRequest) -> Decision<UnregisterBrokerResponse> {
-        var decision = Decision(reply: UnregisterBrokerResponse(errorMessage: nil))
         guard let broker = image.brokers[request.brokerID] else {
-            decision.reply.errorCode = .brokerIdNotRegistered
-            decision.reply.errorMessage = "Broker ID \(request.brokerID) is not currently registered."
-            return decision
+            let message = "Broker ID \(request.brokerID) is not currently registered."
+            return Decision(reply: UnregisterBrokerResponse(errorCode: .brokerIdNotRegistered, errorMessage: message))
         }
         guard broker.isFenced else {
-            decision.reply.errorCode = .invalidRequest
-            decision.reply.errorMessage = "Broker \(broker.id) is running; stop it before it is unregistered."
-            return decision
+            let message = "Broker \(broker.id) is running; stop it before it is unregistered."
+            return Decision(reply: UnregisterBrokerResponse(errorCode: .invalidRequest, errorMessage: message))
         }
         let planner = PartitionPlanner(self)
-        decision.records = partitionChanges { topic, number, partition in
+        let changes = partitionChanges { topic, number, partition in
             // To give up what it alone has takes an unclean election.
             if partition.lastKnownEligibleLeaderReplicas == [broker.id],
                 partition.eligibleLeaderReplicas.allSatisfy({ $0 == broker.id })
@@ -43,8 +40,8 @@ extension Controller {
             return partition.isr.contains(broker.id) ? planner.withdrawal(of: broker.id, from: number, of: topic) : nil
         }
         let record = UnregisterBrokerRecord(brokerID: broker.id, brokerEpoch: broker.epoch)
-        decision.records.append(.unregisterBroker(record))
-        return decision
+        let reply = UnregisterBrokerResponse(errorMessage: nil)
+        return Decision(records: changes + [.unregisterBroker(record)], reply: reply)
     }
 
     /// Decides which producer ids a broker may give out next.

@@ -40,8 +40,7 @@ extension Controller {
                 decision.reply.results = request.featureUpdates.map { .init(feature: $0.feature, errorMessage: nil) }
             }
         } catch {
-            decision.reply.errorCode = error.code
-            decision.reply.errorMessage = error.message
+            decision.reply = request.response(to: error, version: version)
         }
         return decision
     }
