@@ -52,7 +52,7 @@ extension BrokerWire.EndQuorumEpochRequest: QuorumRequest {
         let partition = response.topics.only?.partitions.only ?? .init(leaderID: -1, leaderEpoch: -1)
         let header = BrokerConsensus.ResponseHeader(
             response.errorCode, partition.errorCode, leaderID: partition.leaderID, epoch: partition.leaderEpoch,
-            response.nodeEndpoints.map { LeaderAddress(nodeID: $0.nodeID, host: $0.host, port: Int($0.port)) })
+            response.nodeEndpoints.map { (nodeID: $0.nodeID, host: $0.host, port: Int($0.port)) })
         return QuorumReply(.endQuorumEpoch(header))
     }
 }

@@ -72,7 +72,7 @@ extension BrokerWire.FetchRequest: QuorumRequest {
         let header = BrokerConsensus.ResponseHeader(
             response.errorCode, partition.errorCode, leaderID: partition.currentLeader.leaderID,
             epoch: partition.currentLeader.leaderEpoch,
-            response.nodeEndpoints.map { LeaderAddress(nodeID: $0.nodeID, host: $0.host, port: Int($0.port)) })
+            response.nodeEndpoints.map { (nodeID: $0.nodeID, host: $0.host, port: Int($0.port)) })
         let bytes = partition.records?.buffer ?? ByteBuffer()
         let content: FetchReply.Content =
             if partition.divergingEpoch != .init() {

@@ -49,7 +49,7 @@ extension BrokerWire.FetchSnapshotRequest: QuorumRequest {
         let header = BrokerConsensus.ResponseHeader(
             response.errorCode, partition.errorCode, leaderID: partition.currentLeader.leaderID,
             epoch: partition.currentLeader.leaderEpoch,
-            response.nodeEndpoints.map { LeaderAddress(nodeID: $0.nodeID, host: $0.host, port: Int($0.port)) })
+            response.nodeEndpoints.map { (nodeID: $0.nodeID, host: $0.host, port: Int($0.port)) })
         guard let bytes = partition.unalignedRecords.buffer else { return nil }
         return QuorumReply(
             .fetchSnapshot(

@@ -16,11 +16,7 @@ package protocol QuorumRequest: WireRequest where Response: TopLevelErrorRespons
 }
 
 /// Where a leader is found, as answers tell it.
-struct LeaderAddress {
-    var nodeID: Int32
-    var host: String
-    var port: Int
-}
+typealias LeaderAddress = (nodeID: Int32, host: String, port: Int)
 
 extension BrokerConsensus.ResponseHeader {
     /// - Parameter addresses: those of `NodeEndpoints`.
@@ -38,7 +34,7 @@ extension BrokerConsensus.ResponseHeader {
     /// The leader's address, for `NodeEndpoints`.
     func leaderAddresses(if hasPlace: Bool) -> [LeaderAddress] {
         guard hasPlace, let leaderID, let endpoint = leaderEndpoints.first else { return [] }
-        return [LeaderAddress(nodeID: leaderID, host: endpoint.host, port: endpoint.port)]
+        return [(nodeID: leaderID, host: endpoint.host, port: endpoint.port)]
     }
 }
 
