@@ -1,7 +1,19 @@
+internal import BrokerController
 internal import BrokerPrimitives
 internal import BrokerWire
 
 // APIs with an error for each thing that was asked for.
+
+extension RefusableRequest where Self: ControllerCommand {
+    func refusal(_ error: ErrorCode) -> Response { response(to: KafkaError(error), version: .max) }
+}
+
+extension AlterConfigsRequest: RefusableRequest {}
+extension IncrementalAlterConfigsRequest: RefusableRequest {}
+extension AlterClientQuotasRequest: RefusableRequest {}
+extension AlterUserScramCredentialsRequest: RefusableRequest {}
+extension CreateAclsRequest: RefusableRequest {}
+extension DeleteAclsRequest: RefusableRequest {}
 
 extension DeleteTopicsRequest: RefusableRequest {
     func refusal(_ error: ErrorCode) -> DeleteTopicsResponse {
@@ -17,54 +29,6 @@ extension DescribeConfigsRequest: RefusableRequest {
             results: resources.map {
                 .init(errorCode: error, resourceType: $0.resourceType, resourceName: $0.resourceName)
             })
-    }
-}
-
-extension AlterConfigsRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> AlterConfigsResponse {
-        AlterConfigsResponse(
-            responses: resources.map {
-                .init(errorCode: error, resourceType: $0.resourceType, resourceName: $0.resourceName)
-            })
-    }
-}
-
-extension IncrementalAlterConfigsRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> IncrementalAlterConfigsResponse {
-        IncrementalAlterConfigsResponse(
-            responses: resources.map {
-                .init(errorCode: error, resourceType: $0.resourceType, resourceName: $0.resourceName)
-            })
-    }
-}
-
-extension AlterClientQuotasRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> AlterClientQuotasResponse {
-        AlterClientQuotasResponse(
-            entries: entries.map { entry in
-                .init(
-                    errorCode: error,
-                    entity: entry.entity.map { .init(entityType: $0.entityType, entityName: $0.entityName) })
-            })
-    }
-}
-
-extension AlterUserScramCredentialsRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> AlterUserScramCredentialsResponse {
-        let users = Set(deletions.map(\.name) + upsertions.map(\.name))
-        return AlterUserScramCredentialsResponse(results: users.sorted().map { .init(user: $0, errorCode: error) })
-    }
-}
-
-extension CreateAclsRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> CreateAclsResponse {
-        CreateAclsResponse(results: creations.map { _ in .init(errorCode: error) })
-    }
-}
-
-extension DeleteAclsRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> DeleteAclsResponse {
-        DeleteAclsResponse(filterResults: filters.map { _ in .init(errorCode: error) })
     }
 }
 
