@@ -1,16 +1,12 @@
+internal import BrokerPrimitives
+
 /// A small seeded generator for tests: the same seed gives the same numbers everywhere. Source: SplitMix64.
 package struct SplitMix: RandomNumberGenerator, Sendable {
-    private var state: UInt64
+    private var chance: SeededChance
 
-    package init(seed: UInt64) { state = seed }
+    package init(seed: UInt64) { chance = SeededChance(seed: seed) }
 
-    package mutating func next() -> UInt64 {
-        state &+= 0x9E37_79B9_7F4A_7C15
-        var mixed = state
-        mixed = (mixed ^ (mixed >> 30)) &* 0xBF58_476D_1CE4_E5B9
-        mixed = (mixed ^ (mixed >> 27)) &* 0x94D0_49BB_1331_11EB
-        return mixed ^ (mixed >> 31)
-    }
+    package mutating func next() -> UInt64 { chance.next() }
 
     package mutating func number(_ range: ClosedRange<Int>) -> Int { Int.random(in: range, using: &self) }
 }
