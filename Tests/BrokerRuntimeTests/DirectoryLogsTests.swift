@@ -91,7 +91,8 @@ struct DirectoryLogsTests {
         }
     }
 
-    @Test func `on a slow volume a deletion leaves the rest for later, and a new log begins empty`() throws {
+    @Test(arguments: [false, true])
+    func `on a slow volume a deletion leaves the rest for later, and a new log begins empty`(stops: Bool) async throws {
         let disk = CrashStorage()
         var world = TestWorld().world
         world.monotonicNanoseconds = { Int64(disk.callCount) * 1_000_000_000 }
@@ -105,7 +106,7 @@ struct DirectoryLogsTests {
         #expect(try left() == ["t-1", "t-2"])
         var batch = producerBatch(2).build()
         #expect(try log(logs, 1, 2).append(&batch, leaderEpoch: 0, origin: .client, now: 0).baseOffset == 0)
-        logs.removeDeleted()
+        if stops { await logs.close(brokerEpoch: 1, threads: workers) } else { logs.removeDeleted() }
         #expect(try left() == ["t-1"])
     }
 

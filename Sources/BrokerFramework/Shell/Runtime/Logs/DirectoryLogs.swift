@@ -441,10 +441,11 @@ package final class DirectoryLogs: Sendable {
     package func close(brokerEpoch: Int64?, threads: any WorkThreads) async {
         let (logs, busy) = state.withLock { state in
             state.isClosed = true
-            return (state.entries.values.compactMap(\.log), Array(state.turns.keys))
+            let deleted = state.entries.filter { $0.value.leaves == .delete }.keys.sorted()
+            return (state.entries.values.compactMap(\.log), state.turns.keys + deleted)
         }
-        // What is being opened right now is waited for.
-        await threads.forEach(busy) { [self] partition in inTurn(partition) {} }
+        // What is being opened right now is waited for. What is deleted the next start would keep as a stray.
+        await threads.forEach(busy) { [self] partition in inTurn(partition) { _ = try? clear(partition) } }
         let isTogether = brokerEpoch != nil && logs.count >= Self.manyLogs && directory.storage.canSynchronizeAll
         await threads.forEach(busy.isEmpty ? logs : all) { [self] log in close(log, durably: !isTogether) }
         await threads.perform { [self] in leave(brokerEpoch, isSecured: !isTogether) }
