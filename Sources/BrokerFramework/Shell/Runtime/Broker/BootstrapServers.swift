@@ -62,9 +62,10 @@ struct BootstrapServers {
                 answer.brokers.contains(where: { $0.brokerID >= 0 && $0.brokerID != cluster.nodeID })
             else { continue }
             throw BrokerStartError(
-                "This directory names this node as the only voter, but \(server.address) knows others. If those are new, keep "
-                    + "this directory: stop them, empty theirs, and give all nodes controller.quorum.bootstrap.servers, not .voters. "
-                    + "If you have restored a copy from before the cluster grew, move it away. Stop nodes that have left the quorum."
+                "This directory names this node as the only voter, but \(server.address) knows others. Delete nothing. If they have "
+                    + "your topics, this was formatted anew or is a copy from before the cluster grew: move it away, and start without "
+                    + "formatting. If only this node has them, stop the others and move their directories away. Nodes join by "
+                    + "controller.quorum.bootstrap.servers, without controller.quorum.voters."
             )
         }
     }
