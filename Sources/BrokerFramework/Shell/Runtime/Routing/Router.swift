@@ -166,8 +166,10 @@ final class Router: Sendable {
         }.give()
     }
 
-    /// Whether it is to take no more for now: no retention bounds an intake.
-    var isFull: Bool { state.withLock { $0.backlog.byteCount > $0.backlog.room } }
+    /// Whether it is to take no more for now: no retention bounds an intake, and a log that is newer than the metadata stays so.
+    var isFull: Bool {
+        state.withLock { $0.backlog.byteCount > $0.backlog.room || $0.problem?.code == .unknownLeaderEpoch }
+    }
 
     /// Whether it brings nothing anywhere any more.
     var isOver: Bool { state.withLock { $0.isOver } }
