@@ -28,6 +28,14 @@ def test_records_larger_than_the_topic_takes_together_are_split(broker, topic):
         assert sorted(get(one).offset() for one in sent) == list(range(300))
 
 
+def test_records_behind_a_first_one_that_is_too_large_keep_their_order(broker, topic):
+    name = topic(max_message_bytes=2000)
+    with producer(broker, batch_size=500) as writer:
+        sent = [writer.send(record(name, "x" * (150 if number else 3000))) for number in range(80)]
+        offsets = [get(one).offset() for one in sent[1:]]
+    assert offsets == list(range(79))
+
+
 def test_a_running_producer_goes_on_in_a_topic_that_was_made_anew(broker, topic):
     name = topic()
     with producer(broker, metadata_max_age_ms=500) as writer, admin(broker) as operator:
