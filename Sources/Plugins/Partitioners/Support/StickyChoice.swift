@@ -1,7 +1,7 @@
 import BrokerModel
 import BrokerPluginAPI
-import NIOCore
 import NIOConcurrencyHelpers
+import NIOCore
 
 /// Stays with one partition of a topic until so many bytes have gone there, then moves to another by chance (KIP-794).
 ///

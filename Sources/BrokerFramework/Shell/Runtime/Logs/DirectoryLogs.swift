@@ -10,7 +10,7 @@ internal import Synchronization
 /// The logs in one log directory of this broker: opens them, notes how far they are safe, and lets go of what is old.
 ///
 /// What is known of a log stands in one table and goes with the log: a topic of the same name begins with nothing. Safe on
-/// any thread. A log that was left in order and has no other replica is opened when it is first used; the others, and after a
+/// any thread. A log that was left in order and has no other replica is opened when it is first used; intakes, the others, and after a
 /// crash all of them, before the broker serves.
 package final class DirectoryLogs: Sendable {
     /// A log, and what the checkpoints told of it when the directory was opened.
