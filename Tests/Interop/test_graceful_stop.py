@@ -1,4 +1,6 @@
 """SIGTERM under load: out at once, nothing acknowledged lost, and a clean start afterwards."""
+import pathlib
+import shutil
 import signal
 import subprocess
 import time
@@ -102,3 +104,23 @@ def test_a_thousand_written_partitions_are_closed_in_order(start_broker):
     broker.start()
     with broker.connect() as wire:
         assert produce(wire, name, partition=999).base_offset == 1
+
+
+@pytest.mark.parametrize("copied", ["stopped", "running"])
+def test_a_directory_that_its_copy_was_put_over_is_refused(start_broker, tmp_path, copied):
+    broker = start_broker()
+    (metadata,) = pathlib.Path(broker.directory).glob("**/__cluster_metadata-0")
+    broker.stop() if copied == "stopped" else broker.freeze()
+    shutil.copytree(metadata.parent, tmp_path / "copy")
+    if copied == "stopped":
+        broker.start().kill()
+    else:
+        broker.process.send_signal(signal.SIGCONT)
+        broker.stop()
+    shutil.copytree(tmp_path / "copy", metadata.parent, dirs_exist_ok=True)
+    for _ in range(2):
+        with pytest.raises(AssertionError, match="put one copy into an empty directory"):
+            broker.start()
+    for file in metadata.parent.glob("generation-*"):
+        file.unlink()
+    broker.start()

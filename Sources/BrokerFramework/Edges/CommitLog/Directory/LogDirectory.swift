@@ -76,17 +76,17 @@ package final class LogDirectory: Sendable {
 
     package let storage: any StorageBackend
     private let lock: any StorageLock
+    private let generation: DirectoryGeneration
 
-    private init(storage: any StorageBackend, lock: any StorageLock) {
-        self.storage = storage
-        self.lock = lock
+    private init(storage: any StorageBackend, lock: any StorageLock, generation: DirectoryGeneration) {
+        (self.storage, self.lock, self.generation) = (storage, lock, generation)
     }
 
     /// Locks the directory, takes note of how it was left, and removes the mark of a clean stop before anything
     /// else: a crash from here on must be seen as one.
     ///
     /// - Parameter held: the directory's lock, if the caller has it already.
-    /// - Throws: `.locked` if another broker runs on it.
+    /// - Throws: `.locked` if another broker runs on it; `.failed` also if a copy was put over it.
     package static func open(
         _ storage: any StorageBackend, holding held: (any StorageLock)? = nil
     ) throws(StorageError) -> Opened {
@@ -97,10 +97,11 @@ package final class LogDirectory: Sendable {
             try storage.remove(CleanShutdownFile.fileName)
             try storage.synchronizeDirectory("")
         }
-        let directory = LogDirectory(storage: storage, lock: lock)
+        let entries = try storage.list("")
+        let generation = try DirectoryGeneration(among: entries).advanced(in: storage)
+        let directory = LogDirectory(storage: storage, lock: lock, generation: generation)
         var wasRestored = false
         if let checksum = mark?.checksum, try checksum != directory.checksum() { (mark, wasRestored) = (nil, true) }
-        let entries = try storage.list("")
         let partitions = entries.filter(\.isDirectory).compactMap { PartitionDirectoryName($0.name) }
         var cleanerOffsets: [String: [TopicPartition: Offset]] = [:]
         // A topic may have any name.
@@ -152,6 +153,7 @@ package final class LogDirectory: Sendable {
 
     /// Leaves the directory in order. The last thing to do, after every log is closed and the checkpoints written.
     package func closeCleanly(brokerEpoch: Int64) throws(StorageError) {
+        _ = generation.advanced(in: storage)
         let mark = CleanShutdownFile(brokerEpoch: brokerEpoch, checksum: try checksum())
         try storage.replaceWhole(CleanShutdownFile.fileName, with: mark.encoded)
         lock.release()

@@ -197,6 +197,7 @@ package struct LogInspector {
                     .with("votedId", state.votedID).with("votedDirectoryId", state.votedDirectoryID.description))
         case CleanShutdownFile.fileName:
             tell(InspectedLine("cleanShutdown").with("brokerEpoch", CleanShutdownFile(bytes).brokerEpoch))
+        case _ where name.hasPrefix(DirectoryGeneration.prefix): tell(InspectedLine("generation"))
         case DiskReserve.fileName: tell(InspectedLine("reserve").with("byteCount", bytes.readableBytes))
         case _ where LogDirectory.Checkpoint(fileName: name) != nil:
             guard let offsets = CheckpointText.decodeOffsets(bytes) else { return tell(malformed(name)) }

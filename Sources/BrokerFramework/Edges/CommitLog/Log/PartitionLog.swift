@@ -288,8 +288,8 @@ package final class PartitionLog: Sendable {
     /// Lets a producer go on with any sequence number. Its last batches are still known when they are repeated.
     package func letSkipAhead(_ producer: ProducerID) { state.withLock { $0.producers.letSkipAhead(producer) } }
 
-    /// Whether the log has what a router would append under that name.
-    package func hasFromRouter(_ producer: ProducerID, epoch: ProducerEpoch, sequence: Int32) -> Bool {
+    /// Whether a producer's last batch here is the one of that name, or a later one.
+    package func hasPassed(_ producer: ProducerID, epoch: ProducerEpoch, sequence: Int32) -> Bool {
         state.withLock { $0.producers[producer]?.hasPassed(epoch: epoch, sequence: sequence) ?? false }
     }
 

@@ -63,7 +63,10 @@ struct BrokerDirectory {
                 lock.release()
                 throw error
             }
-        } catch let error as StorageError where error.code == .locked {
+        } catch let error as StorageError {
+            guard error.code == .locked else {
+                throw BrokerStartError("The log directory \(path) cannot be used: \(error)")
+            }
             throw BrokerStartError(
                 "Another process is using \(path). Stop it, or choose another directory with --data.")
         }

@@ -118,7 +118,7 @@ extension ReplicaManager {
     /// A log that is newer than the metadata, after a restore, would take all that a router brings for repeats.
     private func checkEpoch(of header: RecordBatchHeader, in partition: Partition) throws(PartitionError) {
         let (router, epoch) = (header.producerID, header.producerEpoch)
-        guard epoch < .max, partition.log.hasFromRouter(router, epoch: epoch + 1, sequence: 0) else { return }
+        guard epoch < .max, partition.log.hasPassed(router, epoch: epoch + 1, sequence: 0) else { return }
         let intake = TopicPartition(
             topic: TopicName.intake(of: partition.id), partition: RouterProducerID.source(of: router))
         guard metadata.image.topics.partition(intake)?.leaderEpoch == LeaderEpoch(epoch) else { return }

@@ -294,7 +294,7 @@ final class Router: Sendable {
         let producer = RouterProducerID.of(source.partition, at: decision.offsets.lowerBound, in: decision.leaderEpoch)
         return Set(decision.runs.map(\.partition)).allSatisfy { partition in
             guard case .here(let partition)? = try? partitions?.place(of: topic, partition) else { return false }
-            return partition.log.hasFromRouter(producer, epoch: decision.epoch, sequence: decision.sequence)
+            return partition.log.hasPassed(producer, epoch: decision.epoch, sequence: decision.sequence)
                 && partition.isAcknowledged(below: partition.log.logEndOffset)
         }
     }
