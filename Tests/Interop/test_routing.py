@@ -89,6 +89,18 @@ def test_a_sender_is_recognised_and_not_its_records(broker):
         assert [values(fetch(wire, name, partition=partition)) for partition in range(2)] == [[b"1"], [b"2"]]
 
 
+@pytest.mark.parametrize("before, after", [("route", "clients"), ("clients", "route")])
+def test_an_old_batch_that_comes_late_is_not_new_since_the_mode_has_changed(executable, broker, before, after):
+    name = create_topic(broker, partitioner_mode=before)
+    with broker.connect() as wire:
+        identity, epoch = producer_id(wire)
+        batches = [batch([Record(b"v")], producer_id=identity, epoch=epoch, sequence=number) for number in range(9)]
+        assert {produce(wire, name, each).error for each in batches[:8]} == {0}
+        CommandLine(executable, broker).ask("configs", "set", "--topic", name, f"partitioner.mode={after}")
+        assert [produce(wire, name, batches[number]).error for number in (1, 7, 8)] == [45, 0, 0]
+        until(lambda: end_offset(wire, name) == 9, what="each record once")
+
+
 class Load(threading.Thread):
     """Numbers the records of each key, and keeps a bounded number of them in flight."""
 

@@ -68,9 +68,12 @@ extension Partition {
             throw PartitionError(
                 .notEnoughReplicas, "Records sent before partitioner.mode changed are not committed yet; try again.")
         }
-        if other.expects(header), !log.expects(header), log.answer(toRepeated: header) == nil {
-            log.letSkipAhead(header.producerID)
-        }
+        let isNext = other.expects(header)
+        guard isNext || other.hasPassed(header.producerID, epoch: header.producerEpoch, sequence: header.baseSequence),
+            !log.expects(header), log.answer(toRepeated: header) == nil
+        else { return nil }
+        guard isNext else { throw PartitionError(.outOfOrderSequenceNumber, "The producer has sent later batches.") }
+        log.letSkipAhead(header.producerID)
         return nil
     }
 
