@@ -101,6 +101,27 @@ def test_a_node_whose_reserve_runs_out_stays_away_until_there_is_room(small_disk
     assert_is_there(nodes, flow)
 
 
+@pytest.mark.timeout(150)
+def test_an_intake_leaves_room_for_its_records_and_is_emptied_on_every_replica(small_disk, nodes):
+    def send():
+        return produce(wire, "t", batch([Record(bytes(MIB // 2))])).error
+
+    def are_empty():
+        with contextlib.suppress(FileNotFoundError):
+            return not any(file.stat().st_size for node in nodes.values() for file in node.data.glob("__intake*/*.log"))
+
+    with nodes[1].connect() as wire:
+        assert wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "assignments": [
+            {"index": 0, "brokers": [1, 2, 3]}]}]).topics[0].error == 0
+        until_known(nodes.values(), "t")
+        alter(wire, TOPIC, "t", "partitioner.mode", "route")
+        until(lambda: produce(wire, "t").base_offset == -1 and not are_empty(), what="routing")
+        until(lambda: send() or shutil.disk_usage(small_disk).free < 10 * MIB, 30, 0, "most of the disk to be used")
+        until(lambda: produce(wire, "t").error == 19, 8, 0.1, "a refusal")
+        until(are_empty, 60, 0.5, "the intakes to be emptied")
+        until(lambda: send() == 0, what="more to be taken")
+
+
 def test_the_only_broker_ends_when_it_cannot_follow_the_metadata_any_more(small_disk, executable):
     """It would go by rights that were revoked."""
     address = f"127.0.0.1:{free_port()}"

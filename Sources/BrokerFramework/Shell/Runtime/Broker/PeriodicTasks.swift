@@ -55,6 +55,7 @@ final class PeriodicTasks: Sendable {
         every(10_000, "routing") { tasks in
             tasks.clean(tasks.data.partitions.releaseIntakes())
         }
+        every(1000, "intakes") { tasks, logs in try tasks.data.partitions.limitIntakes(in: logs) }
         every(1000, "flush") { tasks, logs in
             tasks.flushWhatIsDue(in: logs)
             try logs.checkpointIfNeeded()

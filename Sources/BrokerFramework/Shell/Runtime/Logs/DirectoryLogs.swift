@@ -78,6 +78,8 @@ package final class DirectoryLogs: Sendable {
     let world: World
     let logger: Logger
     let pendingDeletes: PendingDeletes
+    /// How many bytes an intake may have and still take records.
+    let intakeRoom = Atomic(Int64.max)
     let state = UnfairMutex(State())
     /// Held while checkpoints are gathered and written: an older one must not come last. It knows when the last were begun.
     private let checkpointing = Mutex(Int64.min)

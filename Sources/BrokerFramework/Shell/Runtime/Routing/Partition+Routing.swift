@@ -10,10 +10,12 @@ extension Partition {
     func route(_ admitted: BatchAdmission.Admitted) throws(PartitionError) -> AppendedBatch {
         let router = try router()
         if let answer = try carryOver(admitted.header, in: router.intake.log, after: log) { return answer }
-        if router.isFull {
+        let room = router.intake.logs.intakeRoom.load(ordering: .relaxed)
+        if router.isFull || room < .max && router.intake.log.byteCount > room {
             throw PartitionError(
                 .notEnoughReplicas,
-                "Too many records wait to be routed: they come too fast, or the broker's log says why.")
+                "Too many records wait to be routed: they come too fast for the disk's free room or the partitioner, or the broker's log says why."
+            )
         }
         let batch = admitted.bytes
         let taken = try router.intake.append(batch, from: .client)

@@ -2,6 +2,7 @@ import BrokerCommitLog
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
+import Synchronization
 
 /// What the routers of a topic have in common when they let go of their intakes. Each waits for all partitions of the topic: that is
 /// looked into once for all of them.
@@ -13,7 +14,7 @@ struct ReleaseRound {
         fileprivate init(of partitions: [Partition]) { all = partitions.map { ($0, $0.log.logEndOffset) } }
     }
 
-    let flusher: Flusher
+    private let flusher: Flusher
     private let intakeCount: Int
     private let led: [TopicID: [Partition]]
     private var ends: [TopicID: Ends] = [:]
@@ -30,7 +31,9 @@ struct ReleaseRound {
     /// and the copies of other brokers' intakes need room, too. May block.
     func room(for intake: Partition) -> Int64 {
         let usable = (try? intake.logs.space())?.usable ?? .max
-        return min(intake.lacksReplicas ? 4 << 30 : 256 << 20, usable / Int64(8 * intakeCount))
+        return min(
+            intake.lacksReplicas ? 4 << 30 : 256 << 20, usable / Int64(8 * intakeCount),
+            intake.logs.intakeRoom.load(ordering: .relaxed))
     }
 
     /// As of some time in this round.

@@ -1,8 +1,10 @@
 import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel
+import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
+import BrokerWorld
 import Logging
 import Synchronization
 
@@ -149,14 +151,30 @@ extension ReplicaManager {
         return true
     }
 
+    /// Led or followed.
+    private var intakes: [Partition] { all.filter { TopicName.owner(ofIntake: $0.topic.topic) != nil } }
+
+    /// Keeps room for the records of intakes in their partitions: on a full disk nothing is routed, and so no intake gets smaller.
+    /// May block.
+    func limitIntakes(in logs: DirectoryLogs) throws {
+        let sizes = intakes.filter { $0.logs === logs }.map(\.log.byteCount)
+        let usable = sizes.isEmpty ? .max : max(0, try logs.space().usable)
+        logs.intakeRoom.store(sizes.reduce(0, +) > usable ? usable / Int64(8 * sizes.count) : .max, ordering: .relaxed)
+    }
+
     /// Lets go of what has arrived. Answers the intakes that may have segments to delete. May block.
     func releaseIntakes() -> [Partition] {
         let routers = all.compactMap { $0.state.withLock { $0.router } }.filter { $0.intake.log.byteCount > 0 }
-        guard !routers.isEmpty else { return [] }
+        let filled = intakes.filter { $0.log.byteCount > 0 }
+        guard !filled.isEmpty else { return [] }
         // First: what has arrived by then lies below the ends that the round finds.
         let positions = routers.map(\.position)
         var round = ReleaseRound(led, intakeCount: routers.count, flusher)
         for (router, position) in zip(routers, positions) { router.release(below: position, in: &round) }
-        return routers.map(\.intake)
+        // Only sealed segments can go, on followers too.
+        for intake in filled where intake.log.logStartOffset > intake.log.activeBaseOffset {
+            if let end = try? intake.log.roll(now: world.wallTime()) { flusher.flushAside(intake, upTo: end) }
+        }
+        return filled
     }
 }

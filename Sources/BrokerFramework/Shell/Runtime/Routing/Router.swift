@@ -483,12 +483,7 @@ final class Router: Sendable {
             return
         }
         // An intake that is offline says so to who sends.
-        if let release {
-            _ = try? intake.log.advanceLogStart(to: release.position)
-            // Only sealed segments can go.
-            _ = try? intake.log.roll(now: world.wallTime())
-            round.flusher.flushAside(intake, upTo: intake.log.activeBaseOffset)
-        }
+        if let release { _ = try? intake.log.advanceLogStart(to: release.position) }
         var next: Release?
         if let position, position > intake.log.logStartOffset {
             next = Release(position: position, ends: round.ends(of: topic), since: world.monotonicMilliseconds)
