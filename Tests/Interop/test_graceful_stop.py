@@ -108,7 +108,7 @@ def test_a_thousand_written_partitions_are_closed_in_order(start_broker):
 
 @pytest.mark.parametrize("copied", ["stopped", "running"])
 def test_a_directory_that_its_copy_was_put_over_is_refused(start_broker, tmp_path, copied):
-    broker = start_broker()
+    broker = start_broker().restart()
     (metadata,) = pathlib.Path(broker.directory).glob("**/__cluster_metadata-0")
     broker.stop() if copied == "stopped" else broker.freeze()
     shutil.copytree(metadata.parent, tmp_path / "copy")

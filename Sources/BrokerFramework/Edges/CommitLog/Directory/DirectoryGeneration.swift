@@ -1,6 +1,6 @@
 internal import BrokerPluginAPI
 
-/// An empty file that gets another name at each start and stop, so that a copy which is unpacked over its directory leaves two.
+/// An empty file that gets another name at each start and checkpoint, so that a copy which is unpacked over its directory leaves two.
 /// Nothing else shows that, though logs have holes where the copy's last segments have replaced full ones, and are ahead of the metadata.
 struct DirectoryGeneration {
     static let prefix = "generation-"
@@ -22,14 +22,22 @@ struct DirectoryGeneration {
         number = numbers.first
     }
 
-    /// Renames the file, or makes it. Stays as it is where the disk has no room for that.
-    func advanced(in storage: any StorageBackend) -> Self {
-        var next = self
-        next.number = (number ?? 0) &+ 1
-        let file = storage.file(next.name)
-        defer { file.close() }
-        return (try? number == nil ? file.truncate(to: 0) : storage.rename(name, to: next.name)) == nil ? self : next
+    /// Renames the file, or makes it. Does without where the disk has no room for that.
+    mutating func advance(in storage: any StorageBackend) throws(StorageError) {
+        let next = (number ?? 0) &+ 1
+        let name = "\(Self.prefix)\(next)"
+        do throws(StorageError) {
+            if let number {
+                try storage.rename("\(Self.prefix)\(number)", to: name)
+            } else {
+                let file = storage.file(name)
+                defer { file.close() }
+                try file.truncate(to: 0)
+            }
+            number = next
+        } catch {
+            // One that is gone is made at the next start: a rename that seemed to fail may have been done.
+            guard error.passes || error.code == .notFound else { throw error }
+        }
     }
-
-    private var name: String { "\(Self.prefix)\(number ?? 0)" }
 }

@@ -2,6 +2,7 @@ package import BrokerModel
 package import BrokerPluginAPI
 package import BrokerPrimitives
 internal import NIOCore
+internal import Synchronization
 
 /// One log directory: the files beside the partitions' directories. All calls may block. Safe on any thread; two
 /// writes of one checkpoint must not overlap.
@@ -76,10 +77,11 @@ package final class LogDirectory: Sendable {
 
     package let storage: any StorageBackend
     private let lock: any StorageLock
-    private let generation: DirectoryGeneration
+    private let generation: Mutex<DirectoryGeneration>
 
     private init(storage: any StorageBackend, lock: any StorageLock, generation: DirectoryGeneration) {
-        (self.storage, self.lock, self.generation) = (storage, lock, generation)
+        (self.storage, self.lock) = (storage, lock)
+        self.generation = Mutex(generation)
     }
 
     /// Locks the directory, takes note of how it was left, and removes the mark of a clean stop before anything
@@ -98,7 +100,8 @@ package final class LogDirectory: Sendable {
             try storage.synchronizeDirectory("")
         }
         let entries = try storage.list("")
-        let generation = try DirectoryGeneration(among: entries).advanced(in: storage)
+        var generation = try DirectoryGeneration(among: entries)
+        try generation.advance(in: storage)
         let directory = LogDirectory(storage: storage, lock: lock, generation: generation)
         var wasRestored = false
         if let checksum = mark?.checksum, try checksum != directory.checksum() { (mark, wasRestored) = (nil, true) }
@@ -137,6 +140,9 @@ package final class LogDirectory: Sendable {
 
     /// Replaces a checkpoint, durably.
     package func write(_ checkpoint: Checkpoint, _ offsets: [TopicPartition: Offset]) throws(StorageError) {
+        if checkpoint == .recoveryPoint {
+            try generation.withLock { generation throws(StorageError) in try generation.advance(in: storage) }
+        }
         try storage.replaceWhole(checkpoint.fileName, with: CheckpointText.encode(offsets))
     }
 
@@ -153,7 +159,6 @@ package final class LogDirectory: Sendable {
 
     /// Leaves the directory in order. The last thing to do, after every log is closed and the checkpoints written.
     package func closeCleanly(brokerEpoch: Int64) throws(StorageError) {
-        _ = generation.advanced(in: storage)
         let mark = CleanShutdownFile(brokerEpoch: brokerEpoch, checksum: try checksum())
         try storage.replaceWhole(CleanShutdownFile.fileName, with: mark.encoded)
         lock.release()
