@@ -15,7 +15,7 @@ from conftest import REPORT, create_topic
 from java_client import kind, producer, record
 from messages import PRODUCE
 from records import ZSTD, Record, batch, compress, varint
-from talk import end_offset, fetch, produce, producer_id, values
+from talk import end_offset, fetch, list_offset, produce, producer_id, values
 
 PARTITIONS, KILLS = 4, 20
 KEYS = ["acme", "globex", "initech", "umbrella", "hooli", "stark", "wayne", "wonka"]
@@ -99,6 +99,23 @@ def test_an_old_batch_that_comes_late_is_not_new_since_the_mode_has_changed(exec
         CommandLine(executable, broker).ask("configs", "set", "--topic", name, f"partitioner.mode={after}")
         assert [produce(wire, name, batches[number]).error for number in (1, 7, 8)] == [45, 0, 0]
         until(lambda: end_offset(wire, name) == 9, what="each record once")
+
+
+@pytest.mark.timeout(120)
+def test_an_intake_whose_router_was_behind_is_emptied_to_its_end(start_broker):
+    broker = start_broker()
+    name = create_topic(broker, partitions=2, max_message_bytes=4 << 20, **ROUTED)
+    many = batch([Record(b"", b"k")] * 50_000)
+    with broker.connect(timeout=60) as wire:
+        for _ in range(4):
+            wire.send(PRODUCE, 9, acks=0, topics=[{"name": name, "partitions": [{"index": 0, "records": many}]}])
+        until(lambda: end_offset(wire, name, 1) == 200_000, 40, what="all to arrive")
+
+        def is_empty(intake):
+            return list_offset(wire, intake, -2).offset == end_offset(wire, intake)
+
+        intakes = [path.name[:-2] for path in pathlib.Path(broker.directory).glob("**/__intake*-0")]
+        until(lambda: intakes and all(map(is_empty, intakes)), 50, 0.5, "the intake to be empty")
 
 
 class Load(threading.Thread):

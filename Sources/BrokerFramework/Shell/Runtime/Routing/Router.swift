@@ -250,7 +250,6 @@ final class Router: Sendable {
                 continue
             }
             if let records = try read(from: position, room) { return try decide(on: records) }
-            noteRest(at: position)
             let isDone = state.withLock { state in
                 state.isRunning = state.hasNews
                 if !state.hasNews { state.backlog = (0, .max) }
@@ -393,7 +392,7 @@ final class Router: Sendable {
         return records
     }
 
-    /// The next records that nothing was decided about; nil if there are none.
+    /// The next records that nothing was decided about; nil if there are none, and it has come to rest.
     private func read(from position: Offset, _ room: Int) throws(PartitionError) -> RoutedRecords? {
         var records = RoutedRecords(batches: [], records: [])
         let newest = state.withLock { $0.newest.take() }
@@ -414,7 +413,11 @@ final class Router: Sendable {
             }
             return try add(batch, to: &records, room, upTo: Self.byteCountAtOnce)
         }
-        return records.batches.isEmpty ? nil : records
+        guard records.batches.isEmpty else { return records }
+        // Decisions that trail the last records would keep their segment for good.
+        state.withLock { $0.position = next }
+        noteRest(at: next)
+        return nil
     }
 
     /// Adds a batch, unless it and others would be more than `limit` bytes. Answers whether more may follow.
