@@ -51,17 +51,16 @@ struct InitProducerIdHandler: APIHandler {
     }
 
     private func refusal(of request: InitProducerIdRequest, _ call: Call<InitProducerIdRequest>) -> ErrorCode? {
+        let isConsistent = (request.producerID >= 0) == (request.producerEpoch >= 0)
         guard let id = request.transactionalID else {
-            guard call.rights.allows(.cluster(.idempotentWrite)) || call.allows(.write, onSome: .topic) else {
-                return .clusterAuthorizationFailed
-            }
-            return (request.producerID >= 0) == (request.producerEpoch >= 0) ? nil : .invalidRequest
+            let isAllowed = call.rights.allows(.cluster(.idempotentWrite)) || call.allows(.write, onSome: .topic)
+            guard isAllowed else { return .clusterAuthorizationFailed }
+            return isConsistent ? nil : .invalidRequest
         }
         if !call.rights.allows(.transaction(.write, id)) || request.enable2Pc {
             return .transactionalIdAuthorizationFailed
         }
-        if id.isEmpty || (request.producerID >= 0) != (request.producerEpoch >= 0) { return .invalidRequest }
-        if id.isSlowToHash { return .invalidRequest }
+        if id.isEmpty || id.isSlowToHash || !isConsistent { return .invalidRequest }
         return request.keepPreparedTxn ? .unsupportedVersion : nil
     }
 }
