@@ -81,7 +81,7 @@ extension Controller {
 }
 
 extension KafkaError {
-    static let noRight = KafkaError(.clusterAuthorizationFailed, "Not authorized.")
+    package static let noRight = KafkaError(.clusterAuthorizationFailed, "Not authorized.")
 
     /// What there is to say of ACLs where nobody heeds them.
     package static let noAcls = KafkaError(

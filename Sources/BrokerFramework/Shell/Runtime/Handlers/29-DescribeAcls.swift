@@ -26,9 +26,7 @@ struct DescribeAclsHandler: APIHandler {
 
     func handle(_ request: DescribeAclsRequest, _ call: Call<DescribeAclsRequest>) {
         do throws(KafkaError) {
-            guard call.rights.allows(.cluster(.describe)) else {
-                throw KafkaError(.clusterAuthorizationFailed, "Not authorized.")
-            }
+            guard call.rights.allows(.cluster(.describe)) else { throw KafkaError.noRight }
             guard keepsAcls else { throw KafkaError.noAcls }
             let filter = try AclFilter(
                 resource: request.resourceTypeFilter, pattern: request.patternTypeFilter,

@@ -1,3 +1,4 @@
+import BrokerController
 import BrokerMetadata
 import BrokerPluginAPI
 import BrokerPrimitives
@@ -13,9 +14,7 @@ struct DescribeClientQuotasHandler: APIHandler {
 
     func handle(_ request: DescribeClientQuotasRequest, _ call: Call<DescribeClientQuotasRequest>) {
         do throws(KafkaError) {
-            guard call.rights.allows(.cluster(.describeConfigs)) else {
-                throw KafkaError(.clusterAuthorizationFailed, "Not authorized.")
-            }
+            guard call.rights.allows(.cluster(.describeConfigs)) else { throw KafkaError.noRight }
             let filter = try ClientQuotaFilter(request)
             var response = DescribeClientQuotasResponse(errorMessage: nil)
             let found = metadata.image.quotas.all.filter { filter.matches($0.key) }.sorted { $0.key < $1.key }

@@ -14,8 +14,7 @@ struct BrokerRequestHandler<Request: ControllerCommand>: APIHandler {
 
     func handle(_ request: Request, _ call: Call<Request>) {
         guard call.rights.allows(.cluster(.clusterAction)) else {
-            return call.respond(
-                request.response(to: KafkaError(.clusterAuthorizationFailed, "Not authorized."), version: call.version))
+            return call.respond(request.response(to: .noRight, version: call.version))
         }
         var context = ControllerRequestContext.broker
         context.version = call.version
