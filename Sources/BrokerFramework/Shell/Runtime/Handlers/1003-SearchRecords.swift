@@ -24,10 +24,8 @@ struct SearchRecordsHandler: APIHandler {
         @Sendable func refuse(_ error: PartitionError) {
             call.respond(SearchRecordsResponse(errorCode: error.code, errorMessage: error.message))
         }
-        guard call.rights.allows(.topic(.read, request.topicName)) else {
-            return refuse(PartitionError(.topicAuthorizationFailed))
-        }
         do throws(PartitionError) {
+            try call.rights.checkTopic(.read, request.topicName)
             try partitions.place(of: request.topicName, request.partitionIndex).run(for: .asTheyAre) { result in
                 do throws(PartitionError) {
                     let partition = try result.get()
