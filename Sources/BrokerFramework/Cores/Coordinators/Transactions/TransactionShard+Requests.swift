@@ -177,14 +177,10 @@ extension TransactionShard {
             let code: ErrorCode = known.producerID == request.producerID ? .producerFenced : .invalidProducerIdMapping
             return confirm(.ended(.failure(code)), call, for: id, producer)
         }
-        switch known.state {
-        case .ongoing: break
         // A client that cannot know whether anything has arrived aborts in any case.
-        case .empty, .completeCommit, .completeAbort:
-            if raisesEpoch, !request.committed { break }
+        guard known.state == .ongoing || raisesEpoch && !request.committed else {
             let isSame = !raisesEpoch && known.state == (request.committed ? .completeCommit : .completeAbort)
             return confirm(.ended(isSame ? EndTxnResponse() : .failure(.invalidTxnState)), call, for: id, producer)
-        case .prepareCommit, .prepareAbort: return reply(call, .ended(.failure(.concurrentTransactions)))
         }
         let next = known.decided(
             commits: request.committed, version: raisesEpoch ? 2 : min(known.version, 1),
