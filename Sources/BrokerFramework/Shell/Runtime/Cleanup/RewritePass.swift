@@ -216,10 +216,9 @@ package struct RewritePass {
         let compression = old.attributes.compression
         if compression != .none {
             var compressed = ByteBuffer()
-            do throws(CodecError) {
-                guard let codec = codecs[compression] else { return nil }
-                try codec.compress(payload, level: level(compression), into: &compressed)
-            } catch { return nil }
+            guard let codec = codecs[compression],
+                (try? codec.compress(payload, level: level(compression), into: &compressed)) != nil
+            else { return nil }
             payload = compressed
         }
         return RecordBatchBuilder.assemble(header: header, payload: payload)
