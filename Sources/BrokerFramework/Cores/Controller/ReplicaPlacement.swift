@@ -26,12 +26,12 @@ struct ReplicaPlacement {
         let request = PlacementRequest(
             topic: topic, partitionCount: count, replicationFactor: replicationFactor, brokers: brokers,
             existing: existing, chance: generator.next())
-        guard let placer else { return try striped(request) }
         do throws(PluginError) {
-            let replicas = try placer.place(request)
-            guard let problem = request.problem(with: replicas) else { return replicas }
-            remarks.append(
-                "The replica placer's answer for '\(topic)' is not used, the replicas are striped: it \(problem).")
+            if let replicas = try placer?.place(request) {
+                guard let problem = request.problem(with: replicas) else { return replicas }
+                remarks.append(
+                    "The replica placer's answer for '\(topic)' is not used, the replicas are striped: it \(problem).")
+            }
         } catch {
             switch error.remedy {
             case .reject: throw KafkaError(.invalidReplicationFactor, error.message)
@@ -40,10 +40,6 @@ struct ReplicaPlacement {
                 remarks.append("The replica placer gave up on '\(topic)', the replicas are striped: \(error.message)")
             }
         }
-        return try striped(request)
-    }
-
-    private func striped(_ request: PlacementRequest) throws(KafkaError) -> [[NodeID]] {
         do throws(PluginError) { return try request.striped() } catch {
             throw KafkaError(.invalidReplicationFactor, error.message)
         }
