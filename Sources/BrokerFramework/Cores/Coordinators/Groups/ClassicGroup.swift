@@ -157,10 +157,10 @@ package struct ClassicGroup: Sendable {
 
     /// The protocol that everybody knows and most prefer; among equals the first by name.
     func electedProtocol() -> String? {
-        let candidates = Set(supporters.filter { $0.value == members.count }.keys)
         var votes: [String: Int] = [:]
         for member in members.values {
-            if let vote = member.vote(among: candidates) { votes[vote, default: 0] += 1 }
+            let vote = member.protocols.first { supporters[$0.name] == members.count }
+            if let vote { votes[vote.name, default: 0] += 1 }
         }
         return votes.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
     }

@@ -43,9 +43,6 @@ package struct ClassicMember: Sendable, Equatable {
         protocols.first { $0.name == name }?.metadata ?? ByteBuffer()
     }
 
-    /// The first of the member's protocols that is among `candidates`.
-    func vote(among candidates: Set<String>) -> String? { protocols.first { candidates.contains($0.name) }?.name }
-
     var metadataByteCount: Int { protocols.reduce(0) { $0 + $1.byteCount } }
 }
 
