@@ -28,9 +28,7 @@ extension Controller {
                         decision.records.append(.partitionChange(change))
                     }
                     // With the last new replica in sync a reassignment is complete, and the leader may have to go.
-                    guard partition.leader == request.brokerID else {
-                        throw KafkaError(.newLeaderElected, "Broker \(partition.leader) leads now.")
-                    }
+                    guard partition.leader == request.brokerID else { throw KafkaError(.newLeaderElected) }
                     answer.leaderID = partition.leader
                     answer.leaderEpoch = partition.leaderEpoch
                     answer.isr = partition.isr
@@ -48,36 +46,29 @@ extension Controller {
     private func partition(
         of topic: TopicID, _ wanted: AlterPartitionRequest.PartitionData, sender: NodeID
     ) throws(KafkaError) -> (topic: TopicImage, partition: PartitionImage) {
-        guard let known = image.topics[topic] else { throw KafkaError(.unknownTopicId, "There is no such topic.") }
+        guard let known = image.topics[topic] else { throw KafkaError(.unknownTopicId) }
         guard let partition = image.topics.partition(wanted.partitionIndex, of: topic) else {
-            throw KafkaError(
-                .unknownTopicOrPartition, "The topic '\(known.name)' has no partition \(wanted.partitionIndex).")
+            throw KafkaError(.unknownTopicOrPartition)
         }
         guard wanted.leaderEpoch <= partition.leaderEpoch, wanted.partitionEpoch <= partition.partitionEpoch else {
-            throw KafkaError(.notController, "The leader knows more than this controller.")
+            throw KafkaError(.notController)
         }
-        guard wanted.leaderEpoch == partition.leaderEpoch else {
-            throw KafkaError(.fencedLeaderEpoch, "Another leader was elected.")
-        }
-        guard sender == partition.leader else { throw KafkaError(.invalidRequest, "Only the leader may change this.") }
-        guard wanted.partitionEpoch == partition.partitionEpoch else {
-            throw KafkaError(.invalidUpdateVersion, "The partition has changed meanwhile.")
-        }
+        guard wanted.leaderEpoch == partition.leaderEpoch else { throw KafkaError(.fencedLeaderEpoch) }
+        guard sender == partition.leader else { throw KafkaError(.invalidRequest) }
+        guard wanted.partitionEpoch == partition.partitionEpoch else { throw KafkaError(.invalidUpdateVersion) }
         let isr = wanted.isr
-        guard !isr.isEmpty, isr.contains(sender), isr.allSatisfy(partition.replicas.contains),
-            Set(isr).count == isr.count
-        else { throw KafkaError(.invalidRequest, "The replicas in sync must be replicas, the leader among them.") }
-        let isRecovering = wanted.leaderRecoveryState != 0
-        guard !isRecovering || isr.count == 1 && partition.isLeaderRecovering else {
-            throw KafkaError(.invalidRequest, "A leader that recovers is alone in sync.")
-        }
+        guard isr.contains(sender), isr.allSatisfy(partition.replicas.contains), Set(isr).count == isr.count,
+            // A leader that recovers is alone in sync.
+            wanted.leaderRecoveryState == 0 || isr.count == 1 && partition.isLeaderRecovering
+        else { throw KafkaError(.invalidRequest) }
+        // Who comes in sync has not started anew (KIP-903), and is neither fenced nor about to stop.
         for broker in wanted.newIsrWithEpochs where !partition.isr.contains(broker.brokerID) {
             guard broker.brokerEpoch == -1 || image.brokers[broker.brokerID]?.epoch == broker.brokerEpoch else {
-                throw KafkaError(.ineligibleReplica, "Broker \(broker.brokerID) has started anew.")
+                throw KafkaError(.ineligibleReplica)
             }
         }
         guard isr.allSatisfy({ partition.isr.contains($0) || image.brokers[$0]?.isLive == true }) else {
-            throw KafkaError(.ineligibleReplica, "A broker that is fenced or stops cannot come in sync.")
+            throw KafkaError(.ineligibleReplica)
         }
         return (known, partition)
     }
