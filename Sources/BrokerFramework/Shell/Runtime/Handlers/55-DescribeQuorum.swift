@@ -95,12 +95,10 @@ struct DescribeQuorumHandler: APIHandler {
         response.nodes = []
         for topic in response.topics.indices {
             for partition in response.topics[topic].partitions.indices {
-                for replica in response.topics[topic].partitions[partition].currentVoters.indices {
-                    response.topics[topic].partitions[partition].currentVoters[replica].replicaDirectoryID = .zero
-                }
-                for replica in response.topics[topic].partitions[partition].observers.indices {
-                    response.topics[topic].partitions[partition].observers[replica].replicaDirectoryID = .zero
-                }
+                var told = response.topics[topic].partitions[partition]
+                for index in told.currentVoters.indices { told.currentVoters[index].replicaDirectoryID = .zero }
+                for index in told.observers.indices { told.observers[index].replicaDirectoryID = .zero }
+                response.topics[topic].partitions[partition] = told
             }
         }
     }
