@@ -112,5 +112,5 @@ package struct ControllerRequestContext: Sendable {
 
 extension Array where Element: Hashable {
     /// What a request names more than once.
-    var repeated: Set<Element> { Set(Dictionary(grouping: self) { $0 }.filter { $0.value.count > 1 }.keys) }
+    package var repeated: Set<Element> { Set(Dictionary(grouping: self) { $0 }.filter { $0.value.count > 1 }.keys) }
 }

@@ -1,3 +1,4 @@
+import BrokerController
 import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
@@ -26,12 +27,9 @@ struct ListOffsetsHandler: APIHandler {
         let isolation = Isolation(rawValue: request.isolationLevel) ?? .readUncommitted
         // Some clients send 0 by mistake.
         let isOfFollower = isolation == .readUncommitted && partitions.metadata.image.brokers[request.replicaID] != nil
-        var counts: [TopicPartition: Int] = [:]
-        for topic in request.topics {
-            for wanted in topic.partitions {
-                counts[TopicPartition(topic: topic.name, partition: wanted.partitionIndex), default: 0] += 1
-            }
-        }
+        let repeated = request.topics.flatMap { topic in
+            topic.partitions.map { TopicPartition(topic: topic.name, partition: $0.partitionIndex) }
+        }.repeated
         var round = PartitionRound(Answers(request, version: call.version))
         // What takes longer goes on in its topic's lanes, which take turns with other topics'.
         let turnEnd = partitions.timers.deadline(afterMilliseconds: 100)
@@ -41,7 +39,7 @@ struct ListOffsetsHandler: APIHandler {
                 round.ask(for: .init(topic: topicIndex, partition: index)) { () throws(PartitionError) in
                     try call.rights.checkTopic(.describe, topic.name)
                     let name = TopicPartition(topic: topic.name, partition: wanted.partitionIndex)
-                    guard counts[name] == 1 else { throw PartitionError(.invalidRequest) }
+                    guard !repeated.contains(name) else { throw PartitionError(.invalidRequest) }
                     let query = OffsetQuery(Timestamp(wanted.timestamp), isOfFollower: isOfFollower)
                     guard call.version >= query.firstVersion else { throw PartitionError(.unsupportedVersion) }
                     return (
