@@ -7,8 +7,6 @@ import BrokerWire
 struct ListTransactionsHandler: APIHandler {
     let coordinator: TransactionCoordinator
 
-    static var versions: ClosedRange<Int16> { 0...2 }
-
     static var waitsForShards: Bool { true }
 
     func handle(_ request: ListTransactionsRequest, _ call: Call<ListTransactionsRequest>) {

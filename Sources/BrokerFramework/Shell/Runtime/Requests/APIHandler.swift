@@ -9,9 +9,6 @@ package import BrokerWire
 package protocol APIHandler: Sendable {
     associatedtype Request: WireRequest
 
-    /// The versions that are advertised. All of them are served.
-    static var versions: ClosedRange<Int16> { get }
-
     /// Everything the request wants to do. The handler reads the answers from `Call.rights`.
     func actions(for request: Request) -> [AuthorizableAction]
 
@@ -44,6 +41,7 @@ package protocol APIHandler: Sendable {
 }
 
 extension APIHandler {
+    /// The versions that are advertised. All of them are served.
     package static var versions: ClosedRange<Int16> {
         Request.apiKey.firstVersion...Request.apiKey.lastStableVersion
     }
