@@ -29,12 +29,7 @@ public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
                 rest = rest[..<colon]
             }
         }
-        guard !rest.isEmpty else { throw Self.malformed(text) }
-        guard let port else {
-            self.init(host: String(rest), port: 9092)
-            return
-        }
-        guard let number = UInt16(port), number > 0 else { throw Self.malformed(text) }
+        guard !rest.isEmpty, let number = UInt16(port ?? "9092"), number > 0 else { throw Self.malformed(text) }
         self.init(host: String(rest), port: Int(number))
     }
 
