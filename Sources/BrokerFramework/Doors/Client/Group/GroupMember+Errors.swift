@@ -76,22 +76,20 @@ extension GroupMember {
     mutating func answered(_ request: Int, _ result: Result<ErrorCode, ClientError>, now: Int64, random: UInt64) {
         guard request == awaitedHeartbeat else { return }
         awaitedHeartbeat = nil
-        switch result {
-        case .failure, .success(.notCoordinator), .success(.coordinatorNotAvailable):
+        guard case .success(let code) = result, code != .notCoordinator, code != .coordinatorNotAvailable else {
             return missCoordinator(now: now, random: random)
-        case .success: failures = 0
         }
-        switch result {
-        case .success(.none): lastSign = now
-        case .success(.rebalanceInProgress):
+        failures = 0
+        switch code {
+        case .none: lastSign = now
+        case .rebalanceInProgress:
             lastSign = now
             wantRejoin("the group rebalances")
-        case .success(.unknownMemberId): lose(keepsID: false)
-        case .success(.illegalGeneration): lose(keepsID: true)
-        case .success(.fencedInstanceId): fence()
+        case .unknownMemberId: lose(keepsID: false)
+        case .illegalGeneration: lose(keepsID: true)
+        case .fencedInstanceId: fence()
         // Whatever else is wrong, joining again brings it to light.
-        case .success(let error) where !error.isRetriable: wantRejoin("a heartbeat was refused: \(error)")
-        case .success, .failure: break
+        default: if !code.isRetriable { wantRejoin("a heartbeat was refused: \(code)") }
         }
     }
 
