@@ -235,13 +235,11 @@ struct GroupMember: Sendable {
 
     private mutating func leave(_ effects: inout [Effect]) {
         depart("the consumer was closed", &effects)
-        let settings = settings
-        let coordinator = coordinator
-        let next = nextRequest
-        self = GroupMember(settings: settings)
+        var fresh = GroupMember(settings: settings)
         // Late answers must not be taken for those of a new membership.
-        nextRequest = next
-        if coordinator == .known { self.coordinator = .known }
+        fresh.nextRequest = nextRequest
+        if coordinator == .known { fresh.coordinator = .known }
+        self = fresh
     }
 
     /// Tells the coordinator, unless the member is static and expected back.
