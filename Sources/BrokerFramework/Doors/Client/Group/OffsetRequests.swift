@@ -72,24 +72,16 @@ enum OffsetRequests {
             guard offset >= 0 else { return }
             found[partition] = CommittedOffset(offset, leaderEpoch: epoch, metadata: metadata ?? "")
         }
-        if version >= 8 {
-            guard let answer = response.groups.first(where: { $0.groupID == group }) else {
-                throw AdminClient.unanswered(group)
+        // Since version 8 they stand under their group, and the response has none itself.
+        let answer = response.groups.first { $0.groupID == group }
+        guard answer != nil || version < 8 else { throw AdminClient.unanswered(group) }
+        let code: ErrorCode = answer?.errorCode ?? response.errorCode
+        guard code == .none else { throw GroupMember.explained(code, "offsets of group '\(group)'") }
+        for topic in answer?.topics ?? [] {
+            for p in topic.partitions {
+                try take(
+                    topic.name, p.partitionIndex, p.committedOffset, p.committedLeaderEpoch, p.metadata, p.errorCode)
             }
-            guard answer.errorCode == .none else {
-                throw GroupMember.explained(answer.errorCode, "offsets of group '\(group)'")
-            }
-            for topic in answer.topics {
-                for p in topic.partitions {
-                    try take(
-                        topic.name, p.partitionIndex, p.committedOffset, p.committedLeaderEpoch, p.metadata, p.errorCode
-                    )
-                }
-            }
-            return found
-        }
-        guard response.errorCode == .none else {
-            throw GroupMember.explained(response.errorCode, "offsets of group '\(group)'")
         }
         for topic in response.topics {
             for p in topic.partitions {
