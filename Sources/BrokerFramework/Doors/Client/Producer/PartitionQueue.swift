@@ -259,17 +259,12 @@ struct PartitionQueue<Waiter: Sendable>: Sendable {
     /// - Parameter sparesUntried: whether batches stay that were never sent: where they can be sent now, the process was
     ///   suspended, and nothing is wrong with them.
     mutating func expire(now: Int64, timeout: Int64, sparesUntried: Bool) -> [PendingBatch<Waiter>] {
-        var expired: [PendingBatch<Waiter>] = []
-        var index = 0
-        while index < unacknowledged.count {
-            if unacknowledged[index].attempt == .failed, now &- unacknowledged[index].batch.createdAt >= timeout {
-                let batch = unacknowledged.remove(at: index).batch
-                expired.append(batch)
-                leaveGap(after: batch)
-            } else {
-                index += 1
-            }
+        func isOver(_ sent: (batch: PendingBatch<Waiter>, attempt: Attempt)) -> Bool {
+            sent.attempt == .failed && now &- sent.batch.createdAt >= timeout
         }
+        var expired: [PendingBatch<Waiter>] = unacknowledged.filter(isOver).map { $0.batch }
+        unacknowledged.removeAll(where: isOver)
+        for batch in expired { leaveGap(after: batch) }
         if sparesUntried { return expired }
         while let first = waiting.first, now &- first.createdAt >= timeout { expired.append(waiting.removeFirst()) }
         if let batch = open, now &- batch.createdAt >= timeout {
