@@ -376,6 +376,8 @@ def test_offsets_are_reset_every_way_and_only_when_told(executable, group_broker
     assert reset("--all-topics", "--by-duration", "1d") == {0: (4, 10), 1: (3, 10)}
     assert reset("--all-topics", "--by-duration", "P36500D") == {0: (4, 0), 1: (3, 0)}
     assert reset("--all-topics", "--to-current") == {0: (4, 4), 1: (3, 3)}
+    run(executable, group_broker, "groups", "delete-offsets", "g", "--topic", f"{topic}:1")
+    assert reset("--all-topics", "--to-current") == {0: (4, 4)}, "what it has not read is not passed over"
     reset("--all-topics", "--to-latest", "--execute")
     assert now() == [10, 10]
     assert reset("--topic", topic, "--to-earliest", "--execute") == {0: (10, 0), 1: (10, 0)}

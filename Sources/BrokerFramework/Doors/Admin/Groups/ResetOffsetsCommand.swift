@@ -35,7 +35,7 @@ struct ResetOffsetsCommand: AsyncParsableCommand {
     var toEarliest = false
     @Flag(help: "To the end: only what comes is read.")
     var toLatest = false
-    @Flag(help: "To where the group is now, which makes an offset of it where there is none.")
+    @Flag(help: "To where the group is now; with --topic, to the end where it has no offset.")
     var toCurrent = false
     @Option(help: ArgumentHelp("To this offset.", valueName: "offset"))
     var toOffset: Int64?
@@ -99,6 +99,8 @@ struct ResetOffsetsCommand: AsyncParsableCommand {
                 // Where the group never was, it cannot be moved from.
                 partitions.removeAll { committed[$0] == nil }
             }
+            // It would be put at the end, behind records that it has not read.
+            if toCurrent, allTopics { partitions.removeAll { committed[$0] == nil } }
             let targets = try await goal.targets(of: partitions, committed: committed, admin)
             if execute {
                 try await admin.alterGroupOffsets(group, targets.mapValues { CommittedOffset($0) })
