@@ -71,8 +71,9 @@ def test_a_move_that_has_begun_is_listed_at_once_by_every_broker(cluster):
 
 def test_a_drain_names_what_it_cannot_copy_and_a_second_one_adds_no_replica(cluster):
     topic = create(cluster, [2], {"min.insync.replicas": 1})
-    cluster[2].stop()
     commands = CommandLine(cluster[1].executable, cluster[1])
+    assert "Nobody could take" in commands.fails("cluster", "drain", 2, 1, 3)
+    cluster[2].stop()
     until(lambda: commands.rows("cluster", "describe")[0]["partitions"]["lacking"], what="no leader")
     assert f"{topic}-0 has no leader" in commands.fails("cluster", "drain", 2, "--timeout", 2)
     assert commands.rows("cluster", "drain", 2, "--dry-run")[0]["changes"] == []

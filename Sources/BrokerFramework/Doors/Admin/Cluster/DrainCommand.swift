@@ -8,16 +8,17 @@ struct DrainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drain", abstract: "Move everything that a node has to the others, its vote included.",
         discussion: """
-            Clients go on meanwhile. When it is done, the broker can be stopped for good without a loss. What a dead \
+            Clients go on meanwhile. When it is done, stop the broker at once: until then new topics and \
+            other drains put replicas there. So name all that are to go together. What a dead \
             one had is copied from the other replicas.
 
             EXAMPLES
               broker cluster drain 3 --dry-run
-              broker cluster drain 3
+              broker cluster drain 4 5
             """)
 
-    @Argument(help: "The broker.", completion: .custom(Candidates.brokers))
-    var node: Int32
+    @Argument(help: "The nodes.", completion: .custom(Candidates.brokers))
+    var nodes: [Int32]
     @Flag(help: "Only show what would move.")
     var dryRun = false
     @Option(help: "How to answer: text or json.")
@@ -25,10 +26,14 @@ struct DrainCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
+        for node in nodes { try await drain(node) }
+    }
+
+    private func drain(_ node: NodeID) async throws {
         try await connection.withCluster(isStream: true) { cluster in
             let (desk, admin) = (ReassignmentDesk(cluster), AdminClient(cluster: cluster))
             let known = try await admin.describeCluster()
-            let others = known.liveBrokers.map(\.id).filter { $0 != node }
+            let others = known.liveBrokers.map(\.id).filter { !nodes.contains($0) }
             guard !others.isEmpty else {
                 throw CommandFailure(
                     "Nobody could take what broker \(node) has.", advice: "Start another broker first.")
@@ -51,7 +56,7 @@ struct DrainCommand: AsyncParsableCommand {
                 plan = try await desk.plan(of: node, brokers: others, balances: false)
                 ReassignmentDesk.show(plan, output)
             }
-            if known.liveBrokers.contains(where: { $0.id == node }) { try await checkHidden(admin) }
+            if known.liveBrokers.contains(where: { $0.id == node }) { try await checkHidden(on: node, admin) }
             // With fewer voters fewer make a majority, also when it has stopped.
             if let voter {
                 guard voter.directoryID != .zero else {
@@ -62,12 +67,14 @@ struct DrainCommand: AsyncParsableCommand {
                 }
                 try await admin.removeVoter(node, directoryID: voter.directoryID)
             }
-            Output.note("Node \(node) has no partition and no vote any more: it can be stopped.")
+            Output.note(
+                "Node \(node) has no partition and no vote any more: it can be stopped. Until then it may be given new ones."
+            )
         }
     }
 
     /// Metadata leaves out the topics that one may not describe; the node itself names all that it has.
-    private func checkHidden(_ admin: AdminClient) async throws {
+    private func checkHidden(on node: NodeID, _ admin: AdminClient) async throws {
         let seen = Set(try await admin.listTopics(includingInternal: true).map(\.name))
         let held = try await admin.describeLogDirectories(of: [node]).flatMap(\.replicas).map(\.partition.topic)
         guard let hidden = held.first(where: { !seen.contains($0) && TopicName.owner(ofIntake: $0) == nil }) else {
