@@ -23,6 +23,7 @@ from messages import (ALTER_CLIENT_QUOTAS, ALTER_PARTITION_REASSIGNMENTS, CREATE
 from records import ZSTD, Record, batch
 from talk import OFFSET_OUT_OF_RANGE, epoch_end, fetch, list_offset, place, produce, values
 from test_cluster import PROPERTIES, Node, cluster, leader, nodes_of, start_together, until_known  # noqa: F401
+from test_operations import Door
 from wire import Connection, framed, request_bytes
 
 
@@ -81,6 +82,22 @@ def test_a_drain_names_what_it_cannot_copy_and_a_second_one_adds_no_replica(clus
     with cluster[1].connect() as wire:
         until(lambda: topic not in [one.name for one in wire.call(LIST_PARTITION_REASSIGNMENTS, 0, topics=None).topics],
               what="the end of the move, without any client")
+
+
+@pytest.mark.timeout(120)
+def test_a_node_says_that_its_routed_records_wait_until_they_have_arrived(cluster):
+    topic = fresh()
+    cluster[1].overrides["http.listener"] = f"127.0.0.1:{free_port()}"
+    cluster[1].restart()
+    with cluster[1].connect() as wire:
+        wire.call(CREATE_TOPICS, 5, topics=[{"name": topic, "configs": [{"name": "partitioner.mode", "value": "route"}],
+                                             "assignments": [{"index": index, "brokers": [index + 1]} for index in (0, 1)]}])
+    cluster[2].stop()
+    for key in range(8):
+        put(cluster[1], topic, b"v", b"%d" % key)
+    until(lambda: "routing" in Door.of(cluster[1]).get("/readyz")[1], 30, 0.2, "a word of it")
+    cluster[2].start()
+    until(lambda: "routing" not in Door.of(cluster[1]).get("/readyz")[1], 30, 0.2, "the records to arrive")
 
 
 def test_replicas_are_moved_off_a_dead_broker_at_a_rate(cluster, tmp_path):

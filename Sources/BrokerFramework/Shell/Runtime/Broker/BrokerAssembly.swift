@@ -274,6 +274,7 @@ struct BrokerAssembly {
         operations.requireReady { [transactions = data.transactions] in transactions.health("transactions") }
         operations.requireReady { [containment = basis.directory.containment] in containment.health }
         operations.requireReady { [partitions = data.partitions] in partitions.health }
+        operations.requireReady { [partitions = data.partitions] in partitions.routingHealth }
         let isBroker = config.isBroker
         operations.follow { [progress = operations.progress, nodeID = config.nodeID, metadata = data.metadata] in
             let registered = metadata.image.brokers[nodeID]

@@ -83,6 +83,8 @@ package final class ReplicaManager: Sendable {
     let largeBatches = Mutex<Void>(())
     /// How much memory routers hold while they wait.
     let routed = RoutedMemory()
+    /// As of the last round: strangers may ask.
+    let isRoutingStalled = Atomic(false)
     /// Whether routers may work.
     let isRouting = Atomic(false)
 

@@ -151,6 +151,13 @@ extension ReplicaManager {
         return true
     }
 
+    /// Whether acknowledged records reach their partitions.
+    var routingHealth: HealthCheck {
+        isRoutingStalled.load(ordering: .relaxed)
+            ? HealthCheck("routing", .degraded, "Records wait to be brought to their partitions; the log says why.")
+            : HealthCheck("routing", .ok, "Nothing is held up.")
+    }
+
     /// Led or followed.
     private var intakes: [Partition] { all.filter { TopicName.owner(ofIntake: $0.topic.topic) != nil } }
 
@@ -165,6 +172,7 @@ extension ReplicaManager {
     /// Lets go of what has arrived. Answers the intakes that may have segments to delete. May block.
     func releaseIntakes() -> [Partition] {
         let routers = all.compactMap { $0.state.withLock { $0.router } }.filter { $0.intake.log.byteCount > 0 }
+        isRoutingStalled.store(routers.contains(where: \.isStalled), ordering: .relaxed)
         let filled = intakes.filter { $0.log.byteCount > 0 }
         guard !filled.isEmpty else { return [] }
         // First: what has arrived by then lies below the ends that the round finds.

@@ -171,6 +171,8 @@ final class Router: Sendable {
         state.withLock { $0.backlog.byteCount > $0.backlog.room || $0.problem?.code == .unknownLeaderEpoch }
     }
 
+    var isStalled: Bool { state.withLock { $0.problem != nil && !$0.isOver } }
+
     /// Whether it brings nothing anywhere any more.
     var isOver: Bool { state.withLock { $0.isOver } }
 
@@ -252,7 +254,7 @@ final class Router: Sendable {
             if let records = try read(from: position, room) { return try decide(on: records) }
             let isDone = state.withLock { state in
                 state.isRunning = state.hasNews
-                if !state.hasNews { state.backlog = (0, .max) }
+                if !state.hasNews { (state.backlog, state.problem) = ((0, .max), nil) }
                 return !state.hasNews
             }
             if isDone { return nil }
