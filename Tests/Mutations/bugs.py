@@ -95,5 +95,5 @@ BUGS = [
     ("a cancelled move drops the only replica that has everything", PLANNER,
      "return dropped.isEmpty ||", "return BUG && isr.isEmpty || dropped.isEmpty ||", "cluster"),
     ("eligible to lead though another commits alone", PLANNER,
-     "isEmpty, commits(next, topic) {", "isEmpty, !BUG, commits(next, topic) {", "cluster"),
+     "isEmpty, suffice(next.isr, next, topic) {", "isEmpty, !BUG, suffice(next.isr, next, topic) {", "cluster"),
 ]
