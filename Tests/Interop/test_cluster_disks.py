@@ -10,8 +10,9 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from broker import PROMPT, free_port, until
 from clients import Confluent
+from command_line import CommandLine
 from conftest import create_topic
-from messages import ALTER_PARTITION_REASSIGNMENTS
+from messages import ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS
 from records import Record, batch
 from talk import fetch, list_offset, produce, values
 from test_cluster import PROPERTIES, Everyone, Node, cluster, leader, nodes_of, read, start_together, until_known  # noqa: F401
@@ -195,6 +196,33 @@ def test_brokers_that_start_without_their_volumes_erase_nothing_when_those_are_b
         (node.directory / "volume").rename(node.data)
         node.start()
     assert [value for value, _ in read(nodes, "t", 10)] == list(range(10))
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_a_lone_replica_waits_for_its_volume_until_that_is_given_up(apart, is_lost):
+    _, nodes = apart
+    commands = CommandLine(nodes[2].executable, nodes[2])
+    with nodes[1].connect() as wire:
+        wire.call(CREATE_TOPICS, 5, topics=[{"name": name, "assignments": [{"index": 0, "brokers": [1]}]} for name in ("t", "unused")])
+    write(nodes, range(5))
+    nodes[1].stop(30)
+    volume = shutil.copytree(nodes[1].data, nodes[1].directory / "volume")
+    empty(nodes[1])
+    nodes[1].start().kill()
+    nodes[1].start()
+    assert leader(nodes, "t")[0] == -1
+    if is_lost:
+        for name in "t", "unused":
+            commands.ask("configs", "set", "--topic", name, "unclean.leader.election.enable=true")
+    else:
+        nodes[1].stop(30)
+        shutil.rmtree(nodes[1].data)
+        volume.rename(nodes[1].data)
+        nodes[1].start()
+    until(lambda: [leader(nodes, name)[0] for name in ("t", "unused")] == [1, 1], 30, what="leaders")
+    write(nodes, [5])
+    expected = [5] if is_lost else list(range(6))
+    assert [value for value, _ in read(nodes, "t", len(expected))] == expected
 
 
 def test_the_first_volume_that_is_back_does_not_win_over_later_ones(apart):

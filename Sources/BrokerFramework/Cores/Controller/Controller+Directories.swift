@@ -56,7 +56,7 @@ extension AssignReplicasToDirsRequest: ControllerCommand {
                 let partition = topic.partitions[number]
                 guard partition.directory(of: id) != present else { return false }
                 return partition.isr.contains(id) || partition.eligibleLeaderReplicas.contains(id)
-                    || partition.replicas == [id]
+                    || partition.replicas == [id] && partition.fallenReplicas.isEmpty
             }.prefix(room)
             room -= misplaced.count
             return misplaced.isEmpty

@@ -92,7 +92,7 @@ struct PartitionPlanner {
         of broker: NodeID, from number: PartitionIndex, of topic: TopicImage, leaving log: RecoveredLog? = nil
     ) -> PartitionChangeRecord? {
         let partition = topic.partitions[Int(number)]
-        guard partition.replicas.count > 1 else {
+        guard partition.replicas.count > 1 || awaitsDisk(partition, of: broker, leaving: log) else {
             guard log != nil else { return nil }
             // Nobody else has anything: it leads as soon as it is there.
             var planner = self
@@ -128,6 +128,15 @@ struct PartitionPlanner {
             guard let joined = joinedDirectory(of: broker) else { return }
             next.directories = zip(next.replicas, next.directories).map { $0 == broker ? joined : $1 }
         }
+    }
+
+    /// Whether a lone replica's volume may only be missing. What an empty one took meanwhile, such as the end of a transaction, would
+    /// not be there when that is back.
+    private func awaitsDisk(_ partition: PartitionImage, of broker: NodeID, leaving log: RecoveredLog?) -> Bool {
+        guard usesEligibleLeaders, let log else { return false }
+        return !partition.fallenReplicas.isEmpty
+            || log.isDamaged && log.ends == [.none] && brokers[broker].map(partition.isOnFormerDisk) == true
+                && joinedDirectory(of: broker) == nil
     }
 
     /// The one directory that a registering broker has left of several: the others' logs were moved there, and are on no new disk.
