@@ -180,13 +180,14 @@ def test_a_deleted_prefix_is_out_of_range(connection, topic):
     assert end_offset(connection, name) == 5
 
 
-def test_an_answer_is_sent_from_no_more_files_than_a_hard_disk_finds_in_a_moment(connection, topic, ours):
+@pytest.mark.parametrize("size, most", [(50_000, 64), (300_000, 14)])
+def test_an_answer_has_no_more_than_a_hard_disk_finds_and_reads_in_a_moment(connection, topic, ours, size, most):
     name = topic(partitions=100)
     for index in range(100):
-        produce(connection, name, batch([Record(bytes(50_000))]), partition=index)
+        produce(connection, name, batch([Record(bytes(size))]), partition=index)
     answer = connection.call(FETCH, 12, max_bytes=50 << 20, topics=[
         {"name": name, "partitions": [{"index": index, "offset": 0} for index in range(100)]}])
-    assert 0 < sum(bool(row.records) for row in answer.topics[0].partitions) <= (64 if ours else 100)
+    assert 0 < sum(bool(row.records) for row in answer.topics[0].partitions) <= (most if ours else 100)
 
 
 def test_who_always_asks_in_the_same_order_gets_every_partition_in_its_turn(connection, topic):

@@ -128,8 +128,8 @@ final class FetchOperation: Sendable {
         var byteCount = 0
         /// How much of the answer is in memory, where it stays until the client has taken it.
         var memoryByteCount = 0
-        /// How many ranges of files it has, each of which may take a seek when it is sent.
-        var regionCount = 0
+        /// How much of it a disk may have to read while it is sent; a seek counts for 64 KiB.
+        var diskByteCount = 0
         var firstWithRecords = Int.max
         /// Whether there is something that must not wait: an error, a diverging log, or the rest of an older segment.
         var mustAnswer = false
@@ -161,10 +161,10 @@ final class FetchOperation: Sendable {
                 if case .bytes = fetched.records {
                     memoryByteCount += fetched.records.byteCount
                 } else if !fetched.isRecent {
-                    regionCount += 1
+                    diskByteCount += max(count, 64 << 10)
                 }
                 memoryByteCount += 16 * (fetched.aborted?.count ?? 0)
-                if memoryByteCount > 4 << 20 || regionCount >= 64 { maxBytes = min(maxBytes, byteCount) }
+                if memoryByteCount > 4 << 20 || diskByteCount >= 4 << 20 { maxBytes = min(maxBytes, byteCount) }
                 if fetched.diverging != nil || fetched.preferredReplica != nil || fetched.hasMoreBehind {
                     mustAnswer = true
                 }
