@@ -115,6 +115,7 @@ def test_an_intake_whose_router_was_behind_is_emptied_to_its_end(start_broker):
             return list_offset(wire, intake, -2).offset == end_offset(wire, intake)
 
         intakes = [path.name[:-2] for path in pathlib.Path(broker.directory).glob("**/__intake*-0")]
+        assert values(fetch(wire, intakes[0], max_wait=0)) == [], "a pattern that finds it brings nothing twice"
         until(lambda: intakes and all(map(is_empty, intakes)), 50, 0.5, "the intake to be empty")
 
 

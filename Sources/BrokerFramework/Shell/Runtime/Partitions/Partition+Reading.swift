@@ -61,6 +61,9 @@ extension Partition {
             fetched.highWatermark = self.highWatermark
             isThrottled = mayThrottle(follower.id)
             if isThrottled, throttle.note() > 0 { return fetched }
+        } else if isIntake, wanted.offset >= fetched.logStartOffset {
+            // Some clients' patterns find internal topics, and would bring each record twice.
+            return fetched
         }
         do throws(LogError) {
             while true {

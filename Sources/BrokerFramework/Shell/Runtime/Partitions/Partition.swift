@@ -17,6 +17,7 @@ package final class Partition: Sendable {
     package let id: TopicID
     /// Whether only the broker itself writes to it.
     private let isInternal: Bool
+    let isIntake: Bool
     package let log: PartitionLog
     /// Where the log is.
     let logs: DirectoryLogs
@@ -70,6 +71,7 @@ package final class Partition: Sendable {
         self.topic = topic
         self.id = id
         isInternal = TopicName.isInternal(topic.topic)
+        isIntake = TopicName.owner(ofIntake: topic.topic) != nil
         self.makeRouter = makeRouter
         self.log = log
         self.logs = logs
@@ -110,7 +112,7 @@ package final class Partition: Sendable {
     /// What went in and out since the partition was first used.
     package var traffic: Traffic {
         // What is taken in is counted where it ends up.
-        if TopicName.owner(ofIntake: topic.topic) != nil { return Traffic() }
+        if isIntake { return Traffic() }
         var traffic = state.withLock { $0.traffic }
         traffic.bytesOut = bytesOut.load(ordering: .relaxed)
         return traffic

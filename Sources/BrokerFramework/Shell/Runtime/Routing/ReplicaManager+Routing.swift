@@ -159,7 +159,7 @@ extension ReplicaManager {
     }
 
     /// Led or followed.
-    private var intakes: [Partition] { all.filter { TopicName.owner(ofIntake: $0.topic.topic) != nil } }
+    private var intakes: [Partition] { all.filter(\.isIntake) }
 
     /// Keeps room for the records of intakes in their partitions: on a full disk nothing is routed, and so no intake gets smaller.
     /// May block.
