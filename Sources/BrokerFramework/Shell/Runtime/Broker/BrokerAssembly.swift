@@ -62,6 +62,14 @@ struct BrokerAssembly {
             await threads.stop()
         }
         watchPlugins(directory.containment, threads)
+        // Also while it waits for a quorum, which its old certificate may keep it from.
+        let renewal = threads.timers.every(milliseconds: 10_000) { [logger] in
+            threads.workers.run {
+                let console = operations.console?.encryption
+                security.renewCertificates(and: [console?.own, console?.others, door?.encryption], logger)
+            }
+        }
+        shutdown.add { renewal.cancel() }
 
         let basis = BrokerBasis(
             directory: directory, config: config, plugins: plugins, threads: threads, hooks: hooks, world: world,
@@ -136,13 +144,6 @@ struct BrokerAssembly {
         joining.begin()
         operations.requireReady { joining.health }
         shutdown.add { joining.stop() }
-        let renewal = threads.timers.every(milliseconds: 10_000) { [logger] in
-            threads.workers.run {
-                let console = operations.console?.encryption
-                security.renewCertificates(and: [console?.own, console?.others, door?.encryption], logger)
-            }
-        }
-        shutdown.add { renewal.cancel() }
         let periodicTasks = PeriodicTasks(basis, data, quorum.inSync)
         periodicTasks.start()
         shutdown.add { periodicTasks.stop() }
