@@ -596,4 +596,4 @@ def test_a_broker_that_has_lost_its_authorizer_says_so(secure):
         allow(wire, "alice", TOPIC, "t")
     del broker.overrides["authorizer"]
     broker.restart()
-    until(lambda: "this broker allows everything" in broker.log(), what="a warning")
+    until(lambda: "this node allows everything" in broker.log(), what="a warning")

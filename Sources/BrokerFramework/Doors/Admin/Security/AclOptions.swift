@@ -122,8 +122,16 @@ struct AclOptions: ParsableArguments {
         try await connection.withCluster { cluster in
             try await AdminClient(cluster: cluster).createAcls(entries)
             for entry in entries { Output.note(AclReport.sentence(entry)) }
-            guard !Self.principal(user).hasPrefix("User:") else { return }
+            Self.noteMeaning(of: user)
+        }
+    }
+
+    /// Says so if a name does not mean what it seems to.
+    static func noteMeaning(of user: String) {
+        if !principal(user).hasPrefix("User:") {
             Output.note("That is a principal of its own type. The user of that name is 'User:\(user)'.")
+        } else if user.contains("*"), principal(user) != "User:*" {
+            Output.note("That is one user with a star in the name: only '*' alone stands for others.")
         }
     }
 

@@ -35,6 +35,7 @@ struct ListAclsCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await connection.withCluster { cluster in
+            if let user { AclOptions.noteMeaning(of: user) }
             let entries = try await AdminClient(cluster: cluster).acls(of: user.map(AclOptions.principal))
             AclReport.write(entries, output)
         }
@@ -105,6 +106,7 @@ struct RemoveAclsCommand: AsyncParsableCommand {
         let named = all ? [] : try acls.entries(denied ? .deny : .allow, user)
         try await connection.withCluster { cluster in
             let admin = AdminClient(cluster: cluster)
+            AclOptions.noteMeaning(of: user)
             let entries = all ? try await admin.acls(of: AclOptions.principal(user)) : named
             let removed = entries.isEmpty ? [] : try await admin.deleteAcls(entries)
             for entry in removed { Output.note("No more: " + AclReport.sentence(entry)) }

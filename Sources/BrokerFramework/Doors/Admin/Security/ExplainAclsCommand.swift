@@ -22,6 +22,7 @@ struct ExplainAclsCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
+        AclOptions.noteMeaning(of: user)
         let subjects = try acls.subjects
         try acls.checkHost()
         try await connection.withCluster { cluster in

@@ -96,6 +96,9 @@ struct BrokerAssembly {
             quorum.controller.trustsLoginsSince.store(world.monotonicNanoseconds(), ordering: .relaxed)
         }
         try refuseVoidProtection(data.metadata.image)
+        if plugins.authorizer.allowsEverything, data.metadata.image.acls.count > 0 {
+            logger.warning("the cluster has ACLs, but this node allows everything; authorizer=acl heeds them")
+        }
         let isBroker = config.isBroker
         let recovered = isBroker ? await data.recover(basis, progress: operations.progress) : []
 
@@ -126,9 +129,6 @@ struct BrokerAssembly {
             clients.server.setAccepting(true)
             warnOfVoidConfig(data.metadata.image)
             warnOfBlindElections(data.metadata.image)
-            if plugins.authorizer.allowsEverything, data.metadata.image.acls.count > 0 {
-                logger.warning("the cluster has ACLs, but this broker allows everything; authorizer=acl heeds them")
-            }
             for logs in data.storages.open { try? logs.checkpointIfNeeded() }
             data.partitions.beginLeading()
             data.groups.start()

@@ -170,7 +170,7 @@ struct NodeSecurity: Sendable {
                 if try encryption.renew() { logger.notice("new keys and certificates are in use") }
             } catch {
                 logger.error(
-                    "changed keys or certificates cannot be used; the old ones are",
+                    "changed keys or certificates cannot be used; the old ones are, and the old trust store",
                     metadata: ["problem": "\(error.message)"])
             }
         }
