@@ -10,7 +10,7 @@ import pytest
 from broker import PROMPT, until
 from clients import Confluent, Message
 from conftest import create_topic
-from messages import API_VERSIONS, FETCH, PRODUCE
+from messages import API_VERSIONS, CREATE_TOPICS, FETCH, PRODUCE
 from records import batch
 from talk import place, produce
 from test_restart import Flow
@@ -121,6 +121,14 @@ def test_a_directory_that_its_copy_was_put_over_is_refused(start_broker, tmp_pat
     for _ in range(2):
         with pytest.raises(AssertionError, match="put one copy into an empty directory"):
             broker.start()
-    for file in metadata.parent.glob("generation-*"):
+    for file in metadata.parent.glob("generation.*"):
         file.unlink()
     broker.start()
+
+
+def test_no_partition_is_named_like_a_file_of_the_directory(start_broker):
+    broker = start_broker()
+    with broker.connect() as wire:
+        wire.call(CREATE_TOPICS, 5, topics=[{"name": "generation", "partitions": 6}])
+        assert {produce(wire, "generation", partition=index).error for index in range(6)} == {0}
+    broker.restart().restart()

@@ -310,7 +310,7 @@ def test_new_records_do_not_pass_for_repeats_after_a_slip_with_the_directory(sta
     shutil.copytree(metadata.parent, tmp_path / "copy")
     broker.start(), broker.kill(), broker.start(), send(), broker.stop()
     if slip == "older metadata":
-        shutil.copytree(tmp_path / "copy", metadata.parent, dirs_exist_ok=True, ignore=shutil.ignore_patterns(f"{name}-0", "generation-*"))
+        shutil.copytree(tmp_path / "copy", metadata.parent, dirs_exist_ok=True, ignore=shutil.ignore_patterns(f"{name}-0", "generation.*"))
     else:
         for segment in metadata.parent.glob("__intake*/*.log"):
             segment.write_bytes(b"")

@@ -3,7 +3,8 @@ internal import BrokerPluginAPI
 /// An empty file that gets another name at each start and checkpoint, so that a copy which is unpacked over its directory leaves two.
 /// Nothing else shows that, though logs have holes where the copy's last segments have replaced full ones, and are ahead of the metadata.
 struct DirectoryGeneration {
-    static let prefix = "generation-"
+    /// With a dash it would be a partition's name.
+    static let prefix = "generation."
 
     /// Nil while there is no file.
     private var number: UInt32?
