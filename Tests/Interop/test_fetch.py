@@ -210,3 +210,13 @@ def test_a_fetch_that_meets_the_cleaner_gets_no_error(start_broker):
         for _ in range(500):
             produce(wire, name, batch([Record(key=b"k")]))
             assert [fetch(wire, name).error for _ in range(20)] == [0] * 20
+
+
+def test_a_large_share_fills_no_larger_answer_and_a_large_batch_gets_its_turn(connection, topic, ours):
+    name = topic(partitions=2, max_message_bytes=8 << 20)
+    for size, partition in [(1 << 20, 0)] * 7 + [(5 << 20, 1)]:
+        assert produce(connection, name, batch([Record(bytes(size))]), partition=partition).error == 0
+    asked = [{"name": name, "partitions": [{"index": index, "offset": 0, "max_bytes": 50 << 20} for index in (0, 1)]}]
+    answers = [connection.call(FETCH, 12, max_bytes=50 << 20, min_bytes=10 << 20, max_wait=600_000, topics=asked) for _ in range(2)]
+    sizes = [[len(row.records or b"") >> 20 for row in answer.topics[0].partitions] for answer in answers]
+    assert sizes == ([[4, 0], [0, 5]] if ours else [[7, 5]] * 2)

@@ -43,7 +43,7 @@ final class FetchOperation: Sendable {
     ) {
         askedBytes = max(0, Int(request.maxBytes))
         maxBytes = min(askedBytes, handler.maxResponseByteCount, call.fetchByteCount ?? .max)
-        minBytes = min(Int(request.minBytes), maxBytes)
+        minBytes = min(Int(request.minBytes), maxBytes, Self.fullByteCount)
         replica = (request.follower, request.replicaState.replicaEpoch)
         rack = request.rackID
         isolation = Isolation(rawValue: request.isolationLevel) ?? .readUncommitted
@@ -64,6 +64,9 @@ final class FetchOperation: Sendable {
 
     /// After so many nanoseconds an answer is full: each partition may cost its event loop a seek or several, and more to send it.
     private static let longestRead: Int64 = 100_000_000
+
+    /// So much fills an answer: in memory, from a disk that its event loop may have to wait for, or of one partition.
+    private static let fullByteCount = 4 << 20
 
     /// Whether it stays on the thread that has decoded it, as far as it can: many that wait for another one would fill the memory.
     private var isHuge: Bool { requests.count > FetchSessions.maximumPartitionCount }
@@ -164,7 +167,7 @@ final class FetchOperation: Sendable {
                     diskByteCount += max(count, 64 << 10)
                 }
                 memoryByteCount += 16 * (fetched.aborted?.count ?? 0)
-                if memoryByteCount > 4 << 20 || diskByteCount >= 4 << 20 { maxBytes = min(maxBytes, byteCount) }
+                if max(memoryByteCount, diskByteCount) >= fullByteCount { maxBytes = min(maxBytes, byteCount) }
                 if fetched.diverging != nil || fetched.preferredReplica != nil || fetched.hasMoreBehind {
                     mustAnswer = true
                 }
@@ -187,6 +190,9 @@ final class FetchOperation: Sendable {
                 let now = handler.timers.now()
                 end = min(end, now + Self.longestRead)
                 if now > end { round.answers.maxBytes = round.answers.byteCount }
+            }
+            if wanted.maxBytes > Self.fullByteCount, follower == nil {
+                round.answers.maxBytes = min(round.answers.maxBytes, Self.fullByteCount)
             }
             var read = FetchRead(
                 offset: wanted.fetchOffset, currentLeaderEpoch: wanted.currentLeaderEpoch,
