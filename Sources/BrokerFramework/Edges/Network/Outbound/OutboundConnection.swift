@@ -27,7 +27,7 @@ package final class OutboundConnection: Sendable {
 
     /// Opens a connection and asks the other side what it speaks.
     ///
-    /// - Parameter then: called once, on any event loop; must not block.
+    /// - Parameter then: called once, on any thread; must not block.
     package static func open(
         host: String, port: Int, configuration: OutboundConfiguration,
         then: @escaping @Sendable (Result<OutboundConnection, OutboundError>) -> Void

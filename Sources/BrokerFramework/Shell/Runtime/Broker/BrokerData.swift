@@ -35,9 +35,10 @@ struct BrokerData: Sendable {
         let standard = config.text(PluginKind.storage.prefix) ?? ""
         self.config = LiveBrokerConfig(config)
         let session = config.long("broker.session.timeout.ms")
+        var watching = threads.outbound(config, requestTimeout: session)
+        watching.group = threads.watching
         watch = BrokerWatch(
-            nodeID: config.nodeID, listener: config.interBrokerListener,
-            configuration: threads.outbound(config, requestTimeout: session),
+            nodeID: config.nodeID, listener: config.interBrokerListener, configuration: watching,
             timers: threads.timers, longestSilence: config.isController ? session : nil)
         storages = LogManager(
             main: DirectoryLogs(opened: directory.opened, world: world, logger: logger),

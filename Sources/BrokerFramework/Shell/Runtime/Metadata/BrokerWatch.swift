@@ -4,6 +4,7 @@ package import BrokerNetwork
 internal import BrokerPrimitives
 internal import BrokerWire
 package import BrokerWorld
+internal import NIOCore
 internal import Synchronization
 
 /// Notices at once when the process of another broker ends, and not only when it has been silent for long: this node has a
@@ -48,6 +49,7 @@ package final class BrokerWatch: Sendable {
 
     /// - Parameters:
     ///   - listener: the name of the listener that brokers use among themselves; nil where none is chosen.
+    ///   - configuration: with a single event loop.
     ///   - longestSilence: how long a broker may say nothing at most, in milliseconds, whatever is usual; nil if nobody asks.
     package init(
         nodeID: NodeID, listener: String? = nil, configuration: OutboundConfiguration, timers: Timers,
@@ -87,8 +89,8 @@ package final class BrokerWatch: Sendable {
     package func whenGone(_ body: @escaping @Sendable (Life) -> Void) { state.withLock { $0.whenGone = body } }
 
     package func stop() {
-        beat.withLock { $0 }?.cancel()
         state.withLock { $0 = State(isStopped: true) }
+        beat.withLock { $0 }?.cancel()
     }
 
     /// Watches the brokers that clients are told of.
@@ -120,15 +122,16 @@ package final class BrokerWatch: Sendable {
             return new
         }
         for life in new { connect(to: life) }
-        if !watched.isEmpty { beginAsking() }
+        if !new.isEmpty { configuration.group.next().execute { self.beginAsking() } }
     }
 
     // MARK: Who answers
 
+    /// On the connections' event loop: time in which that one did not listen is nobody's silence.
     private func beginAsking() {
         guard let longest = longestSilenceMilliseconds else { return }
         beat.withLock { beat in
-            guard beat == nil else { return }
+            guard beat == nil, !state.withLock({ $0.isStopped }) else { return }
             beat = timers.every(milliseconds: AnswerPulse.intervalMilliseconds) { [weak self] in self?.ask(longest) }
         }
     }

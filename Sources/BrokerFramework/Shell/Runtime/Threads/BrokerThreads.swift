@@ -10,6 +10,8 @@ struct BrokerThreads: Sendable {
     let network: MultiThreadedEventLoopGroup
     /// Has the metadata quorum and its controller, and waits for their disk.
     let controller: MultiThreadedEventLoopGroup
+    /// Listens to other brokers and does nothing else: a loop that has work looks at no socket.
+    let watching: MultiThreadedEventLoopGroup
     let timers: Timers
     /// For everything that may block: flushing, deleting, recovering.
     let workers: Workers
@@ -39,6 +41,7 @@ struct BrokerThreads: Sendable {
         network =
             hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: min(count, Workers.maximumCount))
         controller = hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        watching = hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: 1)
         timers = hooks.timers ?? .eventLoops(network, now: world.monotonicNanoseconds, until: end)
         workers =
             hooks.eventLoop.map { loops in Workers { work in hooks.beforeWork { loops.next().execute(work) } } }
@@ -104,8 +107,7 @@ struct BrokerThreads: Sendable {
         // A step that is under way answers by an event loop.
         for threads in [transactions, groups, copying, replicas, cleaning] { await threads.idle() }
         end.come()
-        try? await controller.shutdownGracefully()
-        try? await network.shutdownGracefully()
+        for loops in [controller, network, watching] { try? await loops.shutdownGracefully() }
     }
 }
 
