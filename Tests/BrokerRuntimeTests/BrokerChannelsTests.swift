@@ -12,11 +12,15 @@ import Testing
 
 @Suite(.timeLimit(.minutes(2)))
 struct BrokerChannelsTests {
-    @Test func `requests that wait for one topic at another broker hold up none for another`() async throws {
+    @Test(arguments: [(1000, 16), (8, 1)])
+    func `requests that wait for one topic at another broker hold up none for another`(allowed: Int, share: Int)
+        async throws
+    {
         let broker = try await TestBroker().start()
         let client = try await TestClient(broker)
         try await client.create("t")
         let channels = broker.parts.data.channels
+        channels.limit(to: ConnectionMaximum(total: .max, perHost: allowed))
         func isAnswered() async -> Bool {
             await withCheckedContinuation { continuation in
                 channels.ask(MetadataRequest(topics: []), of: broker.nodeID, about: ["other"]) {
@@ -28,9 +32,9 @@ struct BrokerChannelsTests {
         var fetch = TestClient.fetchRequest("t", offset: 0, maxWait: 100_000)
         fetch.topics[0].topicID = try #require(broker.metadata.image.topics["t"]).id
         for _ in 0..<64 { channels.ask(fetch, of: broker.nodeID, about: ["t"]) { _ in } }
-        while broker.waitingFetchCount < BrokerChannels.share, !Task.isCancelled { await Task.yield() }
+        while broker.waitingFetchCount < share, !Task.isCancelled { await Task.yield() }
         #expect(await isAnswered())
-        #expect(broker.waitingFetchCount == BrokerChannels.share)
+        #expect(broker.waitingFetchCount == share)
         await broker.stop()
     }
 

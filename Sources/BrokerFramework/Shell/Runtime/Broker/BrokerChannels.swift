@@ -23,11 +23,10 @@ package final class BrokerChannels: Sendable {
         var topics: Set<String> = []
     }
 
-    /// To each broker, and for each topic there.
-    static let (lineCount, share) = (64, 16)
-
     private struct State {
         var lines: [NodeID: [Line]] = [:]
+        /// To each broker; a topic gets a quarter of them.
+        var lineCount = 64
         var isStopped = false
     }
 
@@ -45,6 +44,13 @@ package final class BrokerChannels: Sendable {
         // epoch of its own.
         abrupt.closesAbruptly = true
         self.configuration = abrupt
+    }
+
+    /// Leaves most of what other brokers allow this one to its followers, supposing that they have the same limits.
+    func limit(to maximum: ConnectionMaximum) {
+        let perHost = maximum.perHost > 0 ? maximum.perHost : maximum.byHost.values.filter { $0 > 0 }.min() ?? 0
+        let count = max(2, min(64, perHost / 8, (maximum.reserved?.total ?? maximum.total) / 32))
+        if state.withLock({ exchange(&$0.lineCount, with: count) }) > count { close(sparing: []) }
     }
 
     package func stop() {
@@ -80,9 +86,10 @@ package final class BrokerChannels: Sendable {
     ) {
         let number = state.withLock { state -> Int in
             var lines = state.lines.removeValue(forKey: broker) ?? []
-            if lines.count < Self.lineCount, lines.allSatisfy({ $0.load > 0 }) { lines.append(Line()) }
-            let own = lines.indices.filter { lines[$0].load > 0 && !lines[$0].topics.isDisjoint(with: topics) }
-            let choice = own.count < Self.share ? Array(lines.indices) : own
+            if lines.count < state.lineCount, lines.allSatisfy({ $0.load > 0 }) { lines.append(Line()) }
+            let usable = lines.indices.prefix(state.lineCount)
+            let own = usable.filter { lines[$0].load > 0 && !lines[$0].topics.isDisjoint(with: topics) }
+            let choice = own.count < max(1, state.lineCount / 4) ? Array(usable) : own
             let number = choice.min { lines[$0].load < lines[$1].load } ?? 0
             if lines[number].load == 0 { lines[number].topics = topics } else { lines[number].topics.formUnion(topics) }
             lines[number].load += 1

@@ -54,6 +54,7 @@ struct BrokerData: Sendable {
         channels = BrokerChannels(metadata: metadata, listener: config.interBrokerListener, configuration: outbound)
         // Transactions must not wait behind the thousands of requests that routers make.
         let routes = BrokerChannels(metadata: metadata, listener: config.interBrokerListener, configuration: outbound)
+        for each in [channels, routes] { self.config.onChange { each.limit(to: ConnectionMaximum($0)) } }
         partitions = ReplicaManager(
             metadata: metadata, nodeID: config.nodeID, storages: storages, config: self.config,
             codecs: CodecRegistry(plugins.codecs, plugins: config.schemas.plugins) { config.text($0) },
