@@ -94,11 +94,14 @@ def test_an_old_batch_that_comes_late_is_not_new_since_the_mode_has_changed(exec
     name = create_topic(broker, partitioner_mode=before)
     with broker.connect() as wire:
         identity, epoch = producer_id(wire)
-        batches = [batch([Record(b"v")], producer_id=identity, epoch=epoch, sequence=number) for number in range(9)]
+        batches = [batch([Record(b"v")], producer_id=identity, epoch=epoch, sequence=number) for number in range(17)]
         assert {produce(wire, name, each).error for each in batches[:8]} == {0}
         CommandLine(executable, broker).ask("configs", "set", "--topic", name, f"partitioner.mode={after}")
         assert [produce(wire, name, batches[number]).error for number in (1, 7, 8)] == [45, 0, 0]
-        until(lambda: end_offset(wire, name) == 9, what="each record once")
+        assert [produce(wire, name, batches[number]).error for number in (*range(9, 16), 8)] == [0] * 7 + [45]
+        CommandLine(executable, broker).ask("configs", "set", "--topic", name, f"partitioner.mode={before}")
+        assert [produce(wire, name, batches[number]).error for number in (8, 16)] == [45, 0]
+        until(lambda: end_offset(wire, name) == 17, what="each record once")
 
 
 @pytest.mark.timeout(120)

@@ -276,8 +276,13 @@ package final class PartitionLog: Sendable {
     }
 
     /// Whether a batch is the next one of its producer, by what this log has of it.
-    package func expects(_ header: RecordBatchHeader) -> Bool {
-        state.withLock { $0.producers[header.producerID]?.isFollowed(by: header) ?? false }
+    ///
+    /// - Parameter other: where the producer may have gone on. Sequences alone do not tell, since they wrap.
+    package func expects(_ header: RecordBatchHeader, beside other: PartitionLog) -> Bool {
+        guard let known = state.withLock({ $0.producers[header.producerID] }), known.isFollowed(by: header) else {
+            return false
+        }
+        return !(known.hasLeft && other.hasPassed(known.producerID, epoch: known.epoch, sequence: header.baseSequence))
     }
 
     /// Whether a producer's last batch may still be cut off by another leader.
@@ -286,7 +291,10 @@ package final class PartitionLog: Sendable {
     }
 
     /// Lets a producer go on with any sequence number. Its last batches are still known when they are repeated.
-    package func letSkipAhead(_ producer: ProducerID) { state.withLock { $0.producers.letSkipAhead(producer) } }
+    package func takeOver(_ producer: ProducerID, from other: PartitionLog) {
+        state.withLock { $0.producers.letSkipAhead(producer) }
+        other.state.withLock { $0.producers.noteLeft(producer) }
+    }
 
     /// Whether a producer's last batch here is the one of that name, or a later one.
     package func hasPassed(_ producer: ProducerID, epoch: ProducerEpoch, sequence: Int32) -> Bool {

@@ -24,6 +24,8 @@ package struct ProducerState: Hashable, Sendable {
     package var transactionStart: Offset?
     /// Whether the next batch may have any sequence number: what came before it is not in this log.
     var maySkipAhead = false
+    /// Whether the batch that would come next was handed to another log.
+    var hasLeft = false
 
     /// A producer of which nothing is known.
     package init(producerID: ProducerID) {
@@ -69,7 +71,7 @@ package struct ProducerState: Hashable, Sendable {
                 lastSequence: header.lastSequence, lastOffset: header.lastOffset, offsetDelta: header.lastOffsetDelta,
                 timestamp: header.maxTimestamp))
         lastTimestamp = time
-        maySkipAhead = false
+        (maySkipAhead, hasLeft) = (false, false)
     }
 }
 

@@ -104,6 +104,8 @@ package struct ProducerStateTable: Hashable, Sendable {
     /// Lets a producer go on with any sequence number.
     mutating func letSkipAhead(_ id: ProducerID) { producers[id]?.maySkipAhead = true }
 
+    mutating func noteLeft(_ id: ProducerID) { producers[id]?.hasLeft = true }
+
     mutating func forget(_ router: ProducerID) { producers[router] = nil }
 
     /// Forgets producers that have been idle for `lifetime` and have no open transaction, and verifications as old. What the

@@ -70,12 +70,12 @@ extension Partition {
             throw PartitionError(
                 .notEnoughReplicas, "Records sent before partitioner.mode changed are not committed yet; try again.")
         }
-        let isNext = other.expects(header)
+        let isNext = other.expects(header, beside: log)
         guard isNext || other.hasPassed(header.producerID, epoch: header.producerEpoch, sequence: header.baseSequence),
-            !log.expects(header), log.answer(toRepeated: header) == nil
+            !log.expects(header, beside: other), log.answer(toRepeated: header) == nil
         else { return nil }
         guard isNext else { throw PartitionError(.outOfOrderSequenceNumber, "The producer has sent later batches.") }
-        log.letSkipAhead(header.producerID)
+        log.takeOver(header.producerID, from: other)
         return nil
     }
 
