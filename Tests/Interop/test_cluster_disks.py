@@ -202,8 +202,8 @@ def test_brokers_that_start_without_their_volumes_erase_nothing_when_those_are_b
     assert [value for value, _ in read(nodes, "t", 10)] == list(range(10))
 
 
-@pytest.mark.parametrize("is_lost", [False, True])
-def test_a_lone_replica_waits_for_its_volume_until_that_is_given_up(apart, is_lost):
+@pytest.mark.parametrize("back", ["volume", "partition", "nothing"])
+def test_a_lone_replica_waits_for_its_volume_until_that_is_given_up(apart, back):
     _, nodes = apart
     commands = CommandLine(nodes[2].executable, nodes[2])
     with nodes[1].connect() as wire:
@@ -215,9 +215,14 @@ def test_a_lone_replica_waits_for_its_volume_until_that_is_given_up(apart, is_lo
     nodes[1].start().kill()
     nodes[1].start()
     assert leader(nodes, "t")[0] == -1
-    if is_lost:
+    if back == "nothing":
         for name in "t", "unused":
             commands.ask("configs", "set", "--topic", name, "unclean.leader.election.enable=true")
+    elif back == "partition":
+        commands.ask("configs", "set", "--topic", "unused", "unclean.leader.election.enable=true")
+        nodes[1].stop(30)
+        (volume / "t-0").rename(nodes[1].data / "t-0")
+        nodes[1].start()
     else:
         nodes[1].stop(30)
         shutil.rmtree(nodes[1].data)
@@ -225,7 +230,7 @@ def test_a_lone_replica_waits_for_its_volume_until_that_is_given_up(apart, is_lo
         nodes[1].start()
     until(lambda: [leader(nodes, name)[0] for name in ("t", "unused")] == [1, 1], 30, what="leaders")
     write(nodes, [5])
-    expected = [5] if is_lost else list(range(6))
+    expected = [5] if back == "nothing" else list(range(6))
     assert [value for value, _ in read(nodes, "t", len(expected))] == expected
 
 

@@ -67,8 +67,9 @@ extension DirectoryLogs {
         let wasInOrder = opened.wasClean && isCurrent
         let owned = state.withLock { $0.entries }.compactMap { name, entry -> (TopicPartition, TopicImage)? in
             guard entry.leaves == nil, let topic = image.topics[entry.topicID] else { return nil }
-            let isCopied = topic.partitions[Int(name.partition)].replicas.count > 1
-            return !wasInOrder || isCopied || TopicName.owner(ofIntake: topic.name) != nil ? (name, topic) : nil
+            let partition = topic.partitions[Int(name.partition)]
+            let isAwaited = partition.replicas.count > 1 || !partition.fallenReplicas.isEmpty
+            return !wasInOrder || isAwaited || TopicName.owner(ofIntake: topic.name) != nil ? (name, topic) : nil
         }.sorted { $0.0 < $1.0 }
         if !owned.isEmpty {
             if !wasInOrder {
