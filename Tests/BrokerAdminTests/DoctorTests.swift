@@ -216,6 +216,11 @@ struct DoctorTests {
         #expect(judged(ClusterFacts(controllers: [node(1), node(2), node(3)], absentVoters: [1])) == ["quorum warn"])
     }
 
+    @Test func `partitions without a leader fail a node that runs`() {
+        #expect(judged(ClusterFacts(offlineTopics: ["t"])) == ["cluster.leaders fail"])
+        #expect(judged(ClusterFacts(offlineTopics: ["t"]), isRunning: false).isEmpty)
+    }
+
     @Test func `controllers that are a cluster each are found`() {
         #expect(judged(ClusterFacts(controllers: [node(1), node(2), node(3)], voterCount: 1)) == ["quorum warn"])
     }

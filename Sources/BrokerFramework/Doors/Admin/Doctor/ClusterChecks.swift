@@ -58,6 +58,13 @@ enum ClusterChecks {
                     "cluster.id", "The cluster has a node \(nodeID) already, at \(other.address).",
                     advice: "Give this one another node.id: of two with the same, one is turned away."))
         }
+        // Before a start they may wait for this very node.
+        if isRunning != false, let topic = facts.offlineTopics.first {
+            findings.append(
+                .fail(
+                    "cluster.leaders", "Partitions have no leader, such as one of \(topic).",
+                    advice: "Start their brokers, with their volumes mounted. 'broker cluster describe' tells more."))
+        }
         guard facts.brokers.count > 1 else { return findings }
         let silent = facts.brokers.filter { $0.unreachable != nil }
         // Then nobody is there to take those that have gone off the list.

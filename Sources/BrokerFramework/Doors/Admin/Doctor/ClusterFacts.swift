@@ -26,6 +26,8 @@ struct ClusterFacts: Hashable, Sendable {
     var clockLead: Int64?
     /// Whether no controller tells how the quorum stands.
     var isLeaderless = false
+    /// Topics with a partition that has no leader.
+    var offlineTopics: [String] = []
 
     /// - Parameter broker: one that answers; nil if none does.
     static func gather(
@@ -46,6 +48,8 @@ struct ClusterFacts: Hashable, Sendable {
             facts.brokers = await told.liveBrokers.map { Node(id: $0.id, address: $0.address) }
                 .reached(by: logins.brokers, within: seconds)
         }
+        let topics = (try? await admin.listTopics(includingInternal: true)) ?? []
+        facts.offlineTopics = topics.filter { $0.partitions.contains { $0.leader == nil } }.map(\.name)
         do throws(ClientError) {
             let quorum = try await admin.describeQuorum()
             facts.voterCount = quorum.voters.count
