@@ -91,5 +91,6 @@ package struct MetadataSnapshotter {
         _ = try log.log.advanceLogStart(to: newest.endOffset)
         let files = try log.log.deleteSegments(below: newest.endOffset)
         if !files.isEmpty { try log.log.unlink(files) }
+        try log.log.removeOldSnapshots()
     }
 }
