@@ -28,7 +28,7 @@ struct ChosenPartitions: ParsableArguments {
         help: ArgumentHelp("Only these partitions; all if left out.", valueName: "number"))
     var partition: [PartitionIndex] = []
 
-    func find(_ cluster: Cluster) async throws -> [TopicPartition] {
-        try await AdminClient(cluster: cluster).partitions(partition, of: topic)
+    func find(_ admin: AdminClient) async throws -> [TopicPartition] {
+        try await admin.partitions(partition, of: topic)
     }
 }

@@ -30,9 +30,9 @@ struct ExplainCleanupCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster(topics: [topic]) { cluster in
-            let place = try await AdminClient(cluster: cluster).partitions([partition], of: topic)[0]
-            let (verdicts, isInActiveSegment) = try await AdminClient(cluster: cluster).explainCleanup(
+        try await connection.withAdmin(topics: [topic]) { admin in
+            let place = try await admin.partitions([partition], of: topic)[0]
+            let (verdicts, isInActiveSegment) = try await admin.explainCleanup(
                 of: offset, in: place,
                 configs: Dictionary(config.map { ($0.key, $0.value) }) { $1 })
             var out = Output()

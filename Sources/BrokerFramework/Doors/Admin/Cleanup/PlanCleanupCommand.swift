@@ -28,11 +28,10 @@ struct PlanCleanupCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster(topics: [partitions.topic]) { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin(topics: [partitions.topic]) { admin in
             let configs = Dictionary(config.map { ($0.key, $0.value) }) { $1 }
             var plans: [(partition: PartitionIndex, forecast: CleanupForecast)] = []
-            for partition in try await partitions.find(cluster) {
+            for partition in try await partitions.find(admin) {
                 for forecast in try await admin.planCleanup(of: partition, configs: configs) {
                     plans.append((partition.partition, forecast))
                 }

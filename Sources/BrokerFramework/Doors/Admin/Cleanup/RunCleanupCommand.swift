@@ -25,15 +25,14 @@ struct RunCleanupCommand: AsyncParsableCommand {
     private static let patienceMilliseconds: Int64 = 86_400_000
 
     func run() async throws {
-        try await connection.withCluster(topics: [partitions.topic], isStream: true) { cluster in
-            let chosen = try await partitions.find(cluster)
+        try await connection.withAdmin(topics: [partitions.topic], isStream: true) { admin in
+            let chosen = try await partitions.find(admin)
             var (before, after) = (Int64(0), Int64(0))
             for (index, partition) in chosen.enumerated() {
                 let sizes = try await Progress.during(
                     "Cleaning partition \(partition.partition), \(index + 1) of \(chosen.count) …", if: { true }
                 ) {
-                    try await AdminClient(cluster: cluster).runCleanup(
-                        of: partition, timeoutMilliseconds: Self.patienceMilliseconds)
+                    try await admin.runCleanup(of: partition, timeoutMilliseconds: Self.patienceMilliseconds)
                 }
                 before += sizes.before
                 after += sizes.after

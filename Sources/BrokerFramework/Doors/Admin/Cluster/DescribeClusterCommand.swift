@@ -32,9 +32,9 @@ struct DescribeClusterCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            if untilInSync { try await waitUntilInSync(AdminClient(cluster: cluster)) }
-            let report = try await ClusterReport(AdminClient(cluster: cluster), isVerbose: verbose)
+        try await connection.withAdmin { admin in
+            if untilInSync { try await waitUntilInSync(admin) }
+            let report = try await ClusterReport(admin, isVerbose: verbose)
             var out = Output()
             switch output {
             case .text: report.write(to: &out)

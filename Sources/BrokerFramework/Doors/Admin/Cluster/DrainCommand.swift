@@ -30,8 +30,8 @@ struct DrainCommand: AsyncParsableCommand {
     }
 
     private func drain(_ node: NodeID) async throws {
-        try await connection.withCluster(isStream: true) { cluster in
-            let (desk, admin) = (ReassignmentDesk(cluster), AdminClient(cluster: cluster))
+        try await connection.withAdmin(isStream: true) { admin in
+            let desk = ReassignmentDesk(admin: admin)
             let known = try await admin.describeCluster()
             let others = known.liveBrokers.map(\.id).filter { !nodes.contains($0) }
             guard !others.isEmpty else {

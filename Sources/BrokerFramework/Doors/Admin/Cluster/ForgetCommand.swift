@@ -21,8 +21,7 @@ struct ForgetCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin { admin in
             let brokers = try await admin.describeCluster()
             let isBroker = brokers.fencedBrokers.contains(node)
             guard isBroker || !brokers.brokers.contains(where: { $0.id == node }) else {

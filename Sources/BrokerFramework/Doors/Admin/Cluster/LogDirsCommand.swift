@@ -33,10 +33,10 @@ struct LogDirsCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster(topics: topics) { cluster in
+        try await connection.withAdmin(topics: topics) { admin in
             let brokers = broker.isEmpty ? nil : Set(broker).sorted()
-            if let brokers { try await cluster.check(brokers) }
-            let directories = try await AdminClient(cluster: cluster).describeLogDirectories(
+            if let brokers { try await admin.cluster.check(brokers) }
+            let directories = try await admin.describeLogDirectories(
                 of: brokers, topics: topics.isEmpty ? nil : topics)
             var out = Output()
             for (index, directory) in directories.enumerated() {

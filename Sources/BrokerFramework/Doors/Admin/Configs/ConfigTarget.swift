@@ -35,7 +35,7 @@ struct ConfigTarget: ParsableArguments {
         return .allBrokers
     }
 
-    /// As `withCluster` wants it.
+    /// As `withAdmin` wants it.
     var topics: [String] { topic.map { [$0] } ?? [] }
 
     /// For headings: `Topic 'orders'`.

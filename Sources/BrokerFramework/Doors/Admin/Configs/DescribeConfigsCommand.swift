@@ -32,11 +32,11 @@ struct DescribeConfigsCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster(topics: target.topics) { cluster in
-            if let broker = target.broker { try await cluster.check([broker]) }
+        try await connection.withAdmin(topics: target.topics) { admin in
+            if let broker = target.broker { try await admin.cluster.check([broker]) }
             let schema = target.schema
             let keys = keys.map { schema?.currentName(of: $0) ?? $0 }
-            let known = try await AdminClient(cluster: cluster).describeConfigs(target.resource, isDetailed: true)
+            let known = try await admin.describeConfigs(target.resource, isDetailed: true)
             try check(keys, known, schema)
             let entries = known.filter {
                 (keys.isEmpty || keys.contains($0.name)) && (!overrides || $0.isOverridden)

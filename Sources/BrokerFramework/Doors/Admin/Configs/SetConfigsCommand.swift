@@ -92,10 +92,9 @@ private func alter(
     _ target: ConfigTarget, _ changes: [String: ConfigChange], _ written: [(key: String, value: String?)], verb: String,
     dryRun: Bool, _ format: OutputFormat, _ connection: ConnectionOptions
 ) async throws {
-    try await connection.withCluster(topics: target.topics) { cluster in
-        if let broker = target.broker { try await cluster.check([broker]) }
+    try await connection.withAdmin(topics: target.topics) { admin in
+        if let broker = target.broker { try await admin.cluster.check([broker]) }
         do throws(ClientError) {
-            let admin = AdminClient(cluster: cluster)
             try await admin.checkSpelling(of: written.filter { $0.value == nil }.map(\.key), target.resource)
             try await admin.alterConfigs(target.resource, changes, validateOnly: dryRun)
         } catch {

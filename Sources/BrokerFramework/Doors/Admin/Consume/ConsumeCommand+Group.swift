@@ -8,8 +8,8 @@ extension ConsumeCommand {
     /// Reads as a member of a group, and leaves it in order when the command is stopped: the others need not wait for
     /// the session to end.
     func run(in group: String, _ format: RecordFormat) async throws {
-        try await connection.withCluster(topics: [topic], isStream: true) { cluster in
-            let ends = try await endsOfTopic(cluster)
+        try await connection.withAdmin(topics: [topic], isStream: true) { admin in
+            let ends = try await endsOfTopic(admin)
             var membership = GroupConfiguration(groupID: group)
             // Somebody who looks at a terminal does not wait longer for one that was killed.
             membership.sessionTimeoutMilliseconds = 10_000
@@ -19,8 +19,7 @@ extension ConsumeCommand {
             var configuration = consumerConfiguration
             configuration.group = membership
             configuration.offsetReset = from == [.start(.end)] ? .latest : .earliest
-            let consumer = Consumer(
-                cluster: cluster, configuration: configuration, codecs: AdminPlugins.codecs)
+            let consumer = Consumer(cluster: admin.cluster, configuration: configuration, codecs: AdminPlugins.codecs)
             let reader = GroupReader(
                 consumer: consumer, group: group, limit: count ?? .max, ends: exit ? ends : nil,
                 format: output == .json ? nil : format, patience: Patience(connection, mustEnd: exit || count != nil))
@@ -35,8 +34,7 @@ extension ConsumeCommand {
         }
     }
 
-    private func endsOfTopic(_ cluster: Cluster) async throws -> [TopicPartition: Offset] {
-        let admin = AdminClient(cluster: cluster)
+    private func endsOfTopic(_ admin: AdminClient) async throws -> [TopicPartition: Offset] {
         let partitions = try await admin.partitions([], of: topic)
         let bounds = PartitionBounds(partitions: partitions, isolation: isolation, admin: admin)
         return try await bounds.find(start: .beginning, endsAtEnd: exit).ends

@@ -169,17 +169,15 @@ struct ConsumeCommand: AsyncParsableCommand {
         let format = try recordFormat()
         if let group { return try await run(in: group, format) }
         let (start, stop) = try place()
-        try await connection.withCluster(topics: [topic], isStream: true) { cluster in
-            let partitions = try await AdminClient(cluster: cluster).partitions(partition, of: topic)
+        try await connection.withAdmin(topics: [topic], isStream: true) { admin in
+            let partitions = try await admin.partitions(partition, of: topic)
             Interruption.listen()
-            let bounds = PartitionBounds(
-                partitions: partitions, isolation: isolation, admin: AdminClient(cluster: cluster))
+            let bounds = PartitionBounds(partitions: partitions, isolation: isolation, admin: admin)
             let (starts, ends) = try await bounds.find(start: start, endsAtEnd: exit)
             var configuration = consumerConfiguration
             // An offset that is named is meant; any other place may be gone by the time it is read.
             configuration.offsetReset = if case .offset = start { .none } else { .earliest }
-            let consumer = Consumer(
-                cluster: cluster, configuration: configuration, codecs: AdminPlugins.codecs)
+            let consumer = Consumer(cluster: admin.cluster, configuration: configuration, codecs: AdminPlugins.codecs)
             await consumer.assign(partitions)
             for partition in partitions {
                 if let start = starts[partition] { try await consumer.seek(partition, to: start) }

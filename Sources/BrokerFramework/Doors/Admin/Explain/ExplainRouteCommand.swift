@@ -57,9 +57,9 @@ struct ExplainRouteCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await connection.withCluster(topics: [topic]) { cluster in
-            let metadata = try await AdminClient(cluster: cluster).describeTopic(topic)
-            let configs = try await ConfiguredPartitioner(of: topic, cluster)
+        try await connection.withAdmin(topics: [topic]) { admin in
+            let metadata = try await admin.describeTopic(topic)
+            let configs = try await ConfiguredPartitioner(of: topic, admin.cluster)
             let tried = Dictionary(config.map { ($0.name, $0.value) }) { $1 }
             let other = partitioner ?? tried[PluginKind.partitioner.prefix]
             let name = other ?? configs.name ?? AdminPlugins.standardPartitioner

@@ -23,8 +23,7 @@ struct DeleteGroupCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin { admin in
             let errors = GroupErrors(admin: admin, servers: connection.servers)
             let results = await admin.deleteGroups(names)
             var report = DeletionReport(output, connection)

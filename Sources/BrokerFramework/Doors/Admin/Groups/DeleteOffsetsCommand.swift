@@ -28,8 +28,7 @@ struct DeleteOffsetsCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin { admin in
             let committed = try await admin.listGroupOffsets(group).keys
             // The topic may be gone, which is a reason to forget it.
             let partitions = committed.filter { partition in

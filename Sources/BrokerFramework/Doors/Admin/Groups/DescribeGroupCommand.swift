@@ -32,8 +32,7 @@ struct DescribeGroupCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin { admin in
             let groups = all ? try await admin.listGroups().map(\.id) : names
             var out = Output()
             let errors = GroupErrors(admin: admin, servers: connection.servers)

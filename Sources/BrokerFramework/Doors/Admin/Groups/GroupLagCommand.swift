@@ -38,8 +38,7 @@ struct GroupLagCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin { admin in
             let groups = names.isEmpty ? try await admin.listGroups().map(\.id) : names
             guard !groups.isEmpty else { return Output.note("There are no groups.") }
             var known = Dictionary(groups.map { ($0, Progress()) }) { first, _ in first }

@@ -23,8 +23,8 @@ struct ListGroupsCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let groups = try await AdminClient(cluster: cluster).listGroups(states: Set(state), types: Set(type))
+        try await connection.withAdmin { admin in
+            let groups = try await admin.listGroups(states: Set(state), types: Set(type))
             output.list(
                 groups, ["GROUP", "TYPE", "STATE", "PROTOCOL"],
                 none: "There are no such groups. A group begins with its first member or commit."

@@ -85,8 +85,7 @@ struct ResetOffsetsCommand: AsyncParsableCommand {
 
     func run() async throws {
         guard let goal = goals.first else { return }
-        try await connection.withCluster(topics: topic.map(\.topic)) { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin(topics: topic.map(\.topic)) { admin in
             let isNew = try await checkGroup(admin)
             let committed = try await admin.listGroupOffsets(group).mapValues(\.offset)
             var partitions = try await partitions(committed, admin)

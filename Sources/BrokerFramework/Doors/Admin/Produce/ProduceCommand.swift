@@ -104,8 +104,8 @@ struct ProduceCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await connection.withCluster(topics: [topic], mayCreate: true, isStream: true) { cluster in
-            try await findTopic(cluster)
+        try await connection.withAdmin(topics: [topic], mayCreate: true, isStream: true) { admin in
+            try await findTopic(admin)
             Interruption.listen()
             if Terminal.isInputTerminal { Output.note("Type a record per line; end with Control-D.") }
             var configuration = ProducerConfiguration()
@@ -117,9 +117,9 @@ struct ProduceCommand: AsyncParsableCommand {
             configuration.bufferByteCount = 8 << 20
             // How large a record may be is for the topic to say; this bounds what one line makes of memory.
             configuration.maximumRecordByteCount = Self.maximumLineByteCount + (1 << 20)
-            configuration.deliveryTimeoutMilliseconds = cluster.configuration.operationTimeoutMilliseconds
-            configuration.maximumBlockMilliseconds = cluster.configuration.operationTimeoutMilliseconds
-            let producer = try await makeProducer(cluster, configuration)
+            configuration.deliveryTimeoutMilliseconds = admin.cluster.configuration.operationTimeoutMilliseconds
+            configuration.maximumBlockMilliseconds = admin.cluster.configuration.operationTimeoutMilliseconds
+            let producer = try await makeProducer(admin.cluster, configuration)
             let tally = Tally(isListing: output == .json)
             do { try await feed(producer, tally) } catch {
                 await producer.close()
@@ -133,8 +133,7 @@ struct ProduceCommand: AsyncParsableCommand {
     }
 
     /// The topic is made by the broker if it does that, which is told; if not, say so before anything is typed.
-    private func findTopic(_ cluster: Cluster) async throws {
-        let admin = AdminClient(cluster: cluster)
+    private func findTopic(_ admin: AdminClient) async throws {
         var isNew = false
         do throws(ClientError) { _ = try await admin.describeTopic(topic) } catch {
             isNew = error.server == .unknownTopicOrPartition
@@ -144,7 +143,8 @@ struct ProduceCommand: AsyncParsableCommand {
             isNew
             ? try await EditDistance.nearest(to: topic, among: admin.listTopics(includingInternal: true).map(\.name))
             : nil
-        let found = try await cluster.topic(topic, timeoutMilliseconds: min(Int64(connection.timeout * 1000), 5_000))
+        let found = try await admin.cluster.topic(
+            topic, timeoutMilliseconds: min(Int64(connection.timeout * 1000), 5_000))
         guard isNew else { return }
         let count = found.partitions.count
         Output.note(

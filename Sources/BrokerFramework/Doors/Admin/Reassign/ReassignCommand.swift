@@ -50,8 +50,8 @@ struct PlanReassignmentCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await connection.withCluster(topics: topics) { cluster in
-            let desk = ReassignmentDesk(cluster)
+        try await connection.withAdmin(topics: topics) { admin in
+            let desk = ReassignmentDesk(admin: admin)
             let plan = try await desk.plan(
                 topics: topics, brokers: broker.isEmpty ? nil : broker, replicationFactor: replicationFactor,
                 balances: true)
@@ -90,9 +90,9 @@ struct ApplyReassignmentCommand: AsyncParsableCommand {
 
     func run() async throws {
         let targets = try ReassignmentFile.read(plan)
-        try await connection.withCluster(topics: Set(targets.map(\.partition.topic)).sorted(), isStream: true) {
-            cluster in
-            let (desk, limit) = (ReassignmentDesk(cluster), ReassignmentThrottle(cluster))
+        try await connection.withAdmin(topics: Set(targets.map(\.partition.topic)).sorted(), isStream: true) {
+            admin in
+            let (desk, limit) = (ReassignmentDesk(admin: admin), ReassignmentThrottle(admin: admin))
             if let rate { try await limit.begin(rate, for: targets) }
             try await desk.apply(targets)
             Output.note(
@@ -103,7 +103,7 @@ struct ApplyReassignmentCommand: AsyncParsableCommand {
             }
             guard rate != nil else { return }
             // The limit is also that of other moves.
-            if watch, try await AdminClient(cluster: cluster).listReassignments().isEmpty {
+            if watch, try await admin.listReassignments().isEmpty {
                 return try await limit.end()
             }
             Output.note("Take the limit away when everything is there: broker reassign unthrottle")
@@ -120,8 +120,8 @@ struct UnthrottleCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            try await ReassignmentThrottle(cluster).end()
+        try await connection.withAdmin { admin in
+            try await ReassignmentThrottle(admin: admin).end()
             Output.note("No replica is held to a rate.")
         }
     }
@@ -139,8 +139,8 @@ struct ReassignmentStatusCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster(isStream: true) { cluster in
-            let desk = ReassignmentDesk(cluster)
+        try await connection.withAdmin(isStream: true) { admin in
+            let desk = ReassignmentDesk(admin: admin)
             if watch { try await desk.waitForTheEnd() }
             let moves = try await desk.progress()
             var out = Output()
@@ -167,10 +167,10 @@ struct CancelReassignmentCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster(topics: topics) { cluster in
-            let moves = try await AdminClient(cluster: cluster).listReassignments().map(\.partition)
+        try await connection.withAdmin(topics: topics) { admin in
+            let moves = try await admin.listReassignments().map(\.partition)
                 .filter { topics.isEmpty || topics.contains($0.topic) }
-            try await ReassignmentDesk(cluster).apply(moves.map { ($0, nil) })
+            try await ReassignmentDesk(admin: admin).apply(moves.map { ($0, nil) })
             Output.note("\(HumanUnits.count(moves.count, "partition")) left where they were.")
             Output.note("If they were throttled, take the limit away: broker reassign unthrottle")
         }

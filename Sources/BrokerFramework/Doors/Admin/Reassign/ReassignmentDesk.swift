@@ -4,9 +4,7 @@ internal import BrokerPrimitives
 
 /// What the commands that move partitions do with a cluster.
 struct ReassignmentDesk {
-    private let admin: AdminClient
-
-    init(_ cluster: Cluster) { admin = AdminClient(cluster: cluster) }
+    let admin: AdminClient
 
     /// - Parameter brokers: nil for all that are there.
     /// - Parameter holder: the broker that it is about: what others have that are away stays with them.

@@ -10,9 +10,7 @@ struct ReassignmentThrottle {
         var rate: String { "\(rawValue).replication.throttled.rate" }
     }
 
-    private let admin: AdminClient
-
-    init(_ cluster: Cluster) { admin = AdminClient(cluster: cluster) }
+    let admin: AdminClient
 
     /// - Parameters:
     ///   - rate: bytes a second that each broker may send, and take, of what is copied.

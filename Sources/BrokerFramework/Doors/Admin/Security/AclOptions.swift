@@ -119,8 +119,8 @@ struct AclOptions: ParsableArguments {
                 "'\(subject.name)' would match no topic.", kind: .usage,
                 advice: "Repeat the option for each topic. A star counts only at the end.")
         }
-        try await connection.withCluster { cluster in
-            try await AdminClient(cluster: cluster).createAcls(entries)
+        try await connection.withAdmin { admin in
+            try await admin.createAcls(entries)
             for entry in entries { Output.note(AclReport.sentence(entry)) }
             Self.noteMeaning(of: user)
         }

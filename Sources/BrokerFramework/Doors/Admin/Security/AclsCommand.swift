@@ -34,9 +34,9 @@ struct ListAclsCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster { cluster in
+        try await connection.withAdmin { admin in
             if let user { AclOptions.noteMeaning(of: user) }
-            let entries = try await AdminClient(cluster: cluster).acls(of: user.map(AclOptions.principal))
+            let entries = try await admin.acls(of: user.map(AclOptions.principal))
             AclReport.write(entries, output)
         }
     }
@@ -104,8 +104,7 @@ struct RemoveAclsCommand: AsyncParsableCommand {
 
     func run() async throws {
         let named = all ? [] : try acls.entries(denied ? .deny : .allow, user)
-        try await connection.withCluster { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin { admin in
             AclOptions.noteMeaning(of: user)
             let entries = all ? try await admin.acls(of: AclOptions.principal(user)) : named
             let removed = entries.isEmpty ? [] : try await admin.deleteAcls(entries)

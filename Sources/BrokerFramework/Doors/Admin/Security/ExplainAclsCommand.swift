@@ -25,8 +25,7 @@ struct ExplainAclsCommand: AsyncParsableCommand {
         AclOptions.noteMeaning(of: user)
         let subjects = try acls.subjects
         try acls.checkHost()
-        try await connection.withCluster { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin { admin in
             let entries = try await admin.acls()
             let settings = try await settings(admin)
             let explanation = AclExplanation(

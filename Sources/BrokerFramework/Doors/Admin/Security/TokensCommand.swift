@@ -46,15 +46,15 @@ struct CreateTokenCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let token = try await AdminClient(cluster: cluster).createToken(
+        try await connection.withAdmin { admin in
+            let token = try await admin.createToken(
                 owner: owner.map(Self.user), renewers: renewer.map(Self.user), lifetime: lifetime?.milliseconds)
             var out = Output()
             switch output {
             case .text:
                 out.line("# Logs in as \(token.owner) until \(Timestamps.format(token.expiry)).")
                 out.line(
-                    "sasl.mechanism=SCRAM-SHA-\(cluster.configuration.security.mechanism == "SCRAM-SHA-256" ? 256 : 512)"
+                    "sasl.mechanism=SCRAM-SHA-\(admin.cluster.configuration.security.mechanism == "SCRAM-SHA-256" ? 256 : 512)"
                 )
                 out.line(
                     "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required "
@@ -75,8 +75,8 @@ struct ListTokensCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let tokens = try await AdminClient(cluster: cluster).tokens()
+        try await connection.withAdmin { admin in
+            let tokens = try await admin.tokens()
             output.list(
                 tokens, ["TOKEN", "OWNER", "RENEWERS", "ENDS", "CAN BE RENEWED UNTIL"],
                 none: "There are no tokens that you may see."
@@ -107,8 +107,7 @@ struct RenewTokenCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin { admin in
             let secret = try await admin.secret(of: token)
             let end = try await admin.renewToken(secret: secret, for: period?.milliseconds)
             Output.note("The token ends \(Timestamps.format(end)).")
@@ -128,8 +127,7 @@ struct RevokeTokenCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin { admin in
             try await admin.revokeToken(secret: try await admin.secret(of: token))
             Output.note("The token is revoked.")
         }

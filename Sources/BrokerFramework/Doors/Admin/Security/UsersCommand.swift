@@ -29,8 +29,8 @@ struct ListUsersCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let users = try await AdminClient(cluster: cluster).scramUsers()
+        try await connection.withAdmin { admin in
+            let users = try await admin.scramUsers()
             output.list(
                 users, ["USER", "LOGS IN BY"], none: "There are no users. Make one with 'broker users set NAME'."
             ) {
@@ -86,9 +86,8 @@ struct SetUserCommand: AsyncParsableCommand {
                 kind: .usage)
         }
         let password = try Password.read(from: passwordFile, of: name)
-        try await connection.withCluster { cluster in
-            try await AdminClient(cluster: cluster).setPassword(
-                password, of: name, for: chosen, iterations: iterations)
+        try await connection.withAdmin { admin in
+            try await admin.setPassword(password, of: name, for: chosen, iterations: iterations)
             let names = chosen.map { type(of: $0).name.uppercased() }.joined(separator: " and ")
             Output.note("\(name) can log in by \(names). Say what for: 'broker acls allow \(name) --read TOPIC'.")
         }
@@ -108,8 +107,7 @@ struct RemoveUserCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin { admin in
             guard let user = try await admin.scramUsers().first(where: { $0.name == name }) else {
                 throw CommandFailure(
                     "There is no user '\(name)'.", kind: .notFound, advice: "See all with 'broker users list'.")

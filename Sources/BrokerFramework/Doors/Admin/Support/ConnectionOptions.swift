@@ -74,7 +74,7 @@ struct ConnectionOptions: ParsableArguments {
             mechanisms: AdminPlugins.mechanisms)
     }
 
-    /// Does `work` with a cluster and closes it.
+    /// Does `work` with a client of the cluster, and closes it.
     ///
     /// Unless it is to wait, a broker that nobody listens for is an error at once, not after the timeout.
     ///
@@ -83,9 +83,9 @@ struct ConnectionOptions: ParsableArguments {
     ///   - mayCreate: whether a topic that is asked for and is not there may be created, if the broker does that.
     ///   - isStream: whether the command may rightly go on for long, and tells of its progress itself.
     /// - Throws: what the client throws, as a `CommandFailure` in words that say what to do.
-    func withCluster(
+    func withAdmin(
         topics: [String] = [], mayCreate: Bool = false, isStream: Bool = false,
-        _ work: (Cluster) async throws -> Void
+        _ work: (AdminClient) async throws -> Void
     ) async throws {
         do {
             var configuration = try configuration
@@ -96,8 +96,8 @@ struct ConnectionOptions: ParsableArguments {
                 try await Progress.during(
                     "Waiting for \(servers) …", if: { isStream ? await cluster.metadata.brokers.isEmpty : true }
                 ) {
-                    _ = try await contact(cluster)
-                    try await work(cluster)
+                    try await contact(cluster)
+                    try await work(AdminClient(cluster: cluster))
                 }
             } catch {
                 let failure = await explain(error, topics, cluster)

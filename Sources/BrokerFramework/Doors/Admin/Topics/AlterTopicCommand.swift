@@ -44,8 +44,7 @@ struct AlterTopicCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await connection.withCluster(topics: [name]) { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin(topics: [name]) { admin in
             var changes: [String: ConfigChange] = [:]
             for setting in config { changes[setting.key] = .set(setting.value) }
             for key in reset { changes[key] = .delete }
@@ -56,7 +55,7 @@ struct AlterTopicCommand: AsyncParsableCommand {
             }
             if !changes.isEmpty { try await admin.alterConfigs(.topic(name), changes, validateOnly: dryRun) }
             if let partitions {
-                try await tell(of: partitions, cluster)
+                try await tell(of: partitions, admin)
                 try await admin.createPartitions(topic: name, total: partitions, validateOnly: dryRun)
             }
             var out = Output()
@@ -68,12 +67,12 @@ struct AlterTopicCommand: AsyncParsableCommand {
     }
 
     /// Says what more partitions will do to the order of records with the same key, before it is done.
-    private func tell(of partitions: Int32, _ cluster: Cluster) async throws {
+    private func tell(of partitions: Int32, _ admin: AdminClient) async throws {
         guard output == .text else { return }
-        let present = Int32(clamping: try await AdminClient(cluster: cluster).describeTopic(name).partitions.count)
+        let present = Int32(clamping: try await admin.describeTopic(name).partitions.count)
         guard present < partitions else { return }
         var out = Output()
-        let configured = try await ConfiguredPartitioner(of: name, cluster)
+        let configured = try await ConfiguredPartitioner(of: name, admin.cluster)
         if configured.values["partitioner.mode"] == "route",
             let partitioner = try? configured.instance(from: AdminPlugins.current) as? any ExplainablePartitioner
         {

@@ -68,14 +68,14 @@ struct CreateTopicCommand: AsyncParsableCommand {
             var out = Output()
             out.line("\(HumanUnits.count(needed.count, "partition")): \(needed.reason).")
         }
-        try await connection.withCluster { cluster in
+        try await connection.withAdmin { admin in
             let configs = Dictionary(config.map { ($0.key, $0.value) }, uniquingKeysWith: { $1 })
             let topics = names.map {
                 NewTopic(
                     $0, partitionCount: partitions ?? needed?.count, replicationFactor: replicationFactor,
                     configs: configs)
             }
-            let results = try await AdminClient(cluster: cluster).createTopics(topics, validateOnly: dryRun)
+            let results = try await admin.createTopics(topics, validateOnly: dryRun)
             var out = Output()
             var failures = Failures(connection)
             for (name, result) in zip(names, results) {

@@ -46,8 +46,7 @@ struct DeleteRecordsCommand: AsyncParsableCommand {
 
     func run() async throws {
         let place = try place()
-        try await connection.withCluster(topics: [topic.topic]) { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin(topics: [topic.topic]) { admin in
             let partitions = try await TopicSelection.resolve([topic], admin)
             let bounds = PartitionBounds(partitions: partitions, isolation: .readUncommitted, admin: admin)
             let starts = try await admin.deleteRecords(before: try await bounds.offsets(of: place))

@@ -23,8 +23,8 @@ struct DeleteTopicCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster(topics: names) { cluster in
-            let results = try await AdminClient(cluster: cluster).deleteTopics(names)
+        try await connection.withAdmin(topics: names) { admin in
+            let results = try await admin.deleteTopics(names)
             var report = DeletionReport(output, connection)
             for (name, result) in zip(names, results) {
                 switch result {

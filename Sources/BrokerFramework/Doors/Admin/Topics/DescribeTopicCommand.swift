@@ -26,8 +26,7 @@ struct DescribeTopicCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster(topics: names) { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin(topics: names) { admin in
             var out = Output()
             for (index, name) in names.enumerated() {
                 let topic = try await admin.describeTopic(name)

@@ -22,8 +22,8 @@ struct ListTopicsCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let topics = try await AdminClient(cluster: cluster).listTopics(includingInternal: self.internal)
+        try await connection.withAdmin { admin in
+            let topics = try await admin.listTopics(includingInternal: self.internal)
             output.list(
                 topics, ["NAME", "PARTITIONS", "REPLICAS"],
                 none: "There are no topics. Create one with 'broker topics create NAME'."

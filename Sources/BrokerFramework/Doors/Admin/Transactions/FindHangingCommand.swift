@@ -37,8 +37,7 @@ struct FindHangingCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin { admin in
             let partitions =
                 topic.isEmpty
                 ? try await admin.listTopics(includingInternal: true).flatMap { topic in

@@ -41,8 +41,8 @@ struct ListTransactionsCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let all = try await AdminClient(cluster: cluster).listTransactions(states: Set(state))
+        try await connection.withAdmin { admin in
+            let all = try await admin.listTransactions(states: Set(state))
             output.list(all, ["ID", "STATE", "PRODUCER"], none: "There are no such transactions.") {
                 [$0.id, $0.state, "\($0.producerID)"]
             } json: {
@@ -64,8 +64,8 @@ struct DescribeTransactionCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let found = try await AdminClient(cluster: cluster).describeTransaction(id)
+        try await connection.withAdmin { admin in
+            let found = try await admin.describeTransaction(id)
             var out = Output()
             switch output {
             case .text:
@@ -126,8 +126,7 @@ struct AbortTransactionCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await connection.withCluster { cluster in
-            let admin = AdminClient(cluster: cluster)
+        try await connection.withAdmin { admin in
             if let id {
                 // Known first: to begin with an id makes it.
                 _ = try await admin.describeTransaction(id)
