@@ -26,12 +26,12 @@ struct DeleteGroupCommand: AsyncParsableCommand {
         try await connection.withAdmin { admin in
             let errors = GroupErrors(admin: admin, servers: connection.servers)
             let results = await admin.deleteGroups(names)
-            var report = DeletionReport(output, connection)
+            var report = ChangeReport("deleted", output, connection)
             for (name, result) in zip(names, results) {
                 switch result {
-                case .success: report.add(["group": .string(name)], isDeleted: true, "Deleted group '\(name)'.")
+                case .success: report.add(["group": .string(name)], isDone: true, "Deleted group '\(name)'.")
                 case .failure(let error) where ifExists && error.server == .groupIdNotFound:
-                    report.add(["group": .string(name)], isDeleted: false, "Group '\(name)' is not there.")
+                    report.add(["group": .string(name)], isDone: false, "Group '\(name)' is not there.")
                 case .failure(let error):
                     report.add(["group": .string(name)], failed: await errors.failure(error, of: name))
                 }

@@ -47,7 +47,7 @@ struct DeleteOffsetsCommand: AsyncParsableCommand {
                     advice: "See what it has with 'broker groups describe'.")
             }
             let results = try await admin.deleteGroupOffsets(group, of: partitions)
-            var report = DeletionReport(output, connection)
+            var report = ChangeReport("deleted", output, connection)
             // Members subscribe to a topic, not to its partitions.
             var refusedTopics: Set<String> = []
             for partition in partitions {
@@ -60,7 +60,7 @@ struct DeleteOffsetsCommand: AsyncParsableCommand {
                     report.add(
                         names, failed: await errors.failure(error, of: group, topic: partition.topic), isTold: isNews)
                 } else {
-                    report.add(names, isDeleted: true, "Forgot the offset of \(partition).")
+                    report.add(names, isDone: true, "Forgot the offset of \(partition).")
                 }
             }
             try report.finish()

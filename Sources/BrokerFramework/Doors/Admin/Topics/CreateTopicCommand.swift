@@ -76,62 +76,39 @@ struct CreateTopicCommand: AsyncParsableCommand {
                     configs: configs)
             }
             let results = try await admin.createTopics(topics, validateOnly: dryRun)
-            var out = Output()
-            var failures = Failures(connection)
+            var report = ChangeReport("created", output, connection)
             for (name, result) in zip(names, results) {
                 switch result {
-                case .success(let topic): report(topic, to: &out)
+                case .success(let topic): add(topic, to: &report)
                 case .failure(let error) where ifNotExists && error.server == .topicAlreadyExists:
-                    report(name, to: &out)
-                case .failure(let error):
-                    let failure: CommandFailure
-                    if error.server == .invalidConfig {
-                        failure = ConfigAdvice.failure(
-                            error, config.map { ($0.key, $0.value) }, ofTopic: true, servers: connection.servers)
-                        failures.add(failure)
-                    } else {
-                        failure = failures.add(error)
-                    }
-                    if output == .json {
-                        out.line(["name": .string(name), "created": .bool(false), "error": failure.json])
-                    }
+                    report.add(["name": .string(name)], isDone: false, "'\(name)' is there already.")
+                case .failure(let error) where error.server == .invalidConfig:
+                    let failure = ConfigAdvice.failure(
+                        error, config.map { ($0.key, $0.value) }, ofTopic: true, servers: connection.servers)
+                    report.add(["name": .string(name)], failed: failure)
+                case .failure(let error): report.add(["name": .string(name)], failed: error)
                 }
             }
-            out.flush()
-            try failures.finish()
+            try report.finish()
         }
     }
 
-    private func report(_ topic: CreatedTopic, to out: inout Output) {
-        switch output {
-        case .text:
-            let shape =
-                topic.partitionCount > 0
-                ? " with \(HumanUnits.count(topic.partitionCount, "partition")), replication factor \(topic.replicationFactor)"
-                : ""
-            out.line(dryRun ? "'\(topic.name)' could be created\(shape)." : "Created '\(topic.name)'\(shape).")
-            let (replicas, needed) = (
-                topic.replicationFactor, topic.configs["min.insync.replicas"].flatMap { Int16($0) } ?? 1
-            )
-            if replicas > 1, replicas <= needed {
-                Output.note(
-                    "Producers with acks=all are refused while one of its brokers is away: min.insync.replicas is \(needed). "
-                        + "Give it more replicas, or -c min.insync.replicas=\(max(1, replicas - 1)).")
-            }
-        case .json:
-            out.line(
-                [
-                    "name": .string(topic.name), "id": topic.id == .zero ? .null : .string("\(topic.id)"),
-                    "partitions": .integer(topic.partitionCount),
-                    "replicationFactor": .integer(topic.replicationFactor), "created": .bool(!dryRun),
-                ])
-        }
-    }
-
-    private func report(_ existing: String, to out: inout Output) {
-        switch output {
-        case .text: out.line("'\(existing)' is there already.")
-        case .json: out.line(["name": .string(existing), "created": .bool(false)])
+    private func add(_ topic: CreatedTopic, to report: inout ChangeReport) {
+        let replicas = topic.replicationFactor
+        let names: JSONValue = [
+            "name": .string(topic.name), "id": topic.id == .zero ? .null : .string("\(topic.id)"),
+            "partitions": .integer(topic.partitionCount), "replicationFactor": .integer(replicas),
+        ]
+        let shape =
+            topic.partitionCount > 0
+            ? " with \(HumanUnits.count(topic.partitionCount, "partition")), replication factor \(replicas)" : ""
+        let text = dryRun ? "'\(topic.name)' could be created\(shape)." : "Created '\(topic.name)'\(shape)."
+        report.add(names, isDone: !dryRun, text)
+        let needed = topic.configs["min.insync.replicas"].flatMap { Int16($0) } ?? 1
+        if replicas > 1, replicas <= needed {
+            Output.note(
+                "Producers with acks=all are refused while one of its brokers is away: min.insync.replicas is \(needed). "
+                    + "Give it more replicas, or -c min.insync.replicas=\(max(1, replicas - 1)).")
         }
     }
 }

@@ -25,12 +25,12 @@ struct DeleteTopicCommand: AsyncParsableCommand {
     func run() async throws {
         try await connection.withAdmin(topics: names) { admin in
             let results = try await admin.deleteTopics(names)
-            var report = DeletionReport(output, connection)
+            var report = ChangeReport("deleted", output, connection)
             for (name, result) in zip(names, results) {
                 switch result {
-                case .success: report.add(["name": .string(name)], isDeleted: true, "Deleted '\(name)'.")
+                case .success: report.add(["name": .string(name)], isDone: true, "Deleted '\(name)'.")
                 case .failure(let error) where ifExists && error.server == .unknownTopicOrPartition:
-                    report.add(["name": .string(name)], isDeleted: false, "'\(name)' is not there.")
+                    report.add(["name": .string(name)], isDone: false, "'\(name)' is not there.")
                 case .failure(let error): report.add(["name": .string(name)], failed: error)
                 }
             }
