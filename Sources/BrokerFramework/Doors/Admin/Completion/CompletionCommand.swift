@@ -47,11 +47,7 @@ struct CompletionCommand: AsyncParsableCommand {
                 script.replace(registration + "broker", with: registration + name)
             }
         }
-        var out = Output()
-        switch output {
-        case .text: out.line(script)
-        case .json: out.line(["shell": .string(shell.rawValue), "script": .string(script)])
-        }
+        output.line(script, json: ["shell": .string(shell.rawValue), "script": .string(script)])
     }
 
     /// The library's script for bash, which takes what stands behind `-c key=` for no option's value.

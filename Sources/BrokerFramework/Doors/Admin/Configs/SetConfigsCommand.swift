@@ -103,12 +103,9 @@ private func alter(
         }
     }
     let keys = changes.keys.sorted()
-    var out = Output()
-    switch format {
-    case .text: out.line("\(target.title): \(keys.joined(separator: ", ")) \(dryRun ? "could be \(verb)" : verb).")
-    case .json:
-        out.line(["resource": target.json, verb: .array(keys.map(JSONValue.string)), "changed": .bool(!dryRun)])
-    }
+    format.line(
+        "\(target.title): \(keys.joined(separator: ", ")) \(dryRun ? "could be \(verb)" : verb).",
+        json: ["resource": target.json, verb: .array(keys.map(JSONValue.string)), "changed": .bool(!dryRun)])
 }
 
 extension ConfigSetting {

@@ -109,21 +109,16 @@ struct ExplainRouteCommand: AsyncParsableCommand {
         _ partitioner: any ExplainablePartitioner, _ name: String, over count: Int32, mode: String?
     ) {
         let route = partitioner.explain(context(key.map { ByteBuffer(string: $0) }, count))
-        var out = Output()
-        switch output {
-        case .text:
-            let place =
-                route.partitions.count == 1
-                ? "partition \(route.partitions.lowerBound)"
-                : "any of the partitions \(route.partitions.lowerBound) to \(route.partitions.upperBound - 1)"
-            out.line("\(place) of \(count), because \(route.reason) (partitioner \(name))")
-        case .json:
-            out.line([
-                "topic": .string(topic), "key": .optional(key), "partitioner": .string(name),
-                "partitions": .array(route.partitions.map { .integer(Int($0)) }),
-                "partitionCount": .integer(Int(count)), "reason": .string(route.reason), "mode": .optional(mode),
-            ])
-        }
+        let place =
+            route.partitions.count == 1
+            ? "partition \(route.partitions.lowerBound)"
+            : "any of the partitions \(route.partitions.lowerBound) to \(route.partitions.upperBound - 1)"
+        let json: JSONValue = [
+            "topic": .string(topic), "key": .optional(key), "partitioner": .string(name),
+            "partitions": .array(route.partitions.map { .integer(Int($0)) }),
+            "partitionCount": .integer(Int(count)), "reason": .string(route.reason), "mode": .optional(mode),
+        ]
+        output.line("\(place) of \(count), because \(route.reason) (partitioner \(name))", json: json)
     }
 
     private func spread(

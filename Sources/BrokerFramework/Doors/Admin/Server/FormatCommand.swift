@@ -71,17 +71,11 @@ struct FormatCommand: AsyncParsableCommand {
             ignoresFormatted: ignoreFormatted,
             isFirst: standalone ? true : noInitialControllers ? false : nil,
             initialControllers: initialControllers, users: try addScram.map { try FirstUser($0).user })
-        var answer = Output()
-        switch output {
-        case .text:
-            let verb = outcome.isNew ? "Formatted \(path)" : "\(path) is formatted already,"
-            answer.line("\(verb) for node \(outcome.nodeID) of cluster \(outcome.clusterID).")
-        case .json:
-            let value: JSONValue = [
-                "directory": .string(path), "clusterId": .string(outcome.clusterID),
-                "nodeId": .integer(outcome.nodeID), "formatted": .bool(outcome.isNew),
-            ]
-            answer.line(value.description)
-        }
+        let verb = outcome.isNew ? "Formatted \(path)" : "\(path) is formatted already,"
+        let value: JSONValue = [
+            "directory": .string(path), "clusterId": .string(outcome.clusterID),
+            "nodeId": .integer(outcome.nodeID), "formatted": .bool(outcome.isNew),
+        ]
+        output.line("\(verb) for node \(outcome.nodeID) of cluster \(outcome.clusterID).", json: value)
     }
 }

@@ -18,6 +18,12 @@ struct NoAnswer: ParsableArguments {
 }
 
 extension OutputFormat {
+    /// Writes one line to standard output.
+    func line(_ text: String, json: JSONValue) {
+        var out = Output()
+        out.line(self == .json ? json.description : text)
+    }
+
     /// Writes things to standard output: as a table with a row for each, or as a line of JSON for each.
     ///
     /// - Parameter none: what people are told in place of a table without rows.

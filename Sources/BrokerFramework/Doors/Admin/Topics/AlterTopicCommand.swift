@@ -58,11 +58,9 @@ struct AlterTopicCommand: AsyncParsableCommand {
                 try await tell(of: partitions, admin)
                 try await admin.createPartitions(topic: name, total: partitions, validateOnly: dryRun)
             }
-            var out = Output()
-            switch output {
-            case .text: out.line(dryRun ? "'\(name)' could be altered like this." : "Altered '\(name)'.")
-            case .json: out.line(["name": .string(name), "altered": .bool(!dryRun)])
-            }
+            output.line(
+                dryRun ? "'\(name)' could be altered like this." : "Altered '\(name)'.",
+                json: ["name": .string(name), "altered": .bool(!dryRun)])
         }
     }
 

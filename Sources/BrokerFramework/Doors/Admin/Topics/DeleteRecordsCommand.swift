@@ -50,16 +50,12 @@ struct DeleteRecordsCommand: AsyncParsableCommand {
             let partitions = try await TopicSelection.resolve([topic], admin)
             let bounds = PartitionBounds(partitions: partitions, isolation: .readUncommitted, admin: admin)
             let starts = try await admin.deleteRecords(before: try await bounds.offsets(of: place))
-            var out = Output()
             for (partition, start) in starts.sorted(by: { $0.key < $1.key }) {
-                switch output {
-                case .text: out.line("\(partition) begins at offset \(start) now.")
-                case .json:
-                    out.line([
-                        "topic": .string(partition.topic), "partition": .integer(partition.partition),
-                        "startOffset": .integer(start),
-                    ])
-                }
+                let json: JSONValue = [
+                    "topic": .string(partition.topic), "partition": .integer(partition.partition),
+                    "startOffset": .integer(start),
+                ]
+                output.line("\(partition) begins at offset \(start) now.", json: json)
             }
         }
     }
