@@ -38,7 +38,7 @@ struct DrainCommand: AsyncParsableCommand {
                 throw CommandFailure(
                     "Nobody could take what broker \(node) has.", advice: "Start another broker first.")
             }
-            var held = try await desk.findPartitions { $1.replicas.contains(node) }
+            var held = Set(try await admin.findPartitions { $1.replicas.contains(node) })
             var plan = try await desk.plan(of: node, brokers: others, balances: false)
             let voter = try await admin.describeQuorum().voters.first { $0.id == node }
             guard voter != nil || !plan.changes.isEmpty || known.brokers.contains(where: { $0.id == node }) else {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import BrokerClient
+import BrokerModel
 
 /// `cluster forget`: a node that has gone for good counts no more.
 struct ForgetCommand: AsyncParsableCommand {
@@ -27,9 +28,7 @@ struct ForgetCommand: AsyncParsableCommand {
             guard isBroker || !brokers.brokers.contains(where: { $0.id == node }) else {
                 throw CommandFailure("Broker \(node) is running.", advice: "Stop it first.")
             }
-            let left = try await admin.listTopics(includingInternal: true).flatMap { topic in
-                topic.partitions.filter { $0.replicas.contains(node) }.map { "\(topic.name)-\($0.index)" }
-            }
+            let left = try await admin.findPartitions { $1.replicas.contains(node) }
             guard left.isEmpty else {
                 throw CommandFailure(
                     "Node \(node) still has \(HumanUnits.count(left.count, "partition")), such as \(left[0]).",

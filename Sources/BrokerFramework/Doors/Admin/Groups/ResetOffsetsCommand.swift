@@ -116,10 +116,7 @@ struct ResetOffsetsCommand: AsyncParsableCommand {
         guard allTopics else { return try await TopicSelection.resolve(topic, admin) }
         // What is committed of a topic that is gone cannot be moved.
         let topics = Set(committed.keys.map(\.topic))
-        return try await admin.listTopics(includingInternal: true).filter { topics.contains($0.name) }.flatMap {
-            topic in
-            topic.partitions.map { TopicPartition(topic: topic.name, partition: $0.index) }
-        }
+        return try await admin.findPartitions { name, _ in topics.contains(name.topic) }
     }
 
     /// Answers whether there is no such group yet.

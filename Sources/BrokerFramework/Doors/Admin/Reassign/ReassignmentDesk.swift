@@ -39,19 +39,6 @@ struct ReassignmentDesk {
             replicationFactor: replicationFactor, balances: balances)
     }
 
-    /// Of all topics, as a broker knows them.
-    func findPartitions(where isWanted: (TopicPartition, PartitionMetadata) -> Bool) async throws -> Set<TopicPartition>
-    {
-        var found: Set<TopicPartition> = []
-        for topic in try await admin.listTopics(includingInternal: true) {
-            for partition in topic.partitions {
-                let name = TopicPartition(topic: topic.name, partition: partition.index)
-                if isWanted(name, partition) { found.insert(name) }
-            }
-        }
-        return found
-    }
-
     /// The bytes of each replica, by broker.
     private func sizes() async throws -> [TopicPartition: [NodeID: Int64]] {
         var sizes: [TopicPartition: [NodeID: Int64]] = [:]
@@ -121,7 +108,7 @@ struct ReassignmentDesk {
         while true {
             let moves = try await progress().filter { partitions?.contains($0.reassignment.partition) ?? true }
             if moves.isEmpty { return Progress.clear() }
-            let leaderless = try await findPartitions { $1.leader == nil }
+            let leaderless = Set(try await admin.findPartitions { $1.leader == nil })
             if moves.contains(where: { !leaderless.contains($0.reassignment.partition) }) {
                 end = ContinuousClock.now + patience
             } else if ContinuousClock.now > end {
@@ -158,7 +145,7 @@ struct ReassignmentDesk {
         var deadline: ContinuousClock.Instant?
         while true {
             try await waitForTheEnd(of: moving)
-            let misplaced = try await findPartitions(where: isMisplaced)
+            let misplaced = Set(try await admin.findPartitions(where: isMisplaced))
             guard let stayed = misplaced.intersection(moving).min() else { return misplaced }
             let end = deadline ?? ContinuousClock.now + patience
             deadline = end

@@ -2,6 +2,18 @@ import BrokerClient
 import BrokerModel
 
 extension AdminClient {
+    /// Of all topics, as a broker knows them.
+    func findPartitions(where isWanted: (TopicPartition, PartitionMetadata) -> Bool) async throws -> [TopicPartition] {
+        var found: [TopicPartition] = []
+        for topic in try await listTopics(includingInternal: true) {
+            for partition in topic.partitions {
+                let name = TopicPartition(topic: topic.name, partition: partition.index)
+                if isWanted(name, partition) { found.append(name) }
+            }
+        }
+        return found
+    }
+
     /// The partitions of a topic that are meant, all if none is named; those that do not exist are an error.
     func partitions(_ named: [PartitionIndex], of topic: String) async throws -> [TopicPartition] {
         let known = try await describeTopic(topic)

@@ -40,9 +40,8 @@ struct FindHangingCommand: AsyncParsableCommand {
         try await connection.withAdmin { admin in
             let partitions =
                 topic.isEmpty
-                ? try await admin.listTopics(includingInternal: true).flatMap { topic in
-                    topic.partitions.map { TopicPartition(topic: topic.name, partition: $0.index) }
-                } : try await TopicSelection.resolve(topic, admin)
+                ? try await admin.findPartitions(where: { _, _ in true })
+                : try await TopicSelection.resolve(topic, admin)
             let newest = World.system.wallTime() - (HumanUnits.milliseconds(olderThan) ?? 0)
             var suspects: [(partition: TopicPartition, producer: ProducerDescription)] = []
             for partition in partitions {
