@@ -9,7 +9,8 @@ enum Timestamps {
         if let number = Int64(text) { return number >= 0 ? Timestamp(number) : nil }
         var scanner = Scanner(text)
         guard let year = scanner.digits(4), scanner.take("-"), let month = scanner.digits(2), scanner.take("-"),
-            let day = scanner.digits(2), (1...12).contains(month), (1...days(in: month, of: year)).contains(day)
+            let day = scanner.digits(2), (1...12).contains(month),
+            date(daysSince1970: daysSince1970(year, month, day)) == (year, month, day)
         else { return nil }
         var milliseconds = daysSince1970(year, month, day) * 86_400_000
         guard !scanner.isAtEnd else { return Timestamp(milliseconds) }
@@ -46,16 +47,6 @@ enum Timestamps {
     private static func pad(_ number: Int64, _ width: Int = 2) -> String {
         let text = "\(number)"
         return String(repeating: "0", count: max(0, width - text.count)) + text
-    }
-
-    private static func isLeap(_ year: Int64) -> Bool { year % 4 == 0 && (year % 100 != 0 || year % 400 == 0) }
-
-    private static func days(in month: Int64, of year: Int64) -> Int64 {
-        switch month {
-        case 2: isLeap(year) ? 29 : 28
-        case 4, 6, 9, 11: 30
-        default: 31
-        }
     }
 
     /// Counts from 1 March, so that the leap day is a year's last.
