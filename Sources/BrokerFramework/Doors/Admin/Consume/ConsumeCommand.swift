@@ -231,14 +231,7 @@ struct ConsumeCommand: AsyncParsableCommand {
                 if !added.isEmpty { await consumer.assign(open.sorted()) }
                 for partition in added { try await consumer.seek(partition, to: .beginning) }
             }
-            let records: [ConsumerRecord]
-            do throws(ClientError) {
-                records = try await consumer.poll(timeoutMilliseconds: Interruption.lookMilliseconds)
-            } catch {
-                writer.flush()
-                throw error
-            }
-            for record in records {
+            for record in try await consumer.poll(timeoutMilliseconds: Interruption.lookMilliseconds) {
                 let partition = record.topicPartition
                 // What came after the start is not part of "all there is".
                 guard open.contains(partition), record.offset < ends[partition] ?? .max else { continue }
@@ -256,7 +249,6 @@ struct ConsumeCommand: AsyncParsableCommand {
             progress.report("\(written) records read")
             try await patience.check(consumer)
         }
-        writer.flush()
     }
 
     /// How often to look for partitions that were added.
