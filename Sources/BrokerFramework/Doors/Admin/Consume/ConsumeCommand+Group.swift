@@ -68,6 +68,7 @@ private final class GroupReader: Sendable {
     private let patience: Patience
     private let isAssigned = Atomic(false)
     private let group: String
+    private static let rebalanceErrors: [ErrorCode?] = [.unknownMemberId, .illegalGeneration, .rebalanceInProgress]
 
     init(
         consumer: Consumer, group: String, limit: Int, ends: [TopicPartition: Offset]?, format: RecordFormat?,
@@ -134,21 +135,15 @@ private final class GroupReader: Sendable {
     /// Commits where the member is, so that the group is known to be at the end of partitions that gave it no records.
     private func commitPositions() async throws(ClientError) {
         do throws(ClientError) { try await consumer.commit() } catch {
-            switch error.server {
             // Nothing that was written depends on it, and the next owner finds the same place.
-            case .unknownMemberId?, .illegalGeneration?, .rebalanceInProgress?: break
-            default: throw error
-            }
+            guard Self.rebalanceErrors.contains(error.server) else { throw error }
         }
     }
 
     private func commit(_ offsets: [TopicPartition: CommittedOffset]) async throws(ClientError) {
         do throws(ClientError) { try await consumer.commit(offsets) } catch {
-            switch error.server {
-            case .unknownMemberId?, .illegalGeneration?, .rebalanceInProgress?:
-                Output.note("\(error); others may write the last records again.")
-            default: throw error
-            }
+            guard Self.rebalanceErrors.contains(error.server) else { throw error }
+            Output.note("\(error); others may write the last records again.")
         }
     }
 
