@@ -10,18 +10,16 @@ enum BuildConfiguration: String, ExpressibleByArgument, CaseIterable {
 
     /// What Swift is told; `Scripts/build-static.sh` has the same, and says why.
     var options: [String] {
+        let common = [
+            "-Xswiftc", "-enforce-exclusivity=unchecked",
+            "-Xswiftc", "-Xfrontend", "-Xswiftc", "-disable-concrete-type-metadata-mangled-name-accessors",
+        ]
         #if os(Linux)
-            let standalone = [
-                "-Xswiftc", "-static-executable", "-Xswiftc", "-enforce-exclusivity=unchecked",
-                "-Xswiftc", "-Xfrontend", "-Xswiftc", "-disable-concrete-type-metadata-mangled-name-accessors",
-                "-Xlinker", "--eh-frame-hdr", "-Xlinker", "--wrap=__register_frame_info",
-                "-Xlinker", "--wrap=__deregister_frame_info",
-            ]
+            let linker = ["--eh-frame-hdr", "--wrap=__register_frame_info", "--wrap=__deregister_frame_info"]
+            let standalone: [String] =
+                ["-Xswiftc", "-static-executable"] + common + linker.flatMap { ["-Xlinker", $0] }
         #else
-            let standalone = [
-                "-Xswiftc", "-enforce-exclusivity=unchecked", "-Xswiftc", "-Xfrontend", "-Xswiftc",
-                "-disable-concrete-type-metadata-mangled-name-accessors",
-            ]
+            let standalone = common
         #endif
         return ["-c", rawValue] + (self == .release ? standalone : [])
     }
