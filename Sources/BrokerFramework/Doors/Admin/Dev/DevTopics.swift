@@ -63,11 +63,8 @@ struct DevTopics: Sendable, Equatable {
             var configs: [String: String] = [:]
             for member in members {
                 // Numbers and truths look the same in Kafka's texts; times and sizes may have units, as in commands.
-                if case .string(let text) = member.value {
-                    configs[member.name] = HumanUnits.plain(text, for: member.name)
-                } else {
-                    configs[member.name] = member.value.description
-                }
+                let text = member.value.text.map { HumanUnits.plain($0, for: member.name) }
+                configs[member.name] = text ?? member.value.description
             }
             return configs
         default: throw wrong("\"configs\" of '\(topic)' must be an object.")

@@ -46,9 +46,7 @@ enum HealthChecks {
 
     /// What is not fine, out of the answer of a health endpoint; empty if it does not say.
     private static func reasons(_ body: String) -> String {
-        guard let value = try? JSONParser.parse(body.utf8), case .array(let checks)? = value["checks"] else {
-            return ""
-        }
+        let checks = (try? JSONParser.parse(body.utf8))?["checks"]?.elements ?? []
         let details = checks.compactMap { check -> String? in
             guard check["ok"] == .bool(false), case .string(let detail)? = check["detail"] else { return nil }
             return detail.hasSuffix(".") ? String(detail.dropLast()) : detail
