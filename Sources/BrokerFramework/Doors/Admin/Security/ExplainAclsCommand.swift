@@ -29,7 +29,7 @@ struct ExplainAclsCommand: AsyncParsableCommand {
             let entries = try await admin.acls()
             let settings = try await settings(admin)
             let explanation = AclExplanation(
-                entries, settings: settings,
+                entries: entries, settings: settings,
                 client: RequestContext(
                     principal: AclOptions.principal(user), host: acls.address ?? "an address", listener: "",
                     clientID: nil)
@@ -90,15 +90,9 @@ struct AclExplanation {
         var entries: [AccessControlEntry]
     }
 
-    private let entries: [AccessControlEntry]
-    private let settings: ClusterAcls.Configuration
-    private let client: RequestContext
-
-    init(_ entries: [AccessControlEntry], settings: ClusterAcls.Configuration, client: RequestContext) {
-        self.entries = entries
-        self.settings = settings
-        self.client = client
-    }
+    let entries: [AccessControlEntry]
+    let settings: ClusterAcls.Configuration
+    let client: RequestContext
 
     /// The authorizer itself decides; each rule is put to it alone to see what it says.
     func answer(_ action: AuthorizableAction) -> Answer {
