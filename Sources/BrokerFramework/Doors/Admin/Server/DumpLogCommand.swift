@@ -90,7 +90,7 @@ struct DumpLogCommand: AsyncParsableCommand {
             let decoded = try? MetadataRecord.decodeFramed(value)
         else { return nil }
         let record = withoutSecret(decoded.record)
-        return "\(type(of: record.content)) v\(decoded.version) \(RecordText(record.content))"
+        return "\(type(of: record.content)) v\(decoded.version) \(RecordText.of(record.content))"
     }
 
     /// What nobody is told who asks a broker is not told here either.
@@ -118,15 +118,13 @@ private enum Known {
 }
 
 /// The fields of a message as `name=value`, without those that are empty.
-private struct RecordText: CustomStringConvertible {
-    let description: String
-
-    init(_ message: Any) {
+private enum RecordText {
+    static func of(_ message: Any) -> String {
         let fields = Mirror(reflecting: message).children.compactMap { child -> String? in
             guard let name = child.label, name != "unknownTaggedFields" else { return nil }
             return Self.text(child.value).map { "\(name)=\($0)" }
         }
-        description = fields.joined(separator: " ")
+        return fields.joined(separator: " ")
     }
 
     private static func text(_ value: Any) -> String? {
@@ -136,7 +134,7 @@ private struct RecordText: CustomStringConvertible {
         case .collection:
             let items = mirror.children.compactMap { text($0.value) }
             return items.isEmpty ? nil : "[" + items.joined(separator: ", ") + "]"
-        case .struct where !(value is any CustomStringConvertible): return "{" + RecordText(value).description + "}"
+        case .struct where !(value is any CustomStringConvertible): return "{" + Self.of(value) + "}"
         default: return "\(value)"
         }
     }

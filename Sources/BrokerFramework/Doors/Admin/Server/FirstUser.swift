@@ -5,11 +5,9 @@ internal import BrokerRuntime
 internal import BrokerWorld
 
 /// A user in the words of `--add-scram`, which are Kafka's: `SCRAM-SHA-256=[name=alice,password=secret,iterations=8192]`.
-struct FirstUser {
-    let user: BrokerFormatter.User
-
+enum FirstUser {
     /// - Throws: what is wrong with the words, without the password.
-    init(_ text: String) throws(CommandFailure) {
+    static func parse(_ text: String) throws(CommandFailure) -> BrokerFormatter.User {
         let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
         guard parts.count == 2, parts[1].hasPrefix("["), parts[1].hasSuffix("]") else {
             throw Self.failure("is not of the form SCRAM-SHA-512=[name=alice,password=secret]")
@@ -35,7 +33,7 @@ struct FirstUser {
         guard salted.count == (hash == .sha256 ? 32 : 64) else {
             throw Self.failure("has a saltedpassword that is not as long as its hash")
         }
-        user = BrokerFormatter.User(
+        return BrokerFormatter.User(
             name: name, hash: hash,
             credential: mechanism.credential(saltedPassword: salted, salt: salt, iterations: iterations))
     }

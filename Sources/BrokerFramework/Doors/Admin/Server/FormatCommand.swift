@@ -70,7 +70,7 @@ struct FormatCommand: AsyncParsableCommand {
             clusterID: clusterID ?? ServerConfiguration.clusterID,
             ignoresFormatted: ignoreFormatted,
             isFirst: standalone ? true : noInitialControllers ? false : nil,
-            initialControllers: initialControllers, users: try addScram.map { try FirstUser($0).user })
+            initialControllers: initialControllers, users: try addScram.map { try FirstUser.parse($0) })
         let verb = outcome.isNew ? "Formatted \(path)" : "\(path) is formatted already,"
         let value: JSONValue = [
             "directory": .string(path), "clusterId": .string(outcome.clusterID),
