@@ -14,6 +14,10 @@ enum Candidates {
         }
     }
 
+    @Sendable static func groups(_ words: [String], _ index: Int, _ prefix: String) async -> [String] {
+        await ask(words) { admin async throws(ClientError) in try await admin.listGroups().map(\.id) }
+    }
+
     @Sendable static func brokers(_ words: [String], _ index: Int, _ prefix: String) async -> [String] {
         await ask(words) { admin async throws(ClientError) in
             try await admin.describeCluster().brokers.map { "\($0.id)" }
