@@ -289,3 +289,19 @@ def test_a_pause_of_the_whole_process_does_no_harm(start_broker):
             threading.Event().wait(0.5)
             broker.process.send_signal(signal.SIGCONT)
             until(lambda: len(bystander.latencies) > served + 5, what="service again")
+
+
+@pytest.mark.parametrize("resets", [False, True])
+def test_a_marker_whose_sender_has_given_up_is_not_written(start_broker, resets):
+    broker = start_broker({"num.network.threads": 1})
+    name = create_topic(broker)
+    markers = [{"producer_id": 7, "topics": [{"name": name, "partitions": [0]}]}]
+    with broker.connect() as node:
+        node.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", resets, 0))
+        node.call(WRITE_TXN_MARKERS, 1, markers=markers)
+        broker.freeze()
+        node.send(WRITE_TXN_MARKERS, 1, markers=markers)
+    broker.process.send_signal(signal.SIGCONT)
+    with broker.connect() as node:
+        node.call(WRITE_TXN_MARKERS, 1, markers=markers)
+        assert end_offset(node, name) == 2

@@ -118,6 +118,9 @@ package struct Reply: Sendable {
     /// Whether the client can still be answered. On the connection's event loop.
     package var isWanted: Bool { connection.value.isOpen }
 
+    /// Whether the system knows that the client has left. On the connection's event loop.
+    package var isHungUp: Bool { connection.value.context.map { PlainSocket($0.channel)?.isHungUp == true } ?? true }
+
     /// Calls `work` on the connection's event loop when it has looked after its other connections. On the event loop.
     package func takeTurn(_ work: @escaping @Sendable () -> Void) { connection.value.takeTurn(work) }
 

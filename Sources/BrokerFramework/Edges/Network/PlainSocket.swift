@@ -45,6 +45,19 @@ struct PlainSocket {
         taken { recv($0, memory.baseAddress, memory.count, 0) }
     }
 
+    /// Whether the other side has closed, which the channel hears only behind all that came before.
+    var isHungUp: Bool {
+        #if os(Linux)
+            let event: Int16 = 0x2000  // POLLRDHUP
+        #else
+            let event = Int16(POLLHUP)
+        #endif
+        return taken { descriptor in
+            var asked = pollfd(fd: descriptor, events: event, revents: 0)
+            return Int(poll(&asked, 1, 0))
+        } > 0
+    }
+
     private func taken(by call: (NIOBSDSocket.Handle) -> Int) -> Int {
         max(0, (try? core.withUnsafeTransport(call)) ?? 0)
     }

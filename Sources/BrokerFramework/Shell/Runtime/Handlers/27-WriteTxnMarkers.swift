@@ -50,7 +50,8 @@ struct WriteTxnMarkersHandler: APIHandler {
                 coordinatorEpoch: marker.coordinatorEpoch, version: Int16(marker.transactionVersion))
             for (topicIndex, topic) in marker.topics.enumerated() {
                 for (index, partition) in topic.partitionIndexes.enumerated() {
-                    let look = ends.writeForAnother(end, to: TopicPartition(topic: topic.name, partition: partition)) {
+                    let name = TopicPartition(topic: topic.name, partition: partition)
+                    let look = ends.write(end, to: name, for: call.peer) {
                         code in
                         let done = gathering.settle {
                             $0.markers[number].topics[topicIndex].partitions[index].errorCode = code

@@ -182,13 +182,19 @@ package final class Dispatcher: FrameHandler {
         }
         if handler.isQuick(request) { return carryOut(request, handler, arrival, metrics) }
         // It holds up nobody but its own connection, which sees its effect with the next request.
-        arrival.reply.holdNext()
+        setAside(arrival, Handler.Request.apiKey)
         let waiting = consume arrival
         let work = later(request, handler, waiting, metrics)
         let threads = Handler.waitsForShards ? inquiries : side
         if handler.isLong(request) { return longRequests.inTurn(work) }
         // A heartbeat that waits behind thousands of clients gets its broker fenced. Who only claims to be a node waits as they do.
         if handler.isFromNode(request), mayBeNode(waiting) { threads.runFirst(work) } else { threads.run(work) }
+    }
+
+    private func setAside(_ arrival: Arrival, _ key: APIKey) {
+        arrival.reply.holdNext()
+        // It may have lain unread for seconds, and its handler must know.
+        if key == .writeTxnMarkers, arrival.reply.isHungUp { arrival.peer.hasLeft.store(true, ordering: .relaxed) }
     }
 
     /// An error would be simpler, but librdkafka hands those of offsets to its caller.
@@ -215,7 +221,7 @@ package final class Dispatcher: FrameHandler {
             return arrival.reply.close()
         }
         // Much is asked for, as a rule.
-        arrival.reply.holdNext()
+        setAside(arrival, Handler.Request.apiKey)
         let isKnown = nodes.withLock { $0.contains(arrival.peer.id) }
         let work: @Sendable () -> Void = { [self] in
             if isAbandoned(arrival, Handler.Request.apiKey) { return arrival.reply.sendNothing() }

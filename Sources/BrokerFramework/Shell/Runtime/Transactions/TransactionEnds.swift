@@ -1,8 +1,10 @@
 internal import BrokerCommitLog
 package import BrokerCoordinators
 package import BrokerModel
+internal import BrokerNetwork
 package import BrokerPrimitives
 internal import BrokerWorld
+internal import Synchronization
 
 /// Writes the ends of transactions into partitions of this broker. Safe on any thread.
 package struct TransactionEnds: Sendable {
@@ -32,9 +34,16 @@ package struct TransactionEnds: Sendable {
     /// few connections between the two. What it asks again is refused at once until there are enough.
     ///
     /// - Returns: what looks whether they are too few, to be called now and then.
-    func writeForAnother(_ end: TransactionEnd, to topic: TopicPartition, then: @escaping @Sendable (ErrorCode) -> Void)
+    func write(
+        _ end: TransactionEnd, to topic: TopicPartition, for peer: Peer, then: @escaping @Sendable (ErrorCode) -> Void
+    )
         -> @Sendable () -> Void
     {
+        // Who has left has sent it again. If the producer keeps its epoch, this one would end its next transaction.
+        guard !peer.hasLeft.load(ordering: .relaxed) else {
+            then(.requestTimedOut)
+            return {}
+        }
         let first = Once()
         write(end, to: topic) { code in
             // At these Kafka's coordinator gives the transaction up, which then never ends.
