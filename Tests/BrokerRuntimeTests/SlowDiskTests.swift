@@ -74,7 +74,7 @@ struct SlowDiskTests {
         }
         #expect(try await count() == 20)
         isSlow.store(true, ordering: .relaxed)
-        #expect((1...11).contains(try await count()))
+        #expect((1...2).contains(try await count()))
         await broker.stop()
     }
 

@@ -62,7 +62,7 @@ final class FetchOperation: Sendable {
     /// So many are read at once. With more a fetch waits for its turn: hundreds may come together, or be woken by one record.
     static let cheapPartitionCount = 50
 
-    /// After so many nanoseconds an answer is full: each partition may cost its event loop a seek or several, and more to send it.
+    /// After so many nanoseconds an answer is full: each partition may cost its event loop seeks, and megabytes of indexes.
     private static let longestRead: Int64 = 100_000_000
 
     /// So much fills an answer: in memory, from a disk that its event loop may have to wait for, or of one partition.
@@ -184,12 +184,17 @@ final class FetchOperation: Sendable {
         let follower = follower
         let nearest = nearest
         var round = PartitionRound(Results(answers: requests.map { Answer(key: $0.key) }, maxBytes: maxBytes))
-        var end = Int64.max
+        // With many partitions the time counts from the first records on: to get there may take all of it.
+        var end =
+            requests.count > 1 && requests.count <= Self.quickPartitionCount
+            ? handler.timers.now() + Self.longestRead : .max
+        var timedByteCount = 0
         for (index, wanted) in requests.enumerated() {
-            if index % 4 == 3, round.answers.byteCount > 0 {
+            if round.answers.byteCount > (index % 4 == 3 ? 0 : timedByteCount) {
+                timedByteCount = round.answers.byteCount
                 let now = handler.timers.now()
                 end = min(end, now + Self.longestRead)
-                if now > end { round.answers.maxBytes = round.answers.byteCount }
+                if now > end { round.answers.maxBytes = timedByteCount }
             }
             if wanted.maxBytes > Self.fullByteCount, follower == nil {
                 round.answers.maxBytes = min(round.answers.maxBytes, Self.fullByteCount)

@@ -11,11 +11,6 @@ struct OffsetForLeaderEpochHandler: APIHandler {
         request.topics.map { .topic(.describe, $0.topic) } + (request.replicaID >= 0 ? [.cluster(.clusterAction)] : [])
     }
 
-    /// A batch of each partition may have to be looked at.
-    func isQuick(_ request: OffsetForLeaderEpochRequest) -> Bool {
-        request.topics.reduce(0) { $0 + $1.partitions.count } <= FetchOperation.cheapPartitionCount
-    }
-
     func handle(_ request: OffsetForLeaderEpochRequest, _ call: Call<OffsetForLeaderEpochRequest>) {
         let isFollower = request.replicaID >= 0 && call.rights.allows(.cluster(.clusterAction))
         var seen: Set<TopicPartition> = []
