@@ -4,6 +4,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import time
@@ -16,7 +17,7 @@ from broker import PROMPT, free_port, until
 from clients import Confluent
 from command_line import CommandLine
 from conftest import create_topic
-from messages import ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS
+from messages import ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, METADATA
 from records import Record, batch
 from talk import fetch, list_offset, produce, values
 from test_cluster import PROPERTIES, Everyone, Node, cluster, leader, nodes_of, read, start_together, until_known  # noqa: F401
@@ -451,3 +452,18 @@ def test_a_controller_with_a_thread_that_waits_gives_nobody_else_up(apart):
         time.sleep(3)
         ptrace(detach, thread, 0, 0)
     assert "counts as gone" not in controller.log(1000)
+
+
+def test_topics_to_be_made_do_not_pile_up_before_a_slow_controller(apart):
+    controller, nodes = apart
+    wires = [nodes[1].connect() for _ in range(20)]
+    wires[0].call(CREATE_TOPICS, 5, topics=[{"name": "before"}])
+    controller.freeze()
+    for turn in "first", "again":
+        for number, wire in enumerate(wires):
+            wire.send(METADATA, 1, topics=[{"name": f"{turn}-{number}"}])
+        for wire in wires:
+            wire.frame()
+    controller.process.send_signal(signal.SIGCONT)
+    until(lambda: wires[0].call(METADATA, 1, topics=[{"name": "after"}]).topics[0].partitions, what="a new topic")
+    assert not [topic for topic in wires[0].call(METADATA, 1, topics=None).topics if topic.name.startswith("again")]

@@ -19,6 +19,8 @@ package final class ControllerDriver: Sendable {
     private let status: ControllerStatus
     /// No change is taken that came earlier: its sender may have logged in by a password that was revoked. In monotonic nanoseconds.
     let trustsLoginsSince = Atomic<Int64>(.min)
+    /// Changes that were given up on, and still wait somewhere.
+    private let overdueCount = Atomic(0)
     private let channel: ControllerChannel?
     let timers: Timers
     private let settings: Controller.Settings
@@ -91,13 +93,18 @@ package final class ControllerDriver: Sendable {
     ) {
         let first = Once()
         let patience = timers.schedule(afterMilliseconds: milliseconds) {
-            if first.claim() { then(.failure(Self.noController)) }
+            guard first.claim() else { return }
+            self.overdueCount.add(1, ordering: .relaxed)
+            then(.failure(Self.noController))
         }
         submit(command, for: context, within: milliseconds) { result in
             patience.cancel()
-            if first.claim() { then(result) }
+            if first.claim() { then(result) } else { self.overdueCount.subtract(1, ordering: .relaxed) }
         }
     }
+
+    /// Whether who gives up and asks again had better not ask: nothing else bounds what such leave behind.
+    var isBacklogged: Bool { overdueCount.load(ordering: .relaxed) >= 16 }
 
     /// The same for callers that can wait.
     package func submit<Command: ControllerCommand>(

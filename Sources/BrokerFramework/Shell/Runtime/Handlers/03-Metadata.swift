@@ -51,7 +51,7 @@ struct MetadataHandler: APIHandler {
 
     func handle(_ request: MetadataRequest, _ call: Call<MetadataRequest>) {
         let missing = namesToCreate(request, call)
-        guard !missing.isEmpty else {
+        guard !missing.isEmpty, !controller.isBacklogged else {
             return respond(request, call, by: timers.deadline(afterMilliseconds: Self.longestElection))
         }
         let creation = CreateTopicsRequest(
