@@ -10,9 +10,9 @@ import pytest
 from broker import PROMPT, until
 from clients import Confluent, Message
 from conftest import create_topic
-from messages import API_VERSIONS, CREATE_TOPICS, FETCH, PRODUCE
-from records import batch
-from talk import place, produce
+from messages import API_VERSIONS, CREATE_TOPICS, FETCH, PRODUCE, WRITE_TXN_MARKERS
+from records import Record, batch
+from talk import fetch, place, produce
 from test_restart import Flow
 
 MARKER = ".kafka_cleanshutdown"
@@ -132,3 +132,23 @@ def test_no_partition_is_named_like_a_file_of_the_directory(start_broker):
         wire.call(CREATE_TOPICS, 5, topics=[{"name": "generation", "partitions": 6}])
         assert {produce(wire, "generation", partition=index).error for index in range(6)} == {0}
     broker.restart().restart()
+
+
+@pytest.mark.parametrize("goes_on", [False, True])
+def test_a_clean_stop_does_not_vouch_for_a_partition_from_a_crashed_disk(start_broker, tmp_path, goes_on):
+    broker = start_broker({"transaction.partition.verification.enable": "false"})
+    name = create_topic(broker)
+    with broker.connect() as wire:
+        produce(wire, name)
+    with broker.restart().connect() as wire:
+        produce(wire, name, batch([Record(b"aborted")], producer_id=7, epoch=0, sequence=0, attributes=0x10), transactional_id="x")
+        wire.call(WRITE_TXN_MARKERS, 1, markers=[{"producer_id": 7, "topics": [{"name": name, "partitions": [0]}]}])
+        (partition,) = pathlib.Path(broker.directory).glob(f"**/{name}-0")
+        shutil.copytree(partition, tmp_path / "copy")
+        if goes_on:
+            produce(wire, name)
+    broker.stop()
+    shutil.rmtree(partition)
+    shutil.copytree(tmp_path / "copy", partition)
+    with broker.start().connect() as wire:
+        assert [row.producer_id for row in fetch(wire, name, isolation=1).aborted] == [7]

@@ -106,8 +106,13 @@ struct LogLoader: ~Copyable {
         scan.segment.nextOffset = segment.baseOffset
         let broken = try scan.run(file, to: segment.size)
         report.bytesRead += Int64(scan.segment.size) - Int64(entry.position)
+        let end = scan.segment.nextOffset
+        // One that was brought here from a crashed disk has the indexes of an earlier stop, without what was aborted since.
+        let isAsLeft =
+            (end == facts.recoveryPoint || facts.isAlwaysFlushed)
+            && (!scan.hasMetTransaction || state.snapshots.contains(end))
         // Anything but a walk that meets the index where it should is for the thorough way.
-        guard broken == nil, scan.segment.nextOffset > segment.baseOffset + Offset(entry.relativeOffset) else {
+        guard broken == nil, isAsLeft, end > segment.baseOffset + Offset(entry.relativeOffset) else {
             return try recover(segment, next: nil)
         }
         scan.segment.offsetIndex = indexed.offsetIndex

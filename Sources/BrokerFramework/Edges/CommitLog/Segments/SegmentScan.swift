@@ -26,6 +26,7 @@ struct SegmentScan {
     var epochs = LeaderEpochs()
     /// From where on the epochs cannot be right, since one is below that before it. No checksum covers them.
     var firstWrongEpoch: Offset?
+    var hasMetTransaction = false
     var producers = ProducerStateTable()
     /// Batches that begin below are already part of `producers`.
     var producersFrom = Offset.max
@@ -85,6 +86,7 @@ struct SegmentScan {
             firstWrongEpoch = firstWrongEpoch ?? last.startOffset
         }
         epochs.assign(header.partitionLeaderEpoch, startOffset: header.baseOffset)
+        if header.attributes.contains(.transactional) { hasMetTransaction = true }
         guard header.hasProducerID, header.baseOffset >= producersFrom else { return }
         var append = ProducerAppend()
         // Unchecked, so neither throws.
