@@ -124,8 +124,11 @@ package struct Reply: Sendable {
     /// Calls `work` on the connection's event loop when it has looked after its other connections. On the event loop.
     package func takeTurn(_ work: @escaping @Sendable () -> Void) { connection.value.takeTurn(work) }
 
-    /// The same if many have had the event loop in a row, and otherwise at once.
-    package func runUnlessCrowded(_ work: @escaping @Sendable () -> Void) { connection.value.runUnlessCrowded(work) }
+    /// The same if many have had the event loop in a row, and otherwise at once. From any thread.
+    package func runUnlessCrowded(_ work: @escaping @Sendable () -> Void) {
+        guard connection.eventLoop.inEventLoop else { return connection.eventLoop.execute { runUnlessCrowded(work) } }
+        connection.value.runUnlessCrowded(work)
+    }
 
     /// Holds back the connection's next frame until this one is answered. On the connection's event loop.
     package func holdNext() { connection.value.hold(until: number) }

@@ -109,9 +109,10 @@ struct ProduceHandler: APIHandler {
                 let isSame = entry.batch.producerID == producer.producerID && entry.batch.epoch == producer.epoch
                 return isSame ? verdict(entry.batch.partition) : .invalidProducerIdMapping
             }
-            // This is an event loop, or the lane of other transactions.
-            if call.byteCount <= Self.quickByteCount, isQuick(request) { return append(answers, codes, request, call) }
-            threads.run { append(answers, codes, request, call) }
+            // Hundreds of verdicts may come together.
+            let work: @Sendable () -> Void = { append(answers, codes, request, call) }
+            if call.byteCount <= Self.quickByteCount, isQuick(request) { return call.runUnlessCrowded(work) }
+            threads.run(work)
         }
     }
 

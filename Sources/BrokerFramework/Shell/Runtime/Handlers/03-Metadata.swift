@@ -78,17 +78,19 @@ struct MetadataHandler: APIHandler {
                     }
                 }
             }
-            guard metadata.image.brokers.count > 1, !decided.isEmpty else { return goOn(with: request, answer) }
+            guard metadata.image.brokers.count > 1, !decided.isEmpty else { return goOn(with: request, call, answer) }
             // Its leader may not have heard of it yet, and what is sent with acks=0 is not sent again.
-            _ = timers.schedule(afterMilliseconds: 100) { goOn(with: request, answer) }
+            _ = timers.schedule(afterMilliseconds: 100) { goOn(with: request, call, answer) }
         }
     }
 
     /// The controller and timers call back on threads that have no time for a large request, or a large answer.
-    private func goOn(with request: MetadataRequest, _ work: @escaping @Sendable () -> Void) {
+    private func goOn(
+        with request: MetadataRequest, _ call: Call<MetadataRequest>, _ work: @escaping @Sendable () -> Void
+    ) {
         let byteCount = request.topics?.reduce(0) { $0 + 16 + ($1.name?.utf8.count ?? 0) } ?? 0
         if byteCount > Self.quickByteCount { return threads.runLong(work) }
-        if isQuick(request) { work() } else { threads.run(work) }
+        if isQuick(request) { call.runUnlessCrowded(work) } else { threads.run(work) }
     }
 
     /// Answers when those who led the topics' partitions on a broker that has just ended have successors, but soon. Whoever hears
@@ -97,7 +99,7 @@ struct MetadataHandler: APIHandler {
         guard watch.isAnyoneAway, timers.now() < deadline, awaitsElection(request) else {
             return call.respond(response(request, call, metadata.image))
         }
-        _ = timers.schedule(afterMilliseconds: 5) { goOn(with: request) { respond(request, call, by: deadline) } }
+        _ = timers.schedule(afterMilliseconds: 5) { goOn(with: request, call) { respond(request, call, by: deadline) } }
     }
 
     /// In milliseconds. Other answers on the connection wait, too.

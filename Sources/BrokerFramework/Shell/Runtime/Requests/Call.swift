@@ -71,7 +71,7 @@ package final class Call<Request: WireRequest>: Sender {
     /// Calls `work` on the event loop when that has looked after its other connections. On the event loop.
     package func takeTurn(_ work: @escaping @Sendable () -> Void) { reply.takeTurn { self.pay(for: work) } }
 
-    /// The same if many have had the event loop in a row, and otherwise at once.
+    /// The same if many have had the event loop in a row, and otherwise at once. From any thread.
     func runUnlessCrowded(_ work: @escaping @Sendable () -> Void) { reply.runUnlessCrowded(work) }
 
     /// Lets the connection's next request wait for the answer to this one. On the event loop.

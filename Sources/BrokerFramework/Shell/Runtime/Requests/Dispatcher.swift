@@ -208,7 +208,7 @@ package final class Dispatcher: FrameHandler {
                 refuse(error, arrival.peer, arrival.reply)
             }
         }
-        _ = timers.schedule(afterMilliseconds: 100) { arrival.reply.eventLoop.execute(again) }
+        _ = timers.schedule(afterMilliseconds: 100) { arrival.reply.runUnlessCrowded(again) }
     }
 
     private func takeLarge<Handler: APIHandler>(
