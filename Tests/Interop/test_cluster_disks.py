@@ -454,16 +454,17 @@ def test_a_controller_with_a_thread_that_waits_gives_nobody_else_up(apart):
     assert "counts as gone" not in controller.log(1000)
 
 
-def test_topics_to_be_made_do_not_pile_up_before_a_slow_controller(apart):
+@pytest.mark.parametrize("names", [20, 1])
+def test_topics_to_be_made_do_not_pile_up_before_a_slow_controller(apart, names):
     controller, nodes = apart
     wires = [nodes[1].connect() for _ in range(20)]
     wires[0].call(CREATE_TOPICS, 5, topics=[{"name": "before"}])
     controller.freeze()
     for turn in "first", "again":
         for number, wire in enumerate(wires):
-            wire.send(METADATA, 1, topics=[{"name": f"{turn}-{number}"}])
+            wire.send(METADATA, 1, topics=[{"name": f"{turn}-{number % names}"}])
         for wire in wires:
             wire.frame()
     controller.process.send_signal(signal.SIGCONT)
     until(lambda: wires[0].call(METADATA, 1, topics=[{"name": "after"}]).topics[0].partitions, what="a new topic")
-    assert not [topic for topic in wires[0].call(METADATA, 1, topics=None).topics if topic.name.startswith("again")]
+    assert any("again" in topic.name for topic in wires[0].call(METADATA, 1, topics=None).topics) == (names == 1)

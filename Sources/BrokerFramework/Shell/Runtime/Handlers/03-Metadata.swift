@@ -22,6 +22,7 @@ struct MetadataHandler: APIHandler {
     let replicationFactor: Int16
     let timers: Timers
     let threads: any WorkThreads
+    private let creations = PendingCreations()
 
     func actions(for request: MetadataRequest) -> [AuthorizableAction] {
         var actions: [AuthorizableAction] = []
@@ -50,8 +51,8 @@ struct MetadataHandler: APIHandler {
     }
 
     func handle(_ request: MetadataRequest, _ call: Call<MetadataRequest>) {
-        let missing = namesToCreate(request, call)
-        guard !missing.isEmpty, !controller.isBacklogged else {
+        let missing = controller.isBacklogged ? [] : creations.begin(namesToCreate(request, call))
+        guard !missing.isEmpty else {
             return respond(request, call, by: timers.deadline(afterMilliseconds: Self.longestElection))
         }
         let creation = CreateTopicsRequest(
@@ -64,6 +65,7 @@ struct MetadataHandler: APIHandler {
         // Another node may be away for long, and answers about topics that are well wait behind this one.
         let patience = controller.standing == .active ? 5000 : controller.leader < 0 ? 0 : Self.longestElection
         controller.submit(creation, for: ControllerRequestContext(call, quota), givingUpAfter: patience) { result in
+            creations.end(missing)
             let decided = (try? result.get())?.topics ?? []
             for topic in decided
             where [.policyViolation, .invalidReplicationFactor, .invalidConfig].contains(topic.errorCode) {
@@ -263,4 +265,24 @@ extension MetadataResponse {
 extension MetadataImage {
     /// The replicas of a partition whose brokers are not there.
     func offlineReplicas(of partition: PartitionImage) -> [NodeID] { partition.replicas.filter { !isThere($0) } }
+}
+
+/// How many requests wait for each topic to be made: a fleet that wants one which is refused would keep the controller from all others.
+private final class PendingCreations: Sendable {
+    private let counts = Mutex<[String: Int]>([:])
+
+    /// Answers those to ask for. Of the rest the client hears that they are unknown, and asks again.
+    func begin(_ names: [String]) -> [String] {
+        counts.withLock { counts in
+            let begun = names.filter { counts[$0] ?? 0 < 4 }
+            for name in begun { counts[name, default: 0] += 1 }
+            return begun
+        }
+    }
+
+    func end(_ names: [String]) {
+        counts.withLock { counts in
+            for name in names { counts[name] = counts[name].flatMap { $0 > 1 ? $0 - 1 : nil } }
+        }
+    }
 }
