@@ -7,6 +7,7 @@ import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 import NIOCore
+import NIOPosix
 import Synchronization
 
 /// Appends record batches to partitions.
@@ -109,10 +110,10 @@ struct ProduceHandler: APIHandler {
                 let isSame = entry.batch.producerID == producer.producerID && entry.batch.epoch == producer.epoch
                 return isSame ? verdict(entry.batch.partition) : .invalidProducerIdMapping
             }
-            // Hundreds of verdicts may come together.
             let work: @Sendable () -> Void = { append(answers, codes, request, call) }
-            if call.byteCount <= Self.quickByteCount, isQuick(request) { return call.runUnlessCrowded(work) }
-            threads.run(work)
+            guard call.byteCount <= Self.quickByteCount, isQuick(request) else { return threads.run(work) }
+            // Hundreds of verdicts may come together, for which only the transactions' lane has time.
+            if MultiThreadedEventLoopGroup.currentEventLoop == nil { work() } else { call.runUnlessCrowded(work) }
         }
     }
 
