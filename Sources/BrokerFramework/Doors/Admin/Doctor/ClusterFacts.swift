@@ -48,8 +48,7 @@ struct ClusterFacts: Hashable, Sendable {
             facts.brokers = await told.liveBrokers.map { Node(id: $0.id, address: $0.address) }
                 .reached(by: logins.brokers, within: seconds)
         }
-        let topics = (try? await admin.listTopics(includingInternal: true)) ?? []
-        facts.offlineTopics = topics.filter { $0.partitions.contains { $0.leader == nil } }.map(\.name)
+        facts.offlineTopics = (try? await admin.findPartitions { $1.leader == nil })?.map(\.topic) ?? []
         do throws(ClientError) {
             let quorum = try await admin.describeQuorum()
             facts.voterCount = quorum.voters.count

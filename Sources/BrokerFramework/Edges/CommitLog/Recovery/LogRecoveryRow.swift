@@ -20,7 +20,7 @@ package enum LogRecoveryRow: Character, Sendable, CaseIterable, Hashable {
     /// An index without its log → removed.
     case orphanIndex = "E"
     /// Clean, and the last segment's indexes are missing or cannot be right → rebuilt. Those of other segments are
-    /// looked at when they are needed, by the same rule.
+    /// looked at when they are needed, by the same rule. A last segment that does not end as the stop left it is read again, too.
     case wrongIndex = "F"
     /// Not clean: segments that end above the recovery point → every batch read, checksum checked, everything that
     /// follows from batches rebuilt.

@@ -60,7 +60,7 @@ final class FetchOperation: Sendable {
     private static let quickPartitionCount = 1_000
 
     /// So many are read at once. With more a fetch waits for its turn: hundreds may come together, or be woken by one record.
-    static let cheapPartitionCount = 50
+    private static let cheapPartitionCount = 50
 
     /// After so many nanoseconds an answer is full: each partition may cost its event loop seeks, and megabytes of indexes.
     private static let longestRead: Int64 = 100_000_000
