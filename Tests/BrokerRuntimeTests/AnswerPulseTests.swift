@@ -18,4 +18,13 @@ struct AnswerPulseTests {
         var pulse = AnswerPulse()
         #expect([0, 20_000].map { pulse.beat(at: $0, longestSilence: 9000) } == [.ask, .wait])
     }
+
+    @Test func `a node that is heard elsewhere is missed only when that has ended, too`() {
+        var pulse = AnswerPulse()
+        let alarms = stride(from: 0, to: Int64(9000), by: 500).filter {
+            if $0 <= 5000 { pulse.heard(at: $0) }
+            return pulse.beat(at: $0, longestSilence: 9000) == .silent
+        }
+        #expect(alarms == [6500])
+    }
 }

@@ -1,12 +1,9 @@
 """What operators do to the disks of a cluster, and what its nodes keep all the same."""
-import ctypes
 import os
-import pathlib
 import re
 import shutil
 import signal
 import subprocess
-import sys
 import time
 
 import confluent_kafka
@@ -430,28 +427,6 @@ def test_a_directory_that_is_put_back_under_a_running_broker_is_not_written_over
     broker.restart()
     with broker.connect() as wire:
         assert values(fetch(wire, topic)) == [b"old"]
-
-
-@pytest.mark.skipif(sys.platform != "linux", reason="a single thread is held by ptrace")
-def test_a_controller_with_a_thread_that_waits_gives_nobody_else_up(apart):
-    controller, nodes = apart
-    controller.stop()
-    controller.overrides["num.network.threads"] = 3
-    start_together([controller])
-    create(nodes)
-    threads = {int(task.name): (task / "comm").read_text().partition("#")[0]
-               for task in pathlib.Path(f"/proc/{controller.process.pid}/task").iterdir()}
-    network = [thread for thread, name in threads.items() if "ELT" in name and list(threads.values()).count(name) == 3]
-    assert len(network) == 3
-    ptrace, seize, interrupt, detach, any_thread = ctypes.CDLL(None).ptrace, 0x4206, 0x4207, 17, 0x40000000
-    for thread in network:
-        if ptrace(seize, thread, 0, 0) != 0:
-            pytest.skip("ptrace is not allowed")
-        ptrace(interrupt, thread, 0, 0)
-        os.waitpid(thread, any_thread)
-        time.sleep(3)
-        ptrace(detach, thread, 0, 0)
-    assert "counts as gone" not in controller.log(1000)
 
 
 @pytest.mark.parametrize("names", [20, 1])

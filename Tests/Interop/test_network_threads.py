@@ -1,7 +1,12 @@
-"""Threads that serve sockets do not wait for the disk. The system's calls show it, however fast this disk is."""
+"""Threads that serve sockets do not wait for flushes, as the system's calls show; and what comes of it when they wait all the same."""
 import contextlib
+import ctypes
+import os
+import pathlib
 import re
 import subprocess
+import sys
+import time
 
 import pytest
 
@@ -9,7 +14,7 @@ from broker import until
 from messages import DELETE_RECORDS, DELETE_TOPICS, PRODUCE
 from records import Record, batch
 from talk import produce
-from test_cluster import cluster  # noqa: F401 — a fixture
+from test_cluster import cluster, leader, nodes_of, start_together  # noqa: F401 — a fixture
 from test_cluster_replicas import create, end, lead, put
 
 
@@ -52,3 +57,44 @@ def test_a_log_that_begins_within_a_batch_is_moved_and_deleted(cluster, tmp_path
         put(cluster[2], topic, b"v")
         assert wire.call(DELETE_TOPICS, 4, names=[topic]).topics[0].error == 0
         until(lambda: not any((node.data / f"{topic}-0").exists() for node in cluster.values()), what="the end of its logs")
+
+
+@contextlib.contextmanager
+def held(nodes, count=3):
+    """So many of the three network threads of each node stand, as behind a slow disk."""
+    ptrace, seize, interrupt, detach, any_thread = ctypes.CDLL(None).ptrace, 0x4206, 0x4207, 17, 0x40000000
+    with contextlib.ExitStack() as holds:
+        for node in nodes:
+            names = {int(task.name): (task / "comm").read_text().partition("#")[0]
+                     for task in pathlib.Path(f"/proc/{node.process.pid}/task").iterdir()}
+            network = [thread for thread, name in names.items() if "ELT" in name and list(names.values()).count(name) == 3]
+            assert len(network) == 3
+            for thread in network[:count]:
+                if ptrace(seize, thread, 0, 0) != 0:
+                    pytest.skip("ptrace is not allowed")
+                holds.callback(ptrace, detach, thread, 0, 0)
+                ptrace(interrupt, thread, 0, 0)
+                os.waitpid(thread, any_thread)
+        yield
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="single threads are held by ptrace")
+def test_a_slow_broker_stays_and_one_that_hangs_hands_over(executable, request):
+    nodes = nodes_of(executable)
+    for node in nodes.values():
+        request.addfinalizer(node.discard)
+        node.overrides["num.network.threads"] = 3
+    start_together(nodes.values())
+    topic = create(nodes, [3, 1, 2], {})
+
+    def elections():
+        return [(node.data / "__cluster_metadata-0/quorum-state").read_text() for node in nodes.values()]
+
+    before = elections()
+    with held(nodes.values()):
+        time.sleep(5)
+    put(nodes[3], topic, b"v")
+    assert elections() == before and not any("counts as gone" in node.log(1000) for node in nodes.values())
+    with held([nodes[3]], 1):
+        until(lambda: leader(nodes, topic) == (1, {1, 2}), 30, what="another leader")
+    assert end(nodes, topic, {1, 2, 3}) == 1

@@ -4,6 +4,7 @@ import BrokerNetwork
 import BrokerPluginAPI
 import BrokerWorld
 import Logging
+import NIOPosix
 
 /// What is there before any other part of a broker, and what each of them is made of.
 struct BrokerBasis: Sendable {
@@ -32,7 +33,7 @@ struct BrokerBasis: Sendable {
     /// A server that knows who its clients are, and what they may do.
     func server(
         _ handlers: HandlerTable, _ authorizer: ContainedAuthorizer, _ quotas: ClientQuotas,
-        interceptor: (any RequestInterceptor)? = nil,
+        on loops: MultiThreadedEventLoopGroup, interceptor: (any RequestInterceptor)?,
         refusal: @escaping @Sendable (_ host: String) -> Int64? = { _ in nil },
         whenDisconnected: @escaping @Sendable (Peer) -> Void = { _ in }
     ) -> NetworkServer {
@@ -43,7 +44,7 @@ struct BrokerBasis: Sendable {
         let identification = Identification(
             plugins.policies, use: use(of: .principalBuilder), world: world, logger: logger)
         return NetworkServer(
-            group: threads.network, handler: dispatcher, config: threads.inbound(config), timers: threads.timers,
+            group: loops, handler: dispatcher, config: threads.inbound(config), timers: threads.timers,
             refusal: refusal, identify: { identification.principal(for: $0) })
     }
 }

@@ -6,6 +6,8 @@ import BrokerPrimitives
 import BrokerWire
 import BrokerWorld
 import Logging
+import NIOCore
+import NIOPosix
 import Synchronization
 
 /// This broker's life in the cluster, as the active controller sees it: it registers, shows from time to time that it is
@@ -22,12 +24,13 @@ final class BrokerLifecycle: Sendable {
     private let sessionMilliseconds: Int64
     private let timers: Timers
     private let logger: Logger
-    private let beat = Mutex<Timers.Timer?>(nil)
+    private let controlPlane: any EventLoop
+    private let repetitions = Mutex<[Timers.Timer?]>([])
     private let isBeating = Atomic(false)
     /// Of the metadata in which no election was found to wait for this broker.
     private let settledOffset = Atomic<Offset>(-1)
     private let hasLeft = Atomic(false)
-    /// Whether the last heartbeat asked that others lead what this broker leads.
+    /// Whether others are to lead what this broker leads, because of its logs.
     private let hasGiven = Atomic(false)
 
     init(_ basis: BrokerBasis, _ data: BrokerData, _ controller: ControllerDriver) {
@@ -51,6 +54,7 @@ final class BrokerLifecycle: Sendable {
         metadata = data.metadata
         reserve = directory.reserve
         timers = basis.threads.timers
+        controlPlane = basis.threads.controlPlane.next()
         logger = basis.logger
     }
 
@@ -75,13 +79,16 @@ final class BrokerLifecycle: Sendable {
                 if !isServing { await timers.pause(milliseconds: 10) }
             }
         } catch { throw BrokerStartError("The broker could not register: \(error.message)") }
-        let timer = timers.every(milliseconds: intervalMilliseconds) { [weak self] in self?.beginBeat() }
-        beat.withLock { $0 = timer }
+        let look = timers.every(milliseconds: intervalMilliseconds) { [weak self] in self?.lookAtLogs() }
+        let beat = try? await controlPlane.submit { [self] in
+            timers.every(milliseconds: intervalMilliseconds) { [weak self] in self?.beginBeat() }
+        }.get()
+        repetitions.withLock { $0 = [look, beat] }
     }
 
     /// Says that this broker goes, so that nobody has to miss it. Once said, it need not be said again.
     func leave() async {
-        beat.withLock { $0 }?.cancel()
+        for timer in repetitions.withLock({ $0 }) { timer?.cancel() }
         guard brokerEpoch != -1, !hasLeft.exchange(true, ordering: .relaxed) else { return }
         let deadline = timers.deadline(afterMilliseconds: Self.longestHandover)
         // Kafka's controller lets a broker go only when nobody needs it any more.
@@ -166,17 +173,26 @@ final class BrokerLifecycle: Sendable {
         if answer.errorCode == .staleBrokerEpoch { try await register() }
     }
 
-    private func beginBeat() {
+    /// Apart from the heartbeat, since it waits for who writes to them.
+    private func lookAtLogs() {
         if isSuperseded { return }
         tellOfLogs()
         // To go and come back writes of every partition, and on a full disk it would never end. One has to stay, to be told to delete.
         let staysAway =
             hasGiven.load(ordering: .relaxed) && reserve?.isRunningOut == true && !metadata.image.liveBrokers.isEmpty
         let gives = staysAway || partitions.holdsUpOthers
-        hasGiven.store(gives, ordering: .relaxed)
+        if hasGiven.exchange(gives, ordering: .relaxed) != gives { beginBeat() }
         if gives {
             logger.error("a log has failed, has no room, or its disk does not answer; others go on without this broker")
         }
+    }
+
+    private func beginBeat() {
+        if isSuperseded { return }
+        let hangs =
+            partitions.standstill.countOverdue(at: timers.now()) > sessionMilliseconds / max(1, intervalMilliseconds)
+        if hangs { logger.error("a thread has stood for a whole session; others go on without this broker") }
+        let gives = hangs || hasGiven.load(ordering: .relaxed)
         // A controller knows that its own node is there.
         guard gives || controller.standing != .active || !isServing else { return }
         guard !isBeating.exchange(true, ordering: .acquiring) else { return }

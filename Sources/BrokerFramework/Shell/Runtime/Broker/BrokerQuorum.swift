@@ -49,7 +49,7 @@ struct BrokerQuorum: Sendable {
             logger: logger)
         let settings = settings(basis, data)
         let outbound = threads.outbound(
-            config, requestTimeout: raft.requestTimeoutMilliseconds, to: \.controllers)
+            config, requestTimeout: raft.requestTimeoutMilliseconds, to: \.controllers, on: threads.controlPlane)
         let (made, isAlone) = try await loop.submit {
             let log = try MetadataLog(
                 storage: opened.directory.storage, reserve: basis.directory.reserve, configuration: configuration,
@@ -89,7 +89,8 @@ struct BrokerQuorum: Sendable {
             let channel = ControllerChannel(
                 threads.outbound(
                     config, requestTimeout: config.long("controller.socket.timeout.ms"), to: \.controllers),
-                named: named, heartbeatTimeout: max(2000, config.long("broker.session.timeout.ms") / 2))
+                controlPlane: threads.controlPlane, named: named,
+                heartbeatTimeout: max(2000, config.long("broker.session.timeout.ms") / 2))
             let controller = ControllerDriver(
                 eventLoop: loop, quorum: quorum,
                 metadata: MetadataPublisher(
@@ -98,6 +99,7 @@ struct BrokerQuorum: Sendable {
                 policyReview: policyReview, channel: channel,
                 watch: data.watch, workers: threads.workers, world: world, timers: timers, logger: logger)
             peers.whenAnswered { [weak controller] in controller?.answered($0, $1) }
+            quorum.whenHeard = data.watch.heard
             data.watch.whenGone { [weak controller] in controller?.isGone($0) }
             let made = BrokerQuorum(
                 controller: controller, log: log.log, policyReview: policyReview,

@@ -27,7 +27,8 @@ struct ClientNetwork: Sendable {
             sessions: sessions, parked: parked
         ).table()
         let server = basis.server(
-            handlers, basis.authorizer, quotas, interceptor: basis.hooks.interceptor?(data.metadata, threads.timers),
+            handlers, basis.authorizer, quotas, on: threads.network,
+            interceptor: basis.hooks.interceptor?(data.metadata, threads.timers),
             refusal: { quotas.connected(from: $0) }
         ) { peer in
             parked.disconnected(peer)

@@ -18,7 +18,9 @@ struct ControllerNetwork: Sendable {
         listeners = plan.controllerListeners
         let authorizer = basis.authorizer
         server = basis.server(
-            Self.table(basis, data, quorum, authorizer), authorizer, data.quotas, interceptor: quorum.formerLogins)
+            Self.table(basis, data, quorum, authorizer), authorizer, data.quotas,
+            on: basis.config.isBroker ? basis.threads.controlPlane : basis.threads.network,
+            interceptor: quorum.formerLogins)
     }
 
     private static func table(

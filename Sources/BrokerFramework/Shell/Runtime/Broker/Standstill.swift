@@ -9,8 +9,9 @@ import Synchronization
 final class Standstill: Sendable {
     /// From when on the lead is in doubt, in monotonic nanoseconds. Changed under the lock.
     private let doubtsFrom = Atomic(Int64.max)
-    /// When all loops will have had to come round again, and when the broker has had time to catch up after they did not.
-    private let times = Mutex((due: Int64.max, caughtUp: Int64.min))
+    /// When all loops will have had to come round again, and when the broker has had time to catch up after they did not;
+    /// how often they were found overdue since they last did.
+    private let times = Mutex((due: Int64.max, caughtUp: Int64.min, overdueCount: Int64(0)))
 
     /// When it was last seen not to be cut off, and until when it may not have heard all since, in nanoseconds.
     private let contact = Mutex((at: Int64.min, missedUntil: Int64.min))
@@ -30,6 +31,14 @@ final class Standstill: Sendable {
     /// Whether others may have gone on without this broker's knowing: it has stood still, or was cut off.
     func mayBeOutdated(at now: Int64) -> Bool {
         doubts(at: now) && times.withLock { $0.caughtUp < .max } || now < contact.withLock { $0.missedUntil }
+    }
+
+    /// For how many of these calls a loop has stood by now. A pause of the whole process counts once, however long.
+    func countOverdue(at now: Int64) -> Int64 {
+        times.withLock { times in
+            if now >= times.due { times.overdueCount += 1 }
+            return times.overdueCount
+        }
     }
 
     /// From now on others may lead at any moment.
@@ -74,7 +83,7 @@ final class Standstill: Sendable {
             if now >= times.due {
                 times.caughtUp = max(times.caughtUp, timers.deadline(afterMilliseconds: Self.catchingUp))
             }
-            times.due = timers.deadline(afterMilliseconds: milliseconds)
+            (times.due, times.overdueCount) = (timers.deadline(afterMilliseconds: milliseconds), 0)
             let certainFrom = max(times.caughtUp, contact.withLock { $0.missedUntil })
             doubtsFrom.store(now < certainFrom ? .min : times.due, ordering: .relaxed)
         }

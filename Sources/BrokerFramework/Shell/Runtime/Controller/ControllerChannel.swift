@@ -6,6 +6,7 @@ internal import BrokerPluginAPI
 internal import BrokerPrimitives
 internal import BrokerWire
 internal import BrokerWorld
+internal import NIOCore
 internal import Synchronization
 
 /// The way to the active controller on another node, for this broker's own requests and for those of its clients (KIP-590).
@@ -13,6 +14,7 @@ internal import Synchronization
 /// Safe on any thread.
 package final class ControllerChannel: Sendable {
     private let configuration: OutboundConfiguration
+    private let controlPlane: any EventLoopGroup
     /// Addresses that count for more than those in the log.
     private let named: VoterSet?
     /// In milliseconds: a connection that has died in silence must be replaced before the session is over.
@@ -29,7 +31,11 @@ package final class ControllerChannel: Sendable {
     /// Each has its connection: a broker's heartbeats must not wait behind what its clients ask for.
     private enum Asker { case broker, clients }
 
-    init(_ configuration: OutboundConfiguration, named: VoterSet?, heartbeatTimeout: Int64) {
+    init(
+        _ configuration: OutboundConfiguration, controlPlane: any EventLoopGroup, named: VoterSet?,
+        heartbeatTimeout: Int64
+    ) {
+        self.controlPlane = controlPlane
         var abrupt = configuration
         // A deletion that was given up must not arrive when the topic has been made anew.
         abrupt.closesAbruptly = true
@@ -49,9 +55,14 @@ package final class ControllerChannel: Sendable {
         _ command: Command, for context: ControllerRequestContext, to leader: KnownLeader?,
         then: @escaping @Sendable (Command.Response?) -> Void
     ) {
+        // Who has asked may wait for a partition then, which the control plane must not.
+        let network = context.client == nil && Command.apiKey != .brokerHeartbeat ? configuration.group : nil
+        let tell: @Sendable (Command.Response?) -> Void = { answer in
+            if let network { network.next().execute { then(answer) } } else { then(answer) }
+        }
         connect(context.client == nil ? .broker : .clients, to: leader) { [self] connection in
-            guard let connection else { return then(nil) }
-            send(command, for: context, over: connection, then)
+            guard let connection else { return tell(nil) }
+            send(command, for: context, over: connection, tell)
         }
     }
 
@@ -106,6 +117,8 @@ package final class ControllerChannel: Sendable {
             return waiting[opening] == nil
         }
         guard isFirst else { return }
+        var configuration = configuration
+        if asker == .broker { configuration.group = controlPlane }
         OutboundConnection.open(
             host: endpoint.host, port: endpoint.port, configuration: configuration
         ) { [self] result in

@@ -5,7 +5,7 @@ struct AnswerPulse {
     enum Beat {
         case ask
         case wait
-        /// It has been silent for too long. Said once for each question.
+        /// It has been silent for too long. Said once for each silence.
         case silent
     }
 
@@ -34,6 +34,11 @@ struct AnswerPulse {
         }
         isMissed = true
         return .silent
+    }
+
+    /// The node has spoken elsewhere: it is busy, and its silence begins anew.
+    mutating func heard(at now: Int64) {
+        if askedAt != nil { (askedAt, isMissed) = (now, false) }
     }
 
     mutating func answered(at now: Int64) {

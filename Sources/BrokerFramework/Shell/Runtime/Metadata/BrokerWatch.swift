@@ -9,7 +9,7 @@ internal import Synchronization
 
 /// Notices at once when the process of another broker ends, and not only when it has been silent for long: this node has a
 /// connection to each of them, which breaks then, and the machine refuses another one. One that does not run any more, or is cut
-/// off, does not answer on it.
+/// off, does not answer on it, and is not heard in the metadata quorum either.
 ///
 /// The active controller names new leaders by this, and clients are not sent to who is gone. Safe on any thread.
 package final class BrokerWatch: Sendable {
@@ -163,7 +163,16 @@ package final class BrokerWatch: Sendable {
             state.pulses[life]?.answered(at: now)
             // It was only slow.
             state.gone.remove(life)
-            state.away[life] = nil
+        }
+    }
+
+    /// A node has taken part in the metadata quorum, for which it needs no thread that serves clients.
+    func heard(from node: NodeID) {
+        let now = timers.now() / 1_000_000
+        state.withLock { state in
+            guard let life = state.pulses.keys.first(where: { $0.broker == node }) else { return }
+            state.pulses[life]?.heard(at: now)
+            state.gone.remove(life)
         }
     }
 
@@ -224,10 +233,7 @@ package final class BrokerWatch: Sendable {
     }
 
     private func noteGone(_ life: Life) {
-        let tell = note(life) { state in
-            state.gone.insert(life)
-            state.away[life] = state.away[life] ?? timers.now()
-        }
+        let tell = note(life) { $0.gone.insert(life) }
         tell?(life)
     }
 }

@@ -57,6 +57,8 @@ package final class QuorumDriver {
     /// Whether the log was written with other voters, which only a configuration named.
     let hadConfiguredOthers: Bool
     private var lastToken: UInt64 = 0
+    /// Is told of each node that fetches or answers.
+    var whenHeard: (NodeID) -> Void = { _ in }
     /// The bytes that came with the answer that is being stepped.
     private var arrived = ByteBuffer()
 
@@ -217,6 +219,7 @@ package final class QuorumDriver {
 
     /// Takes what another replica asks. `reply` is called at most once, perhaps later.
     package func received(_ request: RaftRequest, reply: @escaping (QuorumReply) -> Void) throws {
+        if case .fetch(let fetch) = request { whenHeard(fetch.replica.id) }
         lastToken += 1
         let token = RequestToken(value: lastToken)
         askers[token] = reply
@@ -229,6 +232,7 @@ package final class QuorumDriver {
         let reply: QuorumReply
         switch answer {
         case .success(let answer):
+            whenHeard(node)
             silent.remove(node)
             // Who has a leader asks nobody else, and would not hear that they are back.
             if node == leader?.id { gone = [] } else { gone.remove(node) }

@@ -10,8 +10,8 @@ struct BrokerThreads: Sendable {
     let network: MultiThreadedEventLoopGroup
     /// Has the metadata quorum and its controller, and waits for their disk.
     let controller: MultiThreadedEventLoopGroup
-    /// Listens to other brokers and does nothing else: a loop that has work looks at no socket.
-    let watching: MultiThreadedEventLoopGroup
+    /// Has the connections by which nodes know that others are there. It waits for no disk and serves no records.
+    let controlPlane: MultiThreadedEventLoopGroup
     let timers: Timers
     /// For everything that may block: flushing, deleting, recovering.
     let workers: Workers
@@ -41,7 +41,7 @@ struct BrokerThreads: Sendable {
         network =
             hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: min(count, Workers.maximumCount))
         controller = hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        watching = hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        controlPlane = hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: 1)
         timers = hooks.timers ?? .eventLoops(network, now: world.monotonicNanoseconds, until: end)
         workers =
             hooks.eventLoop.map { loops in Workers { work in hooks.beforeWork { loops.next().execute(work) } } }
@@ -63,12 +63,14 @@ struct BrokerThreads: Sendable {
     /// - Parameters:
     ///   - requestTimeout: in milliseconds.
     ///   - party: whom it speaks to, brokers or controllers.
+    ///   - loops: nil for those of the network.
     func outbound(
-        _ config: BrokerConfig, requestTimeout: Int64, to party: KeyPath<NodeSecurity, OutboundSecurity> = \.brokers
+        _ config: BrokerConfig, requestTimeout: Int64, to party: KeyPath<NodeSecurity, OutboundSecurity> = \.brokers,
+        on loops: MultiThreadedEventLoopGroup? = nil
     ) -> OutboundConfiguration {
         var outbound = OutboundConfiguration(config, requestTimeout: requestTimeout)
         outbound.security = security[keyPath: party]
-        outbound.group = network
+        outbound.group = loops ?? network
         outbound.followsNames = !areShared
         // Only where nothing runs beside the clock can it not overtake an answer.
         if areShared { outbound.timers = timers }
@@ -76,8 +78,10 @@ struct BrokerThreads: Sendable {
         return outbound
     }
 
-    /// Those of the network, and the controller's.
-    var loops: [any EventLoop] { Array(network.makeIterator()) + (controller === network ? [] : [controller.next()]) }
+    /// All event loops.
+    var loops: [any EventLoop] {
+        Array(network.makeIterator()) + (areShared ? [] : [controlPlane.next(), controller.next()])
+    }
 
     /// How it listens.
     func inbound(_ config: BrokerConfig) -> NetworkConfig {
@@ -91,12 +95,13 @@ struct BrokerThreads: Sendable {
         for (number, eventLoop) in network.makeIterator().enumerated() {
             operations.watch("network thread \(number)", eventLoop, limitMilliseconds: 10_000)
         }
+        operations.watch("control plane thread", controlPlane.next(), limitMilliseconds: 10_000)
         operations.watch("controller thread", controller.next(), limitMilliseconds: 60_000)
     }
 
     /// Runs work on every thread that serves requests.
     func runOnEach(_ work: @escaping @Sendable () -> Void) {
-        for eventLoop in [controller.next()] + network.makeIterator() { eventLoop.execute(work) }
+        for eventLoop in loops { eventLoop.execute(work) }
         for case let threads as SideThreads in pools { threads.runOnEach(work) }
     }
 
@@ -107,7 +112,7 @@ struct BrokerThreads: Sendable {
         // A step that is under way answers by an event loop.
         for threads in [transactions, groups, copying, replicas, cleaning] { await threads.idle() }
         end.come()
-        for loops in [controller, network, watching] { try? await loops.shutdownGracefully() }
+        for loops in [controller, controlPlane, network] { try? await loops.shutdownGracefully() }
     }
 }
 
