@@ -443,3 +443,22 @@ def test_topics_to_be_made_do_not_pile_up_before_a_slow_controller(apart, names)
     controller.process.send_signal(signal.SIGCONT)
     until(lambda: wires[0].call(METADATA, 1, topics=[{"name": "after"}]).topics[0].partitions, what="a new topic")
     assert any("again" in topic.name for topic in wires[0].call(METADATA, 1, topics=None).topics) == (names == 1)
+
+
+def test_what_only_a_broker_in_memory_had_begins_empty_when_that_is_back(apart):
+    _, nodes = apart
+    nodes[3].stop()
+    nodes[3].overrides["storage"] = "memory"
+    nodes[3].properties.write_text(nodes[3].properties.read_text().replace("voters=9@", "bootstrap.servers="))
+    start_together([nodes[3]])
+    create(nodes)
+    write(nodes, range(10))
+    client = admin(nodes)
+    client.create_topics([NewTopic("lone", 1, replica_assignment=[[3]])])["lone"].result()
+    for end in (nodes[3].stop, nodes[3].kill):
+        end()
+        start_together([nodes[3]])
+        with nodes[3].connect() as wire:
+            until(lambda: produce(wire, "lone", batch([Record(b"v")])).error == 0, what="a leader")
+            assert values(fetch(wire, "lone")) == [b"v"]
+    assert [value for value, _ in read(nodes, "t", 10)] == list(range(10))

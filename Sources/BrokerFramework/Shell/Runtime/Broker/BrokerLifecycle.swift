@@ -37,14 +37,18 @@ final class BrokerLifecycle: Sendable {
         let (config, directory) = (basis.config, basis.directory)
         var generator = basis.world.generator
         nodeID = config.nodeID
+        // Memory counts as the same disk, come back from an earlier time: no partition trusts it, and none waits for another.
+        let (disk, formerEpoch) =
+            data.storages.choice.isPersistent
+            ? (directory.id, directory.opened.vouchedEpoch) : (KafkaUUID(high: 1, low: UInt64(nodeID.magnitude)), 0)
         registration = Mutex(
             BrokerRegistrationRequest(
                 brokerID: nodeID, clusterID: directory.owner.clusterID,
                 incarnationID: KafkaUUID.random(using: &generator),
                 features: BrokerFeatures.supported.map {
                     .init(name: $0.name, minSupportedVersion: $0.minimum, maxSupportedVersion: $0.maximum)
-                }, rack: config.text("broker.rack"), logDirs: [directory.id],
-                previousBrokerEpoch: directory.opened.vouchedEpoch))
+                }, rack: config.text("broker.rack"), logDirs: [disk],
+                previousBrokerEpoch: formerEpoch))
         timeoutMilliseconds = config.long("initial.broker.registration.timeout.ms")
         sessionMilliseconds = config.long("broker.session.timeout.ms")
         // Where only the session was made shorter, it would be fenced between any two heartbeats.
