@@ -462,3 +462,12 @@ def test_what_only_a_broker_in_memory_had_begins_empty_when_that_is_back(apart):
             until(lambda: produce(wire, "lone", batch([Record(b"v")])).error == 0, what="a leader")
             assert values(fetch(wire, "lone")) == [b"v"]
     assert [value for value, _ in read(nodes, "t", 10)] == list(range(10))
+
+
+def test_what_a_node_wrote_before_its_restarts_counts_towards_a_snapshot(start_broker):
+    broker = start_broker({"metadata.log.max.record.bytes.between.snapshots": 10_000})
+    for number in range(5):
+        with broker.connect() as wire:
+            assert wire.call(CREATE_TOPICS, 5, topics=[{"name": f"t{number}", "partitions": 15}]).topics[0].error == 0
+        broker.restart()
+    until(lambda: any(int(file.name[:20]) for file in broker.data.glob("__cluster_metadata-0/*.checkpoint")), what="a snapshot")

@@ -28,15 +28,19 @@ package struct MetadataSnapshotter {
 
     private let policy: Policy
     private let log: MetadataLog
-    private var byteCountSince: Int64 = 0
+    private var byteCountSince: Int64
     private var isDue = false
     private var isUnderWay = false
     private var lastTime: Int64
 
-    init(policy: Policy, log: MetadataLog, now: Int64) {
+    init(policy: Policy, log: MetadataLog, now: Int64) throws {
         self.policy = policy
         self.log = log
         lastTime = now
+        // About what former processes have appended behind the last one.
+        let (start, end) = (log.log.logStartOffset, log.log.logEndOffset)
+        let covered = max(start, try log.snapshots.list().map(\.endOffset).max() ?? 0)
+        byteCountSince = log.log.byteCount / max(1, end - start) * max(0, end - covered)
     }
 
     mutating func appended(_ byteCount: Int64) { byteCountSince += byteCount }

@@ -79,7 +79,7 @@ package final class QuorumDriver {
         firstKraftVersion = membership.kraftVersion
         hadConfiguredOthers = membership.history == nil && membership.lastVoters.contains { $0 != local.id }
         let voters = membership.history ?? VoterHistory(configured)
-        snapshotter = MetadataSnapshotter(
+        snapshotter = try MetadataSnapshotter(
             policy: snapshotPolicy, log: log, now: world.monotonicMilliseconds)
         replica = RaftReplica(
             local: local, clusterID: clusterID, voters: voters, configuration: configuration,
