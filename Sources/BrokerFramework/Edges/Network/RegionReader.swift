@@ -10,7 +10,8 @@ final class RegionReader: ChannelDuplexHandler {
     typealias OutboundIn = IOData
     typealias OutboundOut = ByteBuffer
 
-    private static let pieceByteCount = 256 << 10
+    /// Below a power of two even when it is encrypted, or that room would be twice as large.
+    private static let pieceByteCount = 240 << 10
     private static let turnByteCount = 8 << 20
 
     /// What waits: the range that is being read, and what was written behind it.
