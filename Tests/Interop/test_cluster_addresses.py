@@ -93,6 +93,15 @@ def test_a_node_with_a_new_disk_is_waited_for_until_it_has_its_vote(node, gate):
     assert any(has_stored(each, voter) for each in nodes)
 
 
+def test_a_voter_that_has_just_stopped_can_be_forgotten(node):
+    _, nodes = voters_in_the_log(node)
+    start_together(nodes)
+    nodes[2].stop()
+    commands = CommandLine(nodes[0].executable, nodes[0])
+    commands.ask("cluster", "forget", 3)
+    assert "knows no node" in commands.fails("cluster", "forget", 3)
+
+
 def test_a_node_whose_log_names_other_voters_does_not_start_without_its_file(node):
     _, nodes = voters_in_the_log(node)
     start_together(nodes)

@@ -762,6 +762,17 @@ def test_a_voter_that_becomes_a_mere_broker_gives_up_its_vote(grown):
     first.restart()
 
 
+def test_a_controller_that_runs_keeps_its_vote_when_its_broker_is_forgotten(grown):
+    first, second, _ = grown
+    commands = CommandLine(first.executable, first)
+    second.stop()
+    listener = re.search(r"CONTROLLER://\S+", second.properties.read_text())[0]
+    second.overrides = {"process.roles": "controller", "listeners": listener, "advertised.listeners": ""}
+    start_together([second])
+    assert "keeps its vote" in commands.fails("cluster", "forget", 2)
+    commands.ask("cluster", "drain", 2)
+
+
 def test_a_high_watermark_is_written_down_within_seconds(cluster):
     topic = create(cluster, [1, 2], {})
     with cluster[1].connect() as wire:

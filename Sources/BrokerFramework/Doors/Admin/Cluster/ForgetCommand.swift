@@ -35,8 +35,20 @@ struct ForgetCommand: AsyncParsableCommand {
                     advice: "Move them with 'broker cluster drain \(node)'.")
             }
             let voter = try await admin.describeQuorum().voters.first { $0.id == node }
-            if let voter { try await admin.removeVoter(voter.id, directoryID: voter.directoryID) }
+            var isRunning = false
+            if let voter {
+                // One that has just stopped has fetched lately, too.
+                try await Task.sleep(for: .seconds(1.5))
+                let later = try await admin.describeQuorum().voters.first { $0.id == node }
+                isRunning = later?.lastFetchTimestamp ?? 0 > (voter.lastFetchTimestamp ?? 0) + 100
+                if !isRunning { try await admin.removeVoter(voter.id, directoryID: voter.directoryID) }
+            }
             if isBroker { try await admin.unregisterBroker(node) }
+            guard !isRunning else {
+                throw CommandFailure(
+                    "Node \(node) counts as no broker, but its controller is running, and keeps its vote.",
+                    advice: "If that is to go, too, run 'broker cluster drain \(node)'.")
+            }
             guard voter != nil || isBroker else {
                 throw CommandFailure("The cluster knows no node \(node).", kind: .notFound)
             }
