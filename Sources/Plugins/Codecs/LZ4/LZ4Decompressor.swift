@@ -17,7 +17,6 @@ final class LZ4Decompressor: CodecContext, @unchecked Sendable {
     /// False while a call is under way and after one that failed: resetting a context of lz4 1.9 does not make it
     /// forget what content size the broken-off frame had declared.
     private(set) var isWorthKeeping = true
-    private var hasLargeBlocks = false
 
     init() throws(CodecError) {
         var context: OpaquePointer?
@@ -34,15 +33,6 @@ final class LZ4Decompressor: CodecContext, @unchecked Sendable {
         var rest = input
         isWorthKeeping = false
         LZ4F_resetDecompressionContext(context)
-        try decompressFrame(&rest, budget: &budget, into: &output)
-        guard rest.isEmpty else { throw .malformed("something follows the lz4 frame") }
-        isWorthKeeping = !hasLargeBlocks
-    }
-
-    /// Decompresses the frame at the start of `rest` and moves behind it.
-    private func decompressFrame(
-        _ rest: inout UnsafeRawBufferPointer, budget: inout OutputBudget, into output: inout ByteBuffer
-    ) throws(CodecError) {
         let info = try readHeader(&rest)
         if info.contentSize > 0 { try budget.require(info.contentSize) }
         // The room of a whole block lets the library write into it directly.
@@ -64,11 +54,13 @@ final class LZ4Decompressor: CodecContext, @unchecked Sendable {
                 return produced
             }
             rest = UnsafeRawBufferPointer(rebasing: rest[consumed...])
-            if expected == 0 { return }
+            if expected == 0 { break }
             let isStuck = consumed == 0 && produced == 0
             if isStuck || rest.isEmpty && !wasFull { throw .malformed("the lz4 stream is cut off") }
             room = plausible
         }
+        guard rest.isEmpty else { throw .malformed("something follows the lz4 frame") }
+        isWorthKeeping = info.blockSizeID.rawValue <= Self.largestKeptBlock.rawValue
     }
 
     /// Reads the frame's header and judges it.
@@ -82,7 +74,6 @@ final class LZ4Decompressor: CodecContext, @unchecked Sendable {
             throw .malformed("the lz4 frame's blocks depend on each other, which Kafka's format excludes")
         }
         guard info.dictID == 0 else { throw .malformed("the lz4 frame needs a dictionary") }
-        if info.blockSizeID.rawValue > Self.largestKeptBlock.rawValue { hasLargeBlocks = true }
         return info
     }
 
