@@ -36,7 +36,7 @@ struct Material {
             )
         }
         let bytes = try FileBytes.read(path, for: "ssl.keystore.location")
-        switch StoreFormat(bytes) {
+        switch try StoreFormat(bytes, at: path) {
         case .pem:
             return (
                 try certificates(bytes, path), try key(bytes, store.keyPassword ?? store.password, path)
@@ -47,8 +47,6 @@ struct Material {
                 throw .reject("\(path) has no private key, or no certificate for it.")
             }
             return (file.chain, key)
-        case .jks: throw StoreFormat.refusalOfJKS(path)
-        case nil: throw .reject("\(path) is neither PEM nor PKCS #12.")
         }
     }
 
@@ -59,15 +57,13 @@ struct Material {
             return try certificates(pem(store.certificates ?? ""), "ssl.truststore.certificates")
         }
         let bytes = try FileBytes.read(path, for: "ssl.truststore.location")
-        switch StoreFormat(bytes) {
+        switch try StoreFormat(bytes, at: path) {
         case .pem: return try certificates(bytes, path)
         case .pkcs12:
             let file = try pkcs12(bytes, store, path, "ssl.truststore.password")
             let found = withIssuers ? file.certificates : file.trusted
             guard !found.isEmpty else { throw .reject("There is no certificate in \(path).") }
             return found
-        case .jks: throw StoreFormat.refusalOfJKS(path)
-        case nil: throw .reject("\(path) is neither PEM nor PKCS #12.")
         }
     }
 
