@@ -2,14 +2,6 @@ internal import BrokerPluginAPI
 internal import NIOConcurrencyHelpers
 internal import Synchronization
 
-#if canImport(Glibc)
-    internal import Glibc
-#elseif canImport(Musl)
-    internal import Musl
-#else
-    internal import Darwin
-#endif
-
 /// Keeps the number of open descriptors within a limit.
 ///
 /// Each file handle owns a slot; a slot holds a descriptor while the file is open. When there are too many, those not
@@ -36,18 +28,6 @@ final class DescriptorCache: Sendable {
     private let openCount = Atomic(0)
 
     init(limit: Int) { self.limit = max(limit, 1) }
-
-    /// Half of what the process may open, as sockets need some too.
-    static var standardLimit: Int {
-        var limit = rlimit()
-        #if canImport(Glibc)
-            let failed = getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) != 0
-        #else
-            let failed = getrlimit(RLIMIT_NOFILE, &limit) != 0
-        #endif
-        if failed { return 512 }
-        return Int(min(limit.rlim_cur / 2, 100_000))
-    }
 
     /// The number of slots that hold a descriptor.
     var count: Int { clock.withLockedValue { $0.slots.count } }

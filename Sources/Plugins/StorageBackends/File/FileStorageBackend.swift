@@ -27,7 +27,7 @@ public final class FileStorageBackend: StorageBackend {
         var root = root
         while root.count > 1 && root.hasSuffix("/") { root.removeLast() }
         directory = RootDirectory(root)
-        cache = DescriptorCache(limit: maximumOpenFiles ?? DescriptorCache.standardLimit)
+        cache = DescriptorCache(limit: maximumOpenFiles ?? standardDescriptorLimit)
     }
 
     /// The descriptors open now, leases on evicted ones not counted.
@@ -80,14 +80,7 @@ public final class FileStorageBackend: StorageBackend {
 
     public func rename(_ path: String, to newPath: String) throws(StorageError) {
         try directory.verify()
-        #if canImport(Glibc)
-            let result = Glibc.rename(absolute(path), absolute(newPath))
-        #elseif canImport(Musl)
-            let result = Musl.rename(absolute(path), absolute(newPath))
-        #else
-            let result = Darwin.rename(absolute(path), absolute(newPath))
-        #endif
-        guard result == 0 else { throw storageError("rename", absolute(path)) }
+        try renameFile(absolute(path), to: absolute(newPath))
     }
 
     public func remove(_ path: String) throws(StorageError) {

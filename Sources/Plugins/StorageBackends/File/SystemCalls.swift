@@ -40,6 +40,22 @@ func status(_ path: String, followsLinks: Bool = true) throws(StorageError) -> s
     throw storageError("stat", path)
 }
 
+func renameFile(_ path: String, to newPath: String) throws(StorageError) {
+    guard rename(path, newPath) == 0 else { throw storageError("rename", path) }
+}
+
+/// Half of what the process may open, as sockets need some too.
+var standardDescriptorLimit: Int {
+    var limit = rlimit()
+    #if canImport(Glibc)
+        let failed = getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) != 0
+    #else
+        let failed = getrlimit(RLIMIT_NOFILE, &limit) != 0
+    #endif
+    if failed { return 512 }
+    return Int(min(limit.rlim_cur / 2, 100_000))
+}
+
 extension stat {
     var isDirectory: Bool { st_mode & S_IFMT == S_IFDIR }
 
