@@ -161,16 +161,9 @@ public final class FileStorageBackend: StorageBackend {
 
 /// A locked file; the lock goes with the descriptor.
 final class FileLock: StorageLock {
-    private let number: Mutex<Int32?>
+    private let descriptor: Mutex<StorageDescriptor?>
 
-    init(number: Int32) { self.number = Mutex(number) }
+    init(number: Int32) { descriptor = Mutex(StorageDescriptor(number: number, closing: closeDescriptor)) }
 
-    deinit { release() }
-
-    func release() {
-        number.withLock { held in
-            if let number = held { close(number) }
-            held = nil
-        }
-    }
+    func release() { descriptor.withLock { $0 = nil } }
 }
