@@ -41,37 +41,33 @@ final class LocalFile: StorageFile {
         // Not more memory than the file can fill; for little it is not worth asking.
         let wanted = count <= 1 << 16 ? count : Int(min(Int64(count), max(try size() - offset, 0)))
         var buffer = ByteBufferAllocator().buffer(capacity: wanted)
-        var failed: StorageError?
-        buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: wanted) { raw in
+        _ = try buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: wanted) { raw throws(StorageError) in
             guard let base = raw.baseAddress else { return 0 }
             var done = 0
             while done < wanted {
                 let got = retrying { pread(descriptor.number, base + done, wanted - done, off_t(offset) + off_t(done)) }
-                if got < 0 { failed = storageError("read", path) }
-                if got <= 0 { break }
+                if got < 0 { throw storageError("read", path) }
+                if got == 0 { break }
                 done += got
             }
             return done
         }
-        if let failed { throw failed }
         return buffer
     }
 
     func write(_ bytes: ByteBuffer, at offset: Int64) throws(StorageError) {
         let descriptor = try descriptor(creating: true)
-        let failed: StorageError? = bytes.withUnsafeReadableBytes { raw in
-            guard let base = raw.baseAddress else { return nil }
+        try bytes.withUnsafeReadableBytes { raw throws(StorageError) in
+            guard let base = raw.baseAddress else { return }
             var done = 0
             while done < raw.count {
                 let put = retrying {
                     pwrite(descriptor.number, base + done, raw.count - done, off_t(offset) + off_t(done))
                 }
-                guard put > 0 else { return storageError("write", path, number: put == 0 ? EIO : errno) }
+                guard put > 0 else { throw storageError("write", path, number: put == 0 ? EIO : errno) }
                 done += put
             }
-            return nil
         }
-        if let failed { throw failed }
     }
 
     func truncate(to size: Int64) throws(StorageError) {
