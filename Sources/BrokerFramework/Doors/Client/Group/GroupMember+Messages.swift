@@ -104,10 +104,7 @@ extension GroupMember {
         guard request == awaitedRequest, phase == .joining else { return }
         awaitedRequest = nil
         let response: JoinGroupResponse
-        switch result {
-        case .failure(let error): return stumble(error, now: now, random: random, &effects)
-        case .success(let value): response = value
-        }
+        do { response = try result.get() } catch { return stumble(error, now: now, random: random, &effects) }
         switch response.errorCode {
         case .none: break
         case .memberIdRequired:
@@ -218,10 +215,7 @@ extension GroupMember {
         guard request == awaitedRequest, phase == .syncing else { return }
         awaitedRequest = nil
         let response: SyncGroupResponse
-        switch result {
-        case .failure(let error): return stumble(error, now: now, random: random, &effects)
-        case .success(let value): response = value
-        }
+        do { response = try result.get() } catch { return stumble(error, now: now, random: random, &effects) }
         guard response.errorCode == .none else {
             return refused(
                 response.errorCode, "sync with group '\(settings.groupID)'", now: now, random: random, &effects)
