@@ -116,7 +116,9 @@ extension Consumer {
             let connection = try await group.coordinator.connection(for: .offsets)
             let oldest: Int16 = identity.instanceID == nil ? 2 : 7
             let response = try await connection.send(request, within: oldest...9)
-            try await check(response, group, identity)
+            guard let (partition, error) = OffsetRequests.firstFailure(in: response) else { return }
+            await noteRefusal(error, of: identity, group)
+            throw GroupMember.explained(error, "commit of \(partition) to group '\(group.configuration.groupID)'")
         }
     }
 
@@ -133,13 +135,9 @@ extension Consumer {
         return member.identity
     }
 
-    private func check(
-        _ response: OffsetCommitResponse, _ group: GroupSession, _ identity: GroupMember.Identity
-    ) async throws(ClientError) {
-        guard let (partition, error) = OffsetRequests.firstFailure(in: response) else { return }
+    func noteRefusal(_ error: ErrorCode, of identity: GroupMember.Identity, _ group: GroupSession) async {
         if error == .notCoordinator || error == .coordinatorNotAvailable { await group.coordinator.forget() }
         if group.choice != nil { step(.commitRefused(identity, error)) }
-        throw GroupMember.explained(error, "commit of \(partition) to group '\(group.configuration.groupID)'")
     }
 
     // MARK: Going on where the group was

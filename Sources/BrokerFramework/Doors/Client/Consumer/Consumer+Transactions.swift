@@ -64,8 +64,7 @@ extension Consumer {
             let response = try await group.coordinator.connection(for: .offsets).send(request, within: 5...5)
             let errors = response.topics.flatMap { $0.partitions.map(\.errorCode) }.filter { $0 != .none }
             guard let error = errors.first(where: { !$0.isRetriable }) ?? errors.first else { return }
-            if error == .notCoordinator || error == .coordinatorNotAvailable { await group.coordinator.forget() }
-            if group.choice != nil { step(.commitRefused(progress.member, error)) }
+            await noteRefusal(error, of: progress.member, group)
             throw GroupMember.explained(error, "commit to group '\(groupID)' in a transaction")
         }
     }
