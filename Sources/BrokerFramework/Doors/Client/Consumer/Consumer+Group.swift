@@ -37,11 +37,8 @@ extension Consumer {
                 .invalidArgument, "the consumer has no group to share topics with; set 'group' in its configuration")
         }
         if let problem = group.configuration.problem { throw ClientError(.invalidArgument, problem) }
-        if group.choice == nil {
-            // What was assigned by hand belongs to no group.
-            withdraw(partitions.keys)
-            partitions = [:]
-        }
+        // What was assigned by hand belongs to no group.
+        if group.choice == nil { drop(assignment) }
         self.group?.choice = choice
         self.group?.onRebalance = onRebalance
     }
@@ -125,8 +122,7 @@ extension Consumer {
         group?.failures = nil
         group?.choice = nil
         group?.onRebalance = nil
-        withdraw(partitions.keys)
-        partitions = [:]
+        drop(assignment)
     }
 
     /// Keeps partitions from being read; what was not given out yet is not counted as read.

@@ -144,7 +144,7 @@ extension Consumer {
         }
     }
 
-    private func drop(_ dropped: [TopicPartition]) {
+    func drop(_ dropped: [TopicPartition]) {
         withdraw(dropped)
         for partition in dropped { partitions[partition] = nil }
     }

@@ -68,9 +68,8 @@ public actor Consumer {
             let offsets = uncommitted(dropped)
             if !offsets.isEmpty { startCommit(offsets) }
         }
-        var new: [TopicPartition: PartitionReading] = [:]
-        for partition in assignment { new[partition] = partitions[partition] ?? newReading() }
-        partitions = new
+        drop(dropped)
+        for partition in assignment where partitions[partition] == nil { partitions[partition] = newReading() }
         wake()
     }
 
