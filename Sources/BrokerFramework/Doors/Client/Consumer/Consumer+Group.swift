@@ -47,9 +47,6 @@ extension Consumer {
         metadata.topics.values.filter { !$0.isInternal && isWanted($0.name) }.map(\.name).sorted()
     }
 
-    /// Leaves the group, as `close` does, and reads nothing until something is subscribed to or assigned.
-    public func unsubscribe() async { await leaveGroup() }
-
     /// The consumer's name in its group; empty while it is no member.
     public var memberID: String { group?.member.memberID ?? "" }
 
@@ -83,8 +80,9 @@ extension Consumer {
         }
     }
 
-    /// Commits if that is the consumer's task, gives everything up and leaves, after the rebalances before it.
-    func leaveGroup() async {
+    /// Leaves the group, as `close` does, and reads nothing until something is subscribed to or assigned. Commits first if that is
+    /// the consumer's task, after the rebalances before it.
+    public func unsubscribe() async {
         guard let group, group.choice != nil else { return }
         if group.isTelling, Rebalance.toldConsumer == ObjectIdentifier(self) {
             // The application does this while it is being told of a rebalance, which cannot wait for itself.

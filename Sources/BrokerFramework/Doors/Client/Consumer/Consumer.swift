@@ -210,7 +210,7 @@ public actor Consumer {
         if group?.choice == nil {
             await commitBeforeRevoking(partitions.keys.sorted())
         } else {
-            await leaveGroup()
+            await unsubscribe()
         }
         isClosed = true
         partitions = [:]
