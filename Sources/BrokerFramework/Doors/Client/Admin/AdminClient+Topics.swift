@@ -64,14 +64,11 @@ extension AdminClient {
             guard let answer = response.topics.first(where: { $0.name == topic.name }) else {
                 return .failure(Self.unanswered(topic.name))
             }
-            guard answer.errorCode == .none else {
-                return .failure(.server(answer.errorCode, "topic '\(topic.name)'", message: answer.errorMessage))
-            }
-            return .success(
-                CreatedTopic(
-                    name: answer.name, id: answer.topicID, partitionCount: answer.numPartitions,
-                    replicationFactor: answer.replicationFactor,
-                    configs: Dictionary((answer.configs ?? []).map { ($0.name, $0.value ?? "") }) { $1 }))
+            let created = CreatedTopic(
+                name: answer.name, id: answer.topicID, partitionCount: answer.numPartitions,
+                replicationFactor: answer.replicationFactor,
+                configs: Dictionary((answer.configs ?? []).map { ($0.name, $0.value ?? "") }) { $1 })
+            return answer.errorCode.result(created, "topic '\(topic.name)'", answer.errorMessage)
         }
     }
 

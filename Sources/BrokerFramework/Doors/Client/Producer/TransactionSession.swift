@@ -118,8 +118,7 @@ final class TransactionSession: Sendable {
                 do throws(ClientError) {
                     let connection = try await coordinator.connection(for: .transactions)
                     let response = try await connection.send(request, within: versions)
-                    let error = error(response)
-                    guard error == .none else { throw .server(error, "transactional id '\(id)'") }
+                    try error(response).check("transactional id '\(id)'")
                     return response
                 } catch {
                     // One that does not answer may not be the coordinator any more.
