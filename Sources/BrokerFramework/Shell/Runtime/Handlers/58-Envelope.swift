@@ -12,23 +12,14 @@ struct EnvelopeHandler: APIHandler {
     typealias Answer<Question: WireRequest> =
         @Sendable (Question, Int16, Rights, @escaping @Sendable (Question.Response) -> Void) -> Void
 
-    private typealias Route =
+    typealias Route =
         @Sendable (RequestHeader, ByteBuffer, RequestContext, Call<EnvelopeRequest>) throws -> Void
 
-    private let controller: ControllerDriver
-    private let metadata: MetadataCache
-    private let authorizer: ContainedAuthorizer
-    private let quotas: ClientQuotas
-    private var routes: [APIKey: Route] = [:]
-
-    init(
-        controller: ControllerDriver, metadata: MetadataCache, authorizer: ContainedAuthorizer, quotas: ClientQuotas
-    ) {
-        self.controller = controller
-        self.metadata = metadata
-        self.authorizer = authorizer
-        self.quotas = quotas
-    }
+    let controller: ControllerDriver
+    let metadata: MetadataCache
+    let authorizer: ContainedAuthorizer
+    let quotas: ClientQuotas
+    private(set) var routes: [APIKey: Route] = [:]
 
     /// From now on takes requests of that kind.
     mutating func add<Inner: ControllerRequest>(_: Inner.Type) {
