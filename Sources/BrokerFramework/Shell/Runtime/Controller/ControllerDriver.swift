@@ -42,11 +42,11 @@ package final class ControllerDriver: Sendable {
         self.timers = timers
         self.settings = settings
         self.world = world
-        status = ControllerStatus()
         let controller = QuorumController(
             eventLoop: eventLoop, quorum: quorum, metadata: metadata, settings: settings,
             bootstrapRecords: bootstrapRecords, policyReview: policyReview, channel: channel, watch: watch,
-            workers: workers, world: world, timers: timers, logger: logger, status: status)
+            workers: workers, world: world, timers: timers, logger: logger)
+        status = controller.status
         self.controller = NIOLoopBound(controller, eventLoop: eventLoop)
     }
 

@@ -22,8 +22,6 @@ package final class ControllerStatus: Sendable {
     /// How often a leader was elected that may lack records.
     let uncleanElectionCount = Atomic<Int>(0)
 
-    package init() {}
-
     package var standing: Standing { Standing(rawValue: value.load(ordering: .relaxed)) ?? .inactive }
 
     /// A failure stays until the end.

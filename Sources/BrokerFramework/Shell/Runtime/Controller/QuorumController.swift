@@ -24,7 +24,7 @@ final class QuorumController {
     private let workers: any WorkThreads
     private let timers: Timers
     private let logger: Logger
-    private let status: ControllerStatus
+    let status = ControllerStatus()
     private let remarks: RateLimit
     private var generator: World.Generator
     /// While this node leads.
@@ -48,8 +48,7 @@ final class QuorumController {
     init(
         eventLoop: any EventLoop, quorum: QuorumDriver, metadata: MetadataPublisher, settings: Controller.Settings,
         bootstrapRecords: [MetadataRecord], policyReview: TopicPolicyReview, channel: ControllerChannel?,
-        watch: BrokerWatch?, workers: any WorkThreads, world: World, timers: Timers, logger: Logger,
-        status: ControllerStatus
+        watch: BrokerWatch?, workers: any WorkThreads, world: World, timers: Timers, logger: Logger
     ) {
         self.eventLoop = eventLoop
         self.quorum = quorum
@@ -62,7 +61,6 @@ final class QuorumController {
         self.workers = workers
         self.timers = timers
         self.logger = logger
-        self.status = status
         remarks = RateLimit(1, world)
         generator = world.generator
         now = { world.monotonicMilliseconds }
