@@ -190,9 +190,7 @@ extension Controller {
             name: definition.name, value: isSensitive ? nil : effective.value, readOnly: definition.isReadOnly,
             configSource: effective.source.rawValue, isSensitive: isSensitive)
     }
-}
 
-extension Controller {
     func topicDefault(_ name: String) -> String? {
         settings.config.schemas.topic[name].flatMap { definition in
             ConfigValue.ofTopic(definition, set: [:], image: image, config: settings.config).value

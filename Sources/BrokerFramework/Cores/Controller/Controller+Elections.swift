@@ -104,14 +104,12 @@ extension Controller {
                 ? planner.change(number, of: topic) : nil
         }
     }
-}
 
-private enum ElectionKind: Int8 {
-    case preferred = 0
-    case unclean = 1
-}
+    private enum ElectionKind: Int8 {
+        case preferred = 0
+        case unclean = 1
+    }
 
-extension Controller {
     func partition(
         _ number: PartitionIndex, of topic: String
     ) throws(KafkaError) -> (topic: TopicImage, partition: PartitionImage) {

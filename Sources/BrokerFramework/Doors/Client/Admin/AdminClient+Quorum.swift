@@ -55,9 +55,7 @@ extension AdminClient {
                 observers: answer.observers.map(QuorumDescription.Replica.init))
         }
     }
-}
 
-extension AdminClient {
     /// Takes a voter out of the quorum (KIP-853).
     ///
     /// - Throws: `.server` with `voterNotFound` if it is none.
