@@ -39,7 +39,9 @@ struct RequestLogTests {
         let log = RequestLog()
         for number in 1...25_000 as ClosedRange<Int64> {
             let entry = log.received(
-                HeartbeatRequest(), api: .heartbeat, version: 4, clientID: nil, connection: 1, time: Timestamp(number))
+                LoggedRequest(
+                    api: .heartbeat, version: 4, clientID: nil, connection: 1, time: Timestamp(number),
+                    request: HeartbeatRequest(), outcome: nil))
             if number % 2 == 0 { log.ended(entry, .unanswered) }
         }
         let kept = log.all

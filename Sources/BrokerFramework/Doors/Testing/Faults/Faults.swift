@@ -47,8 +47,6 @@ public final class Faults: Sendable {
         weak var broker: TestBroker?
     }
 
-    init() {}
-
     func attach(_ broker: TestBroker) { self.broker.withLock { $0.broker = broker } }
 
     // MARK: Answers
@@ -172,8 +170,7 @@ public final class Faults: Sendable {
     /// The rules that a request might meet, in order; empty as a rule.
     func rules(for api: APIKey, clientID: String?) -> [FaultRule] {
         state.withLock { state in
-            guard !state.rules.isEmpty else { return [] }
-            return state.rules.filter { $0.api == api && ($0.clientID == nil || $0.clientID == clientID) }
+            state.rules.filter { $0.api == api && ($0.clientID == nil || $0.clientID == clientID) }
         }
     }
 

@@ -30,8 +30,6 @@ public final class RequestLog: Sendable {
 
     private let state = Mutex(State())
 
-    init() {}
-
     /// All of them, the oldest first.
     public var all: [LoggedRequest] { state.withLock { $0.entries } }
 
@@ -99,12 +97,7 @@ public final class RequestLog: Sendable {
     // MARK: For the broker
 
     /// Answers the number by which the request's end is told.
-    func received(
-        _ request: any WireRequest, api: APIKey, version: Int16, clientID: String?, connection: UInt64, time: Timestamp
-    ) -> Int {
-        let entry = LoggedRequest(
-            api: api, version: version, clientID: clientID, connection: connection, time: time, request: request,
-            outcome: nil)
+    func received(_ entry: LoggedRequest) -> Int {
         let (number, waiters) = state.withLock { state in
             state.entries.append(entry)
             let number = state.first + state.entries.count - 1

@@ -28,9 +28,9 @@ final class TestInterceptor: RequestInterceptor {
         _ request: Request, _ call: Call<Request>, proceed: @escaping @Sendable (Request, Call<Request>) -> Void
     ) {
         let entry = log.received(
-            Self.kept(request), api: Request.apiKey, version: call.version, clientID: call.context.clientID,
-            connection: call.peer.id,
-            time: world.wallTime())
+            LoggedRequest(
+                api: Request.apiKey, version: call.version, clientID: call.context.clientID, connection: call.peer.id,
+                time: world.wallTime(), request: Self.kept(request), outcome: nil))
         let noted = call.diverted { [log] end in
             log.ended(entry, .init(end))
             call.end(end)
