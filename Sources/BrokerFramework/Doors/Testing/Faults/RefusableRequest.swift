@@ -27,18 +27,8 @@ struct TopicPaths<Request: WireRequest, Topic, TopicAnswer> {
     let topics: WritableKeyPath<Request, [Topic]>
     let name: KeyPath<Topic, String>
     /// Nil if the API knows topics by name only.
-    let id: KeyPath<Topic, TopicID>?
+    var id: KeyPath<Topic, TopicID>?
     let answers: WritableKeyPath<Request.Response, [TopicAnswer]>
-
-    init(
-        _ topics: WritableKeyPath<Request, [Topic]>, name: KeyPath<Topic, String>, id: KeyPath<Topic, TopicID>? = nil,
-        answers: WritableKeyPath<Request.Response, [TopicAnswer]>
-    ) {
-        self.topics = topics
-        self.name = name
-        self.id = id
-        self.answers = answers
-    }
 
     func matches(_ topic: Topic, _ matching: TopicMatch) -> Bool {
         matching(topic[keyPath: name], id.map { topic[keyPath: $0] } ?? .zero)

@@ -6,7 +6,7 @@ internal import BrokerWire
 
 extension ProduceRequest: TopicwiseRequest {
     static var paths: TopicPaths<Self, TopicProduceData, ProduceResponse.TopicProduceResponse> {
-        TopicPaths(\.topicData, name: \.name, id: \.topicID, answers: \.responses)
+        TopicPaths(topics: \.topicData, name: \.name, id: \.topicID, answers: \.responses)
     }
     func refusal(_ error: ErrorCode) -> ProduceResponse {
         ProduceResponse(
@@ -22,7 +22,7 @@ extension ProduceRequest: TopicwiseRequest {
 
 extension ListOffsetsRequest: TopicwiseRequest {
     static var paths: TopicPaths<Self, ListOffsetsTopic, ListOffsetsResponse.ListOffsetsTopicResponse> {
-        TopicPaths(\.topics, name: \.name, answers: \.topics)
+        TopicPaths(topics: \.topics, name: \.name, answers: \.topics)
     }
     func refusal(_ error: ErrorCode) -> ListOffsetsResponse {
         ListOffsetsResponse(
@@ -38,7 +38,7 @@ extension ListOffsetsRequest: TopicwiseRequest {
 
 extension OffsetForLeaderEpochRequest: TopicwiseRequest {
     static var paths: TopicPaths<Self, OffsetForLeaderTopic, OffsetForLeaderEpochResponse.OffsetForLeaderTopicResult> {
-        TopicPaths(\.topics, name: \.topic, answers: \.topics)
+        TopicPaths(topics: \.topics, name: \.topic, answers: \.topics)
     }
     func refusal(_ error: ErrorCode) -> OffsetForLeaderEpochResponse {
         OffsetForLeaderEpochResponse(
@@ -54,7 +54,7 @@ extension OffsetForLeaderEpochRequest: TopicwiseRequest {
 
 extension CreateTopicsRequest: TopicwiseRequest {
     static var paths: TopicPaths<Self, CreatableTopic, CreateTopicsResponse.CreatableTopicResult> {
-        TopicPaths(\.topics, name: \.name, answers: \.topics)
+        TopicPaths(topics: \.topics, name: \.name, answers: \.topics)
     }
     func refusal(_ error: ErrorCode) -> CreateTopicsResponse {
         CreateTopicsResponse(topics: topics.map { .init(name: $0.name, errorCode: error) })
@@ -63,7 +63,7 @@ extension CreateTopicsRequest: TopicwiseRequest {
 
 extension CreatePartitionsRequest: TopicwiseRequest {
     static var paths: TopicPaths<Self, CreatePartitionsTopic, CreatePartitionsResponse.CreatePartitionsTopicResult> {
-        TopicPaths(\.topics, name: \.name, answers: \.results)
+        TopicPaths(topics: \.topics, name: \.name, answers: \.results)
     }
     func refusal(_ error: ErrorCode) -> CreatePartitionsResponse {
         CreatePartitionsResponse(results: topics.map { .init(name: $0.name, errorCode: error) })
@@ -72,7 +72,7 @@ extension CreatePartitionsRequest: TopicwiseRequest {
 
 extension DeleteRecordsRequest: TopicwiseRequest {
     static var paths: TopicPaths<Self, DeleteRecordsTopic, DeleteRecordsResponse.DeleteRecordsTopicResult> {
-        TopicPaths(\.topics, name: \.name, answers: \.topics)
+        TopicPaths(topics: \.topics, name: \.name, answers: \.topics)
     }
     func refusal(_ error: ErrorCode) -> DeleteRecordsResponse {
         DeleteRecordsResponse(
@@ -88,7 +88,7 @@ extension DeleteRecordsRequest: TopicwiseRequest {
 
 extension OffsetCommitRequest: TopicwiseRequest {
     static var paths: TopicPaths<Self, OffsetCommitRequestTopic, OffsetCommitResponse.OffsetCommitResponseTopic> {
-        TopicPaths(\.topics, name: \.name, id: \.topicID, answers: \.topics)
+        TopicPaths(topics: \.topics, name: \.name, id: \.topicID, answers: \.topics)
     }
     func refusal(_ error: ErrorCode) -> OffsetCommitResponse {
         OffsetCommitResponse(
@@ -104,7 +104,7 @@ extension TxnOffsetCommitRequest: TopicwiseRequest {
     static var paths:
         TopicPaths<Self, TxnOffsetCommitRequestTopic, TxnOffsetCommitResponse.TxnOffsetCommitResponseTopic>
     {
-        TopicPaths(\.topics, name: \.name, answers: \.topics)
+        TopicPaths(topics: \.topics, name: \.name, answers: \.topics)
     }
     func refusal(_ error: ErrorCode) -> TxnOffsetCommitResponse {
         TxnOffsetCommitResponse(
