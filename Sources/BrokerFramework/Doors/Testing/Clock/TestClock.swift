@@ -2,18 +2,14 @@ public import BrokerModel
 
 /// Which time a test broker lives by.
 public struct TestClock: Sendable {
-    private enum Kind {
-        case system
-        case virtual(Timestamp?)
-    }
-
-    private let kind: Kind
+    /// Answers nil for the machine's.
+    let makeClock: @Sendable () -> VirtualClock?
 
     /// The machine's.
-    public static let system = TestClock(kind: .system)
+    public static let system = TestClock { nil }
 
     /// One of its own, which stands still until the test advances it. Begins with the machine's date.
-    public static let virtual = TestClock(kind: .virtual(nil))
+    public static let virtual = TestClock { VirtualClock(start: nil) }
 
     /// The same, from a date on.
     ///
@@ -21,12 +17,5 @@ public struct TestClock: Sendable {
     /// than an hour apart, the broker refuses such records, as Kafka does.
     ///
     /// - Parameter start: milliseconds since 1970.
-    public static func virtual(startingAt start: Timestamp) -> TestClock { TestClock(kind: .virtual(start)) }
-
-    func makeClock() -> VirtualClock? {
-        switch kind {
-        case .system: nil
-        case .virtual(let start): VirtualClock(start: start)
-        }
-    }
+    public static func virtual(startingAt start: Timestamp) -> TestClock { TestClock { VirtualClock(start: start) } }
 }
