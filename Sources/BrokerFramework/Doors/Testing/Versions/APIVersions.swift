@@ -4,22 +4,18 @@ public import BrokerWire
 ///
 /// A version above the cap is neither told to clients nor served.
 public struct APIVersions: Sendable, Hashable {
-    private enum Base: Hashable, Sendable {
-        case all
-        case kafka(String)
-    }
-
-    private var base: Base
+    /// Of Kafka; nil for everything.
+    private var release: String?
     private var caps: [APIKey: Int16] = [:]
     private var missing: Set<APIKey> = []
 
     /// Everything that the broker serves.
-    public static let all = APIVersions(base: .all)
+    public static let all = APIVersions(release: nil)
 
     /// What a release of Apache Kafka has: `.kafka("2.8")`. From 2.1, the oldest that today's clients still know, on.
     ///
     /// An unknown release makes the start of the broker fail.
-    public static func kafka(_ release: String) -> APIVersions { APIVersions(base: .kafka(release)) }
+    public static func kafka(_ release: String) -> APIVersions { APIVersions(release: release) }
 
     /// The same with one API up to `version` and no further.
     public func capping(_ api: APIKey, at version: Int16) -> APIVersions {
@@ -35,13 +31,13 @@ public struct APIVersions: Sendable, Hashable {
         return reduced
     }
 
-    private init(base: Base) { self.base = base }
+    private init(release: String?) { self.release = release }
 
     /// What is left of the versions of an API.
     var limit: @Sendable (APIKey, ClosedRange<Int16>) -> ClosedRange<Int16>? {
         get throws(TestBrokerError) {
             var released: [APIKey: Int16]?
-            if case .kafka(let release) = base {
+            if let release {
                 guard let known = KafkaRelease.versions(of: release) else {
                     throw TestBrokerError(
                         "'\(release)' is no known release of Kafka; known are "
