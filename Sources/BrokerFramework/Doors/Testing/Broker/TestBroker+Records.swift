@@ -71,14 +71,8 @@ extension TestBroker {
 
     private func choosePartition(_ record: ProducerRecord) throws(TestBrokerError) -> PartitionIndex {
         let there = try partitions(of: record.topic)
-        let chosen =
-            record.partition
-            ?? (record.key == nil
-                ? 0
-                : KeyHashPartitioner().partition(
-                    for: PartitionerContext(
-                        topic: record.topic, key: record.key, value: record.value,
-                        partitionCount: PartitionIndex(there.count), availablePartitions: there)))
+        let hashed = record.key.map { KeyHash.murmur2.partition(of: $0, among: PartitionIndex(there.count)) }
+        let chosen = record.partition ?? hashed ?? 0
         guard there.contains(chosen) else {
             throw TestBrokerError("'\(record.topic)' has \(there.count) partitions, but no partition \(chosen).")
         }
