@@ -14,9 +14,7 @@ struct CodeWriter {
     /// Writes `head {`, what `body` writes, and `}`.
     mutating func block(_ head: String, _ body: (inout CodeWriter) -> Void) {
         line(head + " {")
-        depth += 1
-        body(&self)
-        depth -= 1
+        indented(body)
         line("}")
     }
 

@@ -103,11 +103,8 @@ struct MessageCode {
         if keepsUnknownTags { code.line("public var unknownTaggedFields: [UnknownTaggedField]") }
         var parameters = fields.map { "\(Names.escaped($0.property)): \($0.declaredType) = \($0.defaultValue)" }
         if keepsUnknownTags { parameters.append("unknownTaggedFields: [UnknownTaggedField] = []") }
-        if !parameters.isEmpty { code.line() }
-        if parameters.isEmpty {
-            code.line("public init() {}")
-            return
-        }
+        guard !parameters.isEmpty else { return code.line("public init() {}") }
+        code.line()
         code.line("public init(")
         code.indented { code in
             for (index, parameter) in parameters.enumerated() {
@@ -240,9 +237,7 @@ struct MessageCode {
                 } else {
                     code.line("if \(presence) {")
                     code.indented { field.write(flexible, to: &$0) }
-                    code.line("} else if \(field.differsFromDefault) {")
-                    code.indented { $0.line(refusal) }
-                    code.line("}")
+                    code.block("} else if \(field.differsFromDefault)") { $0.line(refusal) }
                 }
             } else {
                 field.write(flexible, to: &code)
@@ -269,9 +264,7 @@ struct MessageCode {
             }
             code.line("try writer.endTags(&tags\(keepsUnknownTags ? ", self.unknownTaggedFields" : ""))")
         }
-        guard everFlexible else { return }
-        if alwaysFlexible { return body(&code) }
-        guard keepsUnknownTags else { return code.block("if flexible", body) }
+        guard keepsUnknownTags, !alwaysFlexible else { return whenFlexible(&code, body) }
         code.line("if flexible {")
         code.indented(body)
         code.line("} else if !self.unknownTaggedFields.isEmpty {")
