@@ -28,12 +28,10 @@ public struct GroupAssignorExam {
 
     /// What is broken; empty if it passes. The same in every run.
     public var violations: [Violation] {
-        var findings = Findings()
-        do {
+        Findings.of(throwing: "a group that can be served is served") { findings in
             try answers(&findings)
             try lives(&findings)
-        } catch { findings.expect("a group that can be served is served", false, "\(error)") }
-        return findings.violations
+        }
     }
 
     private static func topic(_ number: Int) -> TopicID { TopicID(high: 1, low: UInt64(number + 1)) }

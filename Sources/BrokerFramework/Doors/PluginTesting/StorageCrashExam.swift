@@ -43,26 +43,22 @@ public struct StorageCrashExam {
 
     /// What is broken; empty if it passes. The same in every run.
     public var violations: [Violation] {
-        var findings = Findings()
-        do {
+        Findings.of(throwing: "an empty place can be opened") { findings in
             var life = StorageLife(CutStorage(try make().storage, after: .max))
             do throws(StorageError) { try life.run() } catch {
-                findings.expect("without a crash every call succeeds", false, "\(error)")
-                return findings.violations
+                return findings.expect("without a crash every call succeeds", false, "\(error)")
             }
             for last in 0...life.storage.callCount {
                 for seed in seeds { try crash(after: last, seed: seed, &findings) }
             }
-        } catch { findings.expect("an empty place can be opened", false, "\(error)") }
-        return findings.violations
+        }
     }
 
     private func crash(after callCount: Int, seed: UInt64, _ findings: inout Findings) throws {
         let stage = try make()
         var life = StorageLife(CutStorage(stage.storage, after: callCount))
-        do throws(StorageError) { try life.run() } catch {
-            // It ended where it was to.
-        }
+        // It ends where it is to.
+        try? life.run()
         let moment = "after call \(callCount) of the exam, \(life.storage.lastCall)"
         do {
             let found = try stage.reopen(seed &* 1_000 &+ UInt64(callCount))

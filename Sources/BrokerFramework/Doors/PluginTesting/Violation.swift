@@ -23,10 +23,12 @@ public struct Violation: Hashable, Sendable, CustomStringConvertible {
 struct Findings {
     private(set) var violations: [Violation] = []
 
-    /// What an exam finds. It throws where the plug-in cannot be made.
-    static func of(_ examine: (inout Findings) throws -> Void) -> [Violation] {
+    /// What an exam finds. An error that it throws breaks `promise`.
+    static func of(throwing promise: String = "an instance can be made", _ examine: (inout Findings) throws -> Void)
+        -> [Violation]
+    {
         var findings = Findings()
-        do { try examine(&findings) } catch { findings.expect("an instance can be made", false, "\(error)") }
+        do { try examine(&findings) } catch { findings.expect(promise, false, "\(error)") }
         return findings.violations
     }
 
