@@ -73,29 +73,23 @@ public struct StorageCrashExam {
 }
 
 /// Passes calls on until one of those that change or secure something was the last; all after it fail.
-final class CutStorage: StorageBackend {
-    // Unchecked: the exam is one thread, and nobody else has the storage.
-    private final class Meter: @unchecked Sendable {
-        var count = 0
-        var last = "before the first"
-    }
-
+///
+/// Unchecked: the exam is one thread, and nobody else has the storage.
+final class CutStorage: StorageBackend, @unchecked Sendable {
     private let inner: any StorageBackend
     private let limit: Int
-    private let meter = Meter()
+    private(set) var callCount = 0
+    private(set) var lastCall = "before the first"
 
     init(_ inner: any StorageBackend, after limit: Int) {
         self.inner = inner
         self.limit = limit
     }
 
-    var callCount: Int { meter.count }
-    var lastCall: String { meter.last }
-
     fileprivate func pass(_ name: String) throws(StorageError) {
-        guard meter.count < limit else { throw StorageError(.failed, "the exam has stopped the process") }
-        meter.count += 1
-        meter.last = name
+        guard callCount < limit else { throw StorageError(.failed, "the exam has stopped the process") }
+        callCount += 1
+        lastCall = name
     }
 
     func list(_ directory: String) throws(StorageError) -> [StorageEntry] { try inner.list(directory) }
