@@ -16,12 +16,9 @@ struct Disk: Sendable {
         mutating func giveUp() { givenUp = volatile }
 
         mutating func synchronize() {
-            guard let givenUp else {
-                durable = volatile
-                return
-            }
             let old = durable
             durable = volatile
+            guard let givenUp else { return }
             for index in volatile.indices where index < givenUp.count && volatile[index] == givenUp[index] {
                 durable[index] = index < old.count ? old[index] : 0
             }
@@ -139,9 +136,7 @@ struct Disk: Sendable {
     mutating func write(_ bytes: ArraySlice<UInt8>, to path: String, at offset: Int) {
         let number = makeInode(path)
         let end = offset + bytes.count
-        if inodes[number].volatile.count < end {
-            inodes[number].volatile += [UInt8](repeating: 0, count: end - inodes[number].volatile.count)
-        }
+        if inodes[number].volatile.count < end { resize(path, to: end) }
         inodes[number].volatile.replaceSubrange(offset..<end, with: bytes)
     }
 
@@ -172,14 +167,10 @@ struct Disk: Sendable {
     // MARK: Images
 
     func asDurable() -> Disk {
-        var disk = self
-        disk.inodes = disk.inodes.map(\.settled)
+        var disk = Disk()
+        disk.inodes = inodes.map(\.settled)
+        disk.names = names
         disk.durableNames = names
-        disk.pending = []
-        disk.locks = []
-        disk.calls = 0
-        disk.looks = 0
-        disk.hasFailed = false
         return disk
     }
 
