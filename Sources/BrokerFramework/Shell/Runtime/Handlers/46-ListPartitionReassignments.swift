@@ -30,12 +30,10 @@ struct ListPartitionReassignmentsHandler: APIHandler {
     static func answer(
         _ request: ListPartitionReassignmentsRequest, _ rights: Rights, _ image: MetadataImage
     ) -> ListPartitionReassignmentsResponse {
-        var response = ListPartitionReassignmentsResponse(errorMessage: nil)
         guard rights.allows(.cluster(.describe)) else {
-            response.errorCode = .clusterAuthorizationFailed
-            response.errorMessage = "Not authorized."
-            return response
+            return .init(errorCode: .clusterAuthorizationFailed, errorMessage: "Not authorized.")
         }
+        var response = ListPartitionReassignmentsResponse(errorMessage: nil)
         let topics = request.topics?.once(by: \.name).compactMap { image.topics[$0.name] } ?? Array(image.topics.all)
         response.topics = topics.compactMap { topic in
             let moving = topic.partitions.enumerated().filter(\.element.isBeingReassigned).map { number, partition in

@@ -16,12 +16,10 @@ struct DescribeUserScramCredentialsHandler: APIHandler {
     func handle(
         _ request: DescribeUserScramCredentialsRequest, _ call: Call<DescribeUserScramCredentialsRequest>
     ) {
-        var response = DescribeUserScramCredentialsResponse(errorMessage: nil)
         guard call.rights.allows(.cluster(.describe)) else {
-            response.errorCode = .clusterAuthorizationFailed
-            response.errorMessage = "Not authorized."
-            return call.respond(response)
+            return call.respond(.init(errorCode: .clusterAuthorizationFailed, errorMessage: "Not authorized."))
         }
+        var response = DescribeUserScramCredentialsResponse(errorMessage: nil)
         let scram = metadata.image.scram
         let asked = (request.users ?? []).map(\.name)
         let counts = Dictionary(asked.map { ($0, 1) }, uniquingKeysWith: +)
