@@ -98,24 +98,6 @@ extension ConsumerGroupDescribeRequest: RefusableRequest {
     }
 }
 
-extension ShareGroupDescribeRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> ShareGroupDescribeResponse {
-        ShareGroupDescribeResponse(groups: groupIDs.map { .init(errorCode: error, groupID: $0) })
-    }
-}
-
-extension StreamsGroupDescribeRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> StreamsGroupDescribeResponse {
-        StreamsGroupDescribeResponse(groups: groupIDs.map { .init(errorCode: error, groupID: $0) })
-    }
-}
-
-extension DescribeShareGroupOffsetsRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> DescribeShareGroupOffsetsResponse {
-        DescribeShareGroupOffsetsResponse(groups: groups.map { .init(groupID: $0.groupID, errorCode: error) })
-    }
-}
-
 // MARK: Transactions
 
 extension DescribeTransactionsRequest: RefusableRequest {
