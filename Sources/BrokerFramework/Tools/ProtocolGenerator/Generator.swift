@@ -4,8 +4,6 @@ package import Foundation
 package struct Generator {
     package let schemas: [Schema]
 
-    package init(schemas: [Schema]) { self.schemas = schemas }
-
     /// Reads every `.schema` file below `folder`, in the order of their paths.
     package init(readingSchemasIn folder: URL) throws {
         let manager = FileManager.default
