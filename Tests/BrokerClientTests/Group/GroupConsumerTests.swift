@@ -1,5 +1,7 @@
 import BrokerModel
 import BrokerPrimitives
+import BrokerTesting
+import BrokerWire
 import NIOCore
 import Synchronization
 import Testing
@@ -158,6 +160,21 @@ import Testing
             try await bench.create("t2", partitions: 1)
             try await poll([consumer]) { _ in await consumer.assignment.count == 3 }
             #expect(await consumer.assignment == [partition(0), partition(1), partition(0, "t2")])
+            await consumer.close()
+        }
+    }
+
+    @Test func `a late answer for a rule does not undo the subscription after it`() async throws {
+        try await GroupBroker.with(partitions: 1) { bench in
+            try await bench.create("x", partitions: 1)
+            let (consumer, fault) = (bench.consumer(), bench.broker.faults.hold(.metadata))
+            let former = Task { try await consumer.subscribe(where: { $0 == "t" }) }
+            while fault.heldCount == 0 { await Task.yield() }
+            try await consumer.subscribe(["x"])
+            fault.cancel()
+            try await former.value
+            try await poll([consumer]) { _ in await !consumer.assignment.isEmpty }
+            #expect(await consumer.assignment == [partition(0, "x")])
             await consumer.close()
         }
     }

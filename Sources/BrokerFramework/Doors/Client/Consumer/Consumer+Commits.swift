@@ -6,6 +6,7 @@ extension Consumer {
     /// Commits everything that was given out so far, and returns when the broker has it.
     ///
     /// Only what changed since the last commit is sent. Commits of one consumer are made in the order of the calls.
+    /// A group without members forgets an offset a week after its last commit: who assigns quiet partitions by hand names theirs.
     /// - Throws: `.server` with `unknownMemberId` or `illegalGeneration` if the group went on without the consumer, so
     ///   that others may read the same records; with `rebalanceInProgress` if it has to poll first.
     public func commit() async throws(ClientError) {

@@ -28,7 +28,7 @@ extension Consumer {
     ) async throws(ClientError) {
         try begin(.rule(isWanted), onRebalance)
         let metadata = try await cluster.retrying { () async throws(ClientError) in try await cluster.refreshAll() }
-        step(.subscribed(Self.chosen(isWanted, metadata), followsNewTopics: true))
+        followRule(in: metadata)
     }
 
     private func begin(_ choice: GroupSession.Choice, _ onRebalance: RebalanceHandler?) throws(ClientError) {
@@ -43,8 +43,11 @@ extension Consumer {
         self.group?.onRebalance = onRebalance
     }
 
-    static func chosen(_ isWanted: (String) -> Bool, _ metadata: ClusterMetadata) -> [String] {
-        metadata.topics.values.filter { !$0.isInternal && isWanted($0.name) }.map(\.name).sorted()
+    /// By the rule of now, if any: the subscription may have changed while the topics were asked for.
+    func followRule(in metadata: ClusterMetadata) {
+        guard case .rule(let isWanted)? = group?.choice else { return }
+        let topics = metadata.topics.values.filter { !$0.isInternal && isWanted($0.name) }
+        step(.subscribed(topics.map(\.name), followsNewTopics: true))
     }
 
     /// The consumer's name in its group; empty while it is no member.

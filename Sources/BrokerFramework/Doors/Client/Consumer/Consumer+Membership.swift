@@ -108,11 +108,7 @@ extension Consumer {
 
     private func count(_ topics: [String], request: Int) async {
         do throws(ClientError) {
-            if case .rule(let isWanted)? = group?.choice {
-                let metadata = try await cluster.refreshAll()
-                // Only if the rule is still the same: nobody can compare, so a new one asks anew.
-                step(.subscribed(Self.chosen(isWanted, metadata), followsNewTopics: true))
-            }
+            if case .rule? = group?.choice { followRule(in: try await cluster.refreshAll()) }
             if !topics.isEmpty { try await cluster.fetchMetadata(topics, mayCreate: mayCreate) }
             let metadata = await cluster.metadata
             var counts: [String: PartitionIndex] = [:]
