@@ -86,9 +86,10 @@ extension AdminClient {
     /// Aborts the open transaction of an id and shuts its producer out, as another producer of the same id would.
     public func abortTransaction(_ id: String) async throws(ClientError) {
         try await withCoordinator(of: id, .transaction) { connection, _ throws(ClientError) in
+            // Kafka gives its replicas no more than the transaction's time to copy the record (KAFKA-16047).
             let response = try await connection.send(
                 InitProducerIdRequest(
-                    transactionalID: id, transactionTimeoutMs: 1, producerID: -1, producerEpoch: -1))
+                    transactionalID: id, transactionTimeoutMs: 1000, producerID: -1, producerEpoch: -1))
             try response.errorCode.check("transaction '\(id)'")
         }
     }
