@@ -122,4 +122,20 @@ struct TopicJudgementTests {
         #expect(cluster.controller.topicDefaults["retention.ms"] == "8", "the broker's, which was changed meanwhile")
         #expect(try alter(&cluster, [(2, "t", "segment.bytes", "1048576")]).shown.isEmpty, "that changes nothing")
     }
+
+    @Test func `replicas that are being moved away do not count`() throws {
+        var cluster = try Cluster(brokers: 3)
+        _ = try cluster.create(.manual("t", [(0, [1, 2])]))
+        let move = AlterPartitionReassignmentsRequest(topics: [
+            .init(name: "t", partitions: [.init(partitionIndex: 0, replicas: [2, 3])])
+        ])
+        _ = try cluster.decide { controller, _ in controller.alterPartitionReassignments(move) }
+        let request = CreatePartitionsRequest(topics: [.init(name: "t", count: 2, assignments: nil)])
+        let reply = try cluster.decide { controller, generator in
+            controller.createPartitions(
+                request, mayAlter: { _ in true }, judge: { $0.after.replicationFactor == 2 ? Self.refusal : nil },
+                generator: &generator)
+        }
+        #expect(reply.results.map(\.errorCode) == [.policyViolation])
+    }
 }

@@ -225,7 +225,7 @@ extension Controller {
         if Set(replicas).count != replicas.count {
             throw KafkaError(
                 .invalidReplicaAssignment,
-                "The manual partition assignment includes the broker \(replicas) more than once.")
+                "The manual partition assignment \(replicas) includes a broker more than once.")
         }
         for replica in replicas where image.brokers[replica] == nil {
             throw KafkaError(

@@ -40,7 +40,7 @@ extension Controller {
     private func description(of topic: TopicImage, configs: [String: String]) -> TopicDescription {
         var description = TopicDescription(
             name: topic.name, partitionCount: topic.partitions.count,
-            replicationFactor: topic.partitions.first?.replicas.count ?? 0)
+            replicationFactor: topic.partitions.first?.replicasAfterReassignment.count ?? 0)
         // As they are read: a blank before a number must not hide it from a policy.
         for (name, value) in configs {
             description.configs[name] = settings.config.schemas.topic.normalized(name, value)
