@@ -73,6 +73,13 @@ struct FetchSessionCacheTests {
         #expect(cache.use(small, now: now) == nil && cache.use(large, now: now) != nil)
     }
 
+    @Test mutating func `room is looked for once a second, however often it is asked for`() {
+        var cache = Cache(slots: 1)
+        let id = admit(&cache, size: 1, now: 0)
+        _ = cache.use(id, now: Self.period)
+        #expect([0, 1000, 1001].map { admit(&cache, size: 2, now: Self.period + $0) != 0 } == [false, false, true])
+    }
+
     @Test mutating func `a young small session does not protect an older one`() {
         var cache = Cache(slots: 2)
         let old = admit(&cache, size: 3, now: 0)

@@ -19,6 +19,8 @@ package struct FetchSessionCache<Session: Sendable>: Sendable {
     private let partitionLimit: Int
     private var partitionCount = 0
     private var entries: [Int32: Entry] = [:]
+    /// For whom no room was found last, and for how long that is believed: Java's consumers ask again with each fetch.
+    private var refused = (rank: (0, 0), until: Int64.min)
 
     package init(slots: Int, partitionLimit: Int = 1_000_000) {
         self.slots = slots
@@ -75,17 +77,19 @@ package struct FetchSessionCache<Session: Sendable>: Sendable {
 
     /// The idlest session that has been idle for long, else the smallest one that counts for less than the new one
     /// and had its time.
-    private func victim(size: Int, isPrivileged: Bool, now: Int64) -> Int32? {
-        let idle = entries.min { ($0.value.lastUsed, $0.key) < ($1.value.lastUsed, $1.key) }
-        if let idle, now - idle.value.lastUsed > Self.evictableAfterMilliseconds { return idle.key }
-        let evictable = entries.filter { _, entry in
+    private mutating func victim(size: Int, isPrivileged: Bool, now: Int64) -> Int32? {
+        let rank = (isPrivileged ? 1 : 0, size)
+        guard now > refused.until || rank > refused.rank,
+            let idle = entries.min(by: { ($0.value.lastUsed, $0.key) < ($1.value.lastUsed, $1.key) })
+        else { return nil }
+        let keptUntil = idle.value.lastUsed + Self.evictableAfterMilliseconds
+        if now > keptUntil { return idle.key }
+        let evictable = entries.lazy.filter { _, entry in
             if isPrivileged != entry.isPrivileged { return isPrivileged }
             return size > entry.size && now - entry.created > Self.evictableAfterMilliseconds
         }
-        let least = evictable.min { left, right in
-            (left.value.isPrivileged ? 1 : 0, left.value.size, left.key)
-                < (right.value.isPrivileged ? 1 : 0, right.value.size, right.key)
-        }
-        return least?.key
+        let least = evictable.map { ($1.isPrivileged ? 1 : 0, $1.size, $0) }.min(by: <)
+        if least == nil { refused = (rank, min(keptUntil, now + 1000)) }
+        return least?.2
     }
 }

@@ -44,11 +44,11 @@ package final class FetchSessions: Sendable {
     /// Whoever fetches from more partitions names them every time: the session would be larger than the requests.
     package static let maximumPartitionCount = 10_000
 
-    private let state: Mutex<State>
+    private let state: UnfairMutex<State>
     private let world: World
 
     package init(slots: Int, world: World) {
-        state = Mutex(State(cache: FetchSessionCache(slots: slots)))
+        state = UnfairMutex(State(cache: FetchSessionCache(slots: slots)))
         self.world = world
     }
 
