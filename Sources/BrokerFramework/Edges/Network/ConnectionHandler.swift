@@ -375,7 +375,7 @@ final class ConnectionHandler: ChannelInboundHandler {
             if budget.isExhausted { waitForBudget() }
             return
         }
-        guard halfRead.mayGrow() else { return waitForBudget() }
+        guard halfRead.mayGrow(to: accumulator.nextByteCount) else { return waitForBudget() }
         wantsRead = false
         context.read()
     }

@@ -41,7 +41,7 @@ package struct ConnectionMaximum: Sendable {
 final class InFlightBudget: Sendable {
     let limit: Int
     private let taken = Atomic<Int>(0)
-    private let isOverdrawn = Atomic(false)
+    private let overdrawn = Atomic(0)
 
     init(limit: Int) { self.limit = limit }
 
@@ -50,9 +50,13 @@ final class InFlightBudget: Sendable {
     func isUsed(halves: Int) -> Bool { taken.load(ordering: .relaxed) / halves >= limit / 2 }
     func take(_ byteCount: Int) { taken.wrappingAdd(byteCount, ordering: .relaxed) }
     func release(_ byteCount: Int) { taken.wrappingSubtract(byteCount, ordering: .relaxed) }
-    /// Whether the caller may go beyond the limit, which one may at a time.
-    func beginOverdraft() -> Bool { !isOverdrawn.exchange(true, ordering: .relaxed) }
-    func endOverdraft() { isOverdrawn.store(false, ordering: .relaxed) }
+    /// Whether the caller may go so far beyond the limit, which it may unless others have a quarter more by now.
+    func beginOverdraft(_ byteCount: Int) -> Bool {
+        if overdrawn.add(byteCount, ordering: .relaxed).oldValue <= limit / 4 { return true }
+        endOverdraft(byteCount)
+        return false
+    }
+    func endOverdraft(_ byteCount: Int) { overdrawn.subtract(byteCount, ordering: .relaxed) }
 }
 
 /// How many connections are open, in all and by address.

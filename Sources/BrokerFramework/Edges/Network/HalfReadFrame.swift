@@ -1,6 +1,6 @@
 /// What a connection has read without having a whole frame, and whether that goes on.
 ///
-/// Half-read frames have a budget over all connections. While it is used up, larger ones are read on one at a time,
+/// Half-read frames have a budget over all connections. While it is used up, larger ones are read on a few at a time,
 /// lest all wait for each other, and those that do not get on are given up: room is for those who send.
 struct HalfReadFrame {
     /// How often a large frame is looked at.
@@ -23,7 +23,7 @@ struct HalfReadFrame {
     private var isWatched = false
     private var hasSign = false
     private var isHeldBack = false
-    private var overdraws = false
+    private var overdraft = 0
     private var watchesHeldBack = 0
     /// When a frame was completed, or much of one had come; in nanoseconds.
     private(set) var lastSign: Int64
@@ -55,7 +55,7 @@ struct HalfReadFrame {
     }
 
     private mutating func endOverdraft() {
-        if exchange(&overdraws, with: false) { budget.endOverdraft() }
+        if overdraft > 0 { budget.endOverdraft(exchange(&overdraft, with: 0)) }
     }
 
     private mutating func noteSign() {
@@ -71,11 +71,11 @@ struct HalfReadFrame {
         hasSign = false
     }
 
-    /// Whether more may be read.
-    mutating func mayGrow() -> Bool {
+    /// Whether more may be read of a frame that says it is so long.
+    mutating func mayGrow(to byteCount: @autoclosure () -> Int) -> Bool {
         let lacksRoom = held > Self.small && budget.isExhausted
-        if lacksRoom, !overdraws { overdraws = budget.beginOverdraft() }
-        isHeldBack = lacksRoom && !overdraws
+        if lacksRoom, overdraft == 0, budget.beginOverdraft(byteCount()) { overdraft = byteCount() }
+        isHeldBack = lacksRoom && overdraft == 0
         return !isHeldBack
     }
 
