@@ -19,12 +19,15 @@ struct AnswerPulseTests {
         #expect([0, 20_000].map { pulse.beat(at: $0, longestSilence: 9000) } == [.ask, .wait])
     }
 
-    @Test func `a node that is heard elsewhere is missed only when that has ended, too`() {
+    @Test(arguments: [(5000, 6500), (.max, 10_500)] as [(Int64, Int64)])
+    func `a node that is heard elsewhere is excused for so long, but for one session at most`(
+        until: Int64, missed: Int64
+    ) {
         var pulse = AnswerPulse()
-        let alarms = stride(from: 0, to: Int64(9000), by: 500).filter {
-            if $0 <= 5000 { pulse.heard(at: $0) }
+        let alarms = stride(from: 0, to: Int64(60_000), by: 500).filter {
+            if $0 <= until { _ = pulse.heard(at: $0, longestSilence: 9000) }
             return pulse.beat(at: $0, longestSilence: 9000) == .silent
         }
-        #expect(alarms == [6500])
+        #expect(alarms == [missed])
     }
 }

@@ -35,7 +35,7 @@ struct BrokerData: Sendable {
         let standard = config.text(PluginKind.storage.prefix) ?? ""
         self.config = LiveBrokerConfig(config)
         let session = config.long("broker.session.timeout.ms")
-        let watching = threads.outbound(config, requestTimeout: session, on: threads.controlPlane)
+        let watching = threads.outbound(config, requestTimeout: 3 * session, on: threads.controlPlane)
         watch = BrokerWatch(
             nodeID: config.nodeID, listener: config.interBrokerListener, configuration: watching,
             timers: threads.timers, longestSilence: config.isController ? session : nil)

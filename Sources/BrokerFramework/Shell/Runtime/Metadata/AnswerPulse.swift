@@ -15,6 +15,7 @@ struct AnswerPulse {
     private var askedAt: Int64?
     private var lastBeat: Int64?
     private var isMissed = false
+    private var excused: Int64 = 0
     /// The longest time that an answer has taken, less and less as others come faster.
     private var usual: Int64 = 0
 
@@ -36,14 +37,19 @@ struct AnswerPulse {
         return .silent
     }
 
-    /// The node has spoken elsewhere: it is busy, and its silence begins anew.
-    mutating func heard(at now: Int64) {
-        if askedAt != nil { (askedAt, isMissed) = (now, false) }
+    /// The node has spoken elsewhere: it is busy, and its silence begins anew. Not for good: it may be cut off from its clients alone.
+    ///
+    /// - Returns: whether it is excused.
+    mutating func heard(at now: Int64, longestSilence: Int64) -> Bool {
+        guard let askedAt, excused < longestSilence else { return false }
+        excused += now - askedAt
+        (self.askedAt, isMissed) = (now, false)
+        return true
     }
 
     mutating func answered(at now: Int64) {
         guard let askedAt else { return }
         usual = max(now - askedAt, usual * 31 / 32)
-        (self.askedAt, isMissed) = (nil, false)
+        (self.askedAt, isMissed, excused) = (nil, false, 0)
     }
 }

@@ -170,8 +170,9 @@ package final class BrokerWatch: Sendable {
     func heard(from node: NodeID) {
         let now = timers.now() / 1_000_000
         state.withLock { state in
-            guard let life = state.pulses.keys.first(where: { $0.broker == node }) else { return }
-            state.pulses[life]?.heard(at: now)
+            guard let life = state.pulses.keys.first(where: { $0.broker == node }),
+                state.pulses[life]?.heard(at: now, longestSilence: longestSilenceMilliseconds ?? 0) == true
+            else { return }
             state.gone.remove(life)
         }
     }
