@@ -1,6 +1,7 @@
 """Threads that serve sockets do not wait for flushes, as the system's calls show; and what comes of it when they wait all the same."""
 import contextlib
 import ctypes
+import json
 import os
 import pathlib
 import re
@@ -11,7 +12,7 @@ import time
 import pytest
 
 from broker import until
-from messages import DELETE_RECORDS, DELETE_TOPICS, PRODUCE
+from messages import CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, PRODUCE, WRITE_TXN_MARKERS
 from records import Record, batch
 from talk import produce
 from test_cluster import cluster, leader, nodes_of, start_together  # noqa: F401 — a fixture
@@ -19,18 +20,24 @@ from test_cluster_replicas import create, end, lead, put
 
 
 @contextlib.contextmanager
-def flushing_elsewhere(cluster, directory):
-    """Within it something is flushed, and nothing by a network thread."""
-    calls = directory / "calls"
-    with subprocess.Popen(["strace", "-fyY", "-o", calls, "-e", "trace=fsync,fdatasync,syncfs,pwrite64",
-                           *(f"-p{node.process.pid}" for node in cluster.values())], stderr=subprocess.PIPE, text=True) as tracer:
+def traced(nodes, *options):
+    with subprocess.Popen(["strace", "-f", *options, *(f"-p{node.process.pid}" for node in nodes)],
+                          stderr=subprocess.PIPE, text=True) as tracer:
         try:
-            for _ in cluster:
+            for _ in nodes:
                 if "attached" not in (said := tracer.stderr.readline()):
                     pytest.skip(f"processes cannot be traced here: {said}")
             yield
         finally:
             tracer.terminate()
+
+
+@contextlib.contextmanager
+def flushing_elsewhere(cluster, directory):
+    """Within it something is flushed, and nothing by a network thread."""
+    calls = directory / "calls"
+    with traced(cluster.values(), "-yY", "-o", calls, "-e", "trace=fsync,fdatasync,syncfs,pwrite64"):
+        yield
     # Of SwiftNIO's groups of threads it is the one that appends to topics.
     [network] = set(re.findall(r"(NIO-ELT-\d+-)#\d+> pwrite64\(\d+<(?!.*__cluster_metadata)[^>]*\.log>", calls.read_text()))
     flushes = re.findall(r".*> \w*sync\w*\(.*", calls.read_text())
@@ -98,3 +105,18 @@ def test_a_slow_broker_stays_and_one_that_hangs_hands_over(executable, request):
     with held([nodes[3]], 1):
         until(lambda: leader(nodes, topic) == (1, {1, 2}), 30, what="another leader")
     assert end(nodes, topic, {1, 2, 3}) == 1
+
+
+def test_a_controller_answers_other_nodes_while_a_log_of_its_own_node_hangs(cluster):
+    active = cluster[json.loads((cluster[1].data / "__cluster_metadata-0/quorum-state").read_text())["leaderId"]]
+    topic = create(cluster, [active.node], {"min.insync.replicas": 1})
+    put(active, topic, b"v")
+    wires, segment = [active.connect() for _ in range(2 * os.cpu_count() + 8)], next(active.data.glob(f"{topic}-0/*.log"))
+    with traced([active], "-o", os.devnull, "-P", segment, "-e", "inject=pwrite64:delay_enter=7s"):
+        for wire in wires:
+            wire.send(WRITE_TXN_MARKERS, 1, markers=[{"producer_id": 7, "topics": [{"name": topic, "partitions": [0]}]}])
+        time.sleep(1)
+        with cluster[active.node % 3 + 1].connect() as wire:
+            begun = time.monotonic()
+            assert wire.call(CREATE_TOPICS, 5, topics=[{"name": "other"}], validate_only=True).topics[0].error == 0
+            assert time.monotonic() - begun < 5

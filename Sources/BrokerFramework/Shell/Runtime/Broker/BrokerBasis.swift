@@ -33,12 +33,12 @@ struct BrokerBasis: Sendable {
     /// A server that knows who its clients are, and what they may do.
     func server(
         _ handlers: HandlerTable, _ authorizer: ContainedAuthorizer, _ quotas: ClientQuotas,
-        on loops: MultiThreadedEventLoopGroup, interceptor: (any RequestInterceptor)?,
+        on loops: MultiThreadedEventLoopGroup, aside: any WorkThreads, interceptor: (any RequestInterceptor)?,
         refusal: @escaping @Sendable (_ host: String) -> Int64? = { _ in nil },
         whenDisconnected: @escaping @Sendable (Peer) -> Void = { _ in }
     ) -> NetworkServer {
         let dispatcher = Dispatcher(
-            handlers: handlers, authorizer: authorizer, quotas: quotas, threads: threads.side,
+            handlers: handlers, authorizer: authorizer, quotas: quotas, threads: aside,
             inquiries: threads.inquiries, world: world, timers: threads.timers,
             logger: logger, interceptor: interceptor, whenDisconnected: whenDisconnected)
         let identification = Identification(

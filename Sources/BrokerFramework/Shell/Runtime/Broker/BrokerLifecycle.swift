@@ -193,8 +193,8 @@ final class BrokerLifecycle: Sendable {
 
     private func beginBeat() {
         if isSuperseded { return }
-        let hangs =
-            partitions.standstill.countOverdue(at: timers.now()) > sessionMilliseconds / max(1, intervalMilliseconds)
+        let stood = partitions.standstill.countOverdue(at: timers.now()) * intervalMilliseconds
+        let hangs = stood > sessionMilliseconds && partitions.hasSuccessors
         if hangs { logger.error("a thread has stood for a whole session; others go on without this broker") }
         let gives = hangs || hasGiven.load(ordering: .relaxed)
         // A controller knows that its own node is there.

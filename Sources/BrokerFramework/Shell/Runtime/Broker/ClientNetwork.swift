@@ -27,7 +27,7 @@ struct ClientNetwork: Sendable {
             sessions: sessions, parked: parked
         ).table()
         let server = basis.server(
-            handlers, basis.authorizer, quotas, on: threads.network,
+            handlers, basis.authorizer, quotas, on: threads.network, aside: threads.side,
             interceptor: basis.hooks.interceptor?(data.metadata, threads.timers),
             refusal: { quotas.connected(from: $0) }
         ) { peer in

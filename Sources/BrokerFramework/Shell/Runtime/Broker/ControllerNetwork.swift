@@ -20,7 +20,7 @@ struct ControllerNetwork: Sendable {
         server = basis.server(
             Self.table(basis, data, quorum, authorizer), authorizer, data.quotas,
             on: basis.config.isBroker ? basis.threads.controlPlane : basis.threads.network,
-            interceptor: quorum.formerLogins)
+            aside: basis.threads.controlSide, interceptor: quorum.formerLogins)
     }
 
     private static func table(

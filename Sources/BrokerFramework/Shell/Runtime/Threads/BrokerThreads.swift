@@ -17,6 +17,8 @@ struct BrokerThreads: Sendable {
     let workers: Workers
     /// For requests that take long.
     let side: any WorkThreads
+    /// For those of the controllers' listeners: heartbeats must not wait behind what waits for a log.
+    let controlSide: any WorkThreads
     /// For the steps of the coordinators' shards. Producers wait for those of transactions, and must not wait for groups.
     let groups: any WorkThreads
     let transactions: any WorkThreads
@@ -50,13 +52,13 @@ struct BrokerThreads: Sendable {
             hooks.eventLoop == nil ? SideThreads() as any WorkThreads : workers
         }
         (side, groups, transactions, inquiries) = (make(), make(), make(), make())
-        (copying, replicas, cleaning) = (make(), make(), make())
+        (controlSide, copying, replicas, cleaning) = (make(), make(), make(), make())
         areShared = hooks.eventLoop != nil
         opened = hooks.opened
     }
 
     /// All but the event loops and the workers.
-    var pools: [any WorkThreads] { [side, inquiries, transactions, groups, copying, replicas, cleaning] }
+    var pools: [any WorkThreads] { [side, controlSide, inquiries, transactions, groups, copying, replicas, cleaning] }
 
     /// How this broker speaks to other nodes, on its own threads.
     ///
