@@ -16,7 +16,7 @@ struct LazinessTests {
         #expect(try log.offset(atOrAfter: 2001) { _ in nil }?.offset == 2)
     }
 
-    @Test(arguments: 0..<3) func `who asks for times keeps no indexes but those that it searches`(way: Int) throws {
+    @Test(arguments: 0..<4) func `who asks for times keeps no indexes but those of the latest`(way: Int) throws {
         let storage = CrashStorage()
         var log = try open(storage)
         for _ in 0..<5 {
@@ -28,9 +28,10 @@ struct LazinessTests {
         switch way {
         case 0: #expect(try log.segments().count { $0.largestTimestamp > 0 } == 5)
         case 1: #expect(try log.offset(atOrAfter: .max) { _ in nil } == nil)
+        case 2: #expect(try log.offset(atOrAfter: 0) { _ in nil }?.offset == 0)
         default: #expect(try log.offsetOfMaxTimestamp { _ in nil } != nil)
         }
-        #expect(try log.knownSegments().dropLast().count { $0.offsetIndex != nil } <= 2)
+        #expect(try log.knownSegments().dropLast().count { $0.offsetIndex != nil } == (way == 3 ? 1 : 0))
     }
 
     @Test func `a partition without records creates nothing`() throws {

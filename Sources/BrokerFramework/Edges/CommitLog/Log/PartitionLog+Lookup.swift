@@ -73,7 +73,7 @@ extension PartitionLog {
     private func find(_ timestamp: Timestamp, _ decompressing: Decompression) throws(LogError) -> TimestampedOffset? {
         let start = logStartOffset
         for segment in try knownSegments() where segment.nextOffset > start {
-            guard try largestTimestamp(of: segment) >= timestamp, var segment = try loadedSegment(segment.baseOffset)
+            guard try largestTimestamp(of: segment) >= timestamp, var segment = try borrowingIndexes(of: segment)
             else { continue }
             let relative = Offset(segment.timeIndex?.relativeOffset(for: timestamp) ?? 0)
             let from = segment.offsetIndex?.position(for: max(relative, segment.relative(start))) ?? 0
@@ -115,13 +115,18 @@ extension PartitionLog {
     /// −1 if no record has a timestamp, or the segment is gone. May block.
     func largestTimestamp(of segment: Segment) throws(LogError) -> Timestamp {
         if let known = segment.largestTimestamp { return known }
-        // A terabyte's indexes take gigabytes.
+        return try borrowingIndexes(of: segment)?.largestTimestamp ?? -1
+    }
+
+    /// The segment with its indexes, which the log keeps only if it had them: a terabyte's take gigabytes.
+    private func borrowingIndexes(of segment: Segment) throws(LogError) -> Segment? {
         defer {
             state.withLock { state in
-                if let index = state.sealedIndex(of: segment.baseOffset) { state.sealed[index].dropIndexes() }
+                guard segment.offsetIndex == nil, let index = state.sealedIndex(of: segment.baseOffset) else { return }
+                state.sealed[index].dropIndexes()
             }
         }
-        return try loadedSegment(segment.baseOffset)?.largestTimestamp ?? -1
+        return try loadedSegment(segment.baseOffset)
     }
 
     /// The segment with its indexes; nil if it is gone.

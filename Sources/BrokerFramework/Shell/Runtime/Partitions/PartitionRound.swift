@@ -40,7 +40,7 @@ package struct PartitionRound<Answers: PartitionAnswers>: Sendable {
     package func finish(_ timers: Timers, for payer: (any Payer)? = nil, then: @escaping @Sendable (Answers) -> Void) {
         if isComplete { return then(answers) }
         let gathering = Gathering(answers, left: visits.count)
-        let timer = timers.schedule(afterMilliseconds: visits.allSatisfy(\.isPlainAppend) ? 60_000 : 10_000) {
+        let timer = timers.schedule(afterMilliseconds: visits.allSatisfy(\.isOnlySlow) ? 60_000 : 10_000) {
             [visits] in
             for visit in visits where visit.giveUp() {
                 if let all = gathering.settle({ $0.note(.failure(.stuck), at: visit.position) }) { then(all) }
@@ -105,8 +105,9 @@ private final class Visit<Answers: PartitionAnswers>: Sendable {
         state = Mutex(State(work: work))
     }
 
-    var isPlainAppend: Bool {
-        if use == .appending, case .here(let partition) = place {
+    /// Whether it may take long, but calls no plug-in that may be stuck.
+    var isOnlySlow: Bool {
+        if use == .appending || use == .lookingInside, case .here(let partition) = place {
             !partition.settings.plugins.seeRecords
         } else {
             false
