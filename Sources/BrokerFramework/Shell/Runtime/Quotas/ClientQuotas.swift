@@ -14,7 +14,7 @@ package final class ClientQuotas: Sendable {
     private let world: World
     private let policy: ContainedQuotaPolicy?
     /// What the policy is shown, which is one reference.
-    private let published = Mutex(PublishedQuotas(ClientQuotasImage()))
+    private let published = UnfairMutex(PublishedQuotas(ClientQuotasImage()))
     private let window: QuotaWindow
     private let mutationWindow: QuotaWindow
     private let shards: [Shard]
@@ -35,10 +35,10 @@ package final class ClientQuotas: Sendable {
             var buckets: SensorTable<Int, TokenBucket>
         }
 
-        let sensors: Mutex<Sensors>
+        let sensors: UnfairMutex<Sensors>
 
         init(_ window: QuotaWindow, _ mutationWindow: QuotaWindow) {
-            sensors = Mutex(
+            sensors = UnfairMutex(
                 Sensors(
                     rates: ClientQuotaKind.allCases.map { _ in
                         SensorTable(capacity: capacityOfShard, window: window)
