@@ -16,7 +16,9 @@ struct LazinessTests {
         #expect(try log.offset(atOrAfter: 2001) { _ in nil }?.offset == 2)
     }
 
-    @Test(arguments: 0..<4) func `who asks for times keeps no indexes but those of the latest`(way: Int) throws {
+    @Test(arguments: 0..<5) func `who asks for times keeps only the latest indexes, or those it often needs`(way: Int)
+        throws
+    {
         let storage = CrashStorage()
         var log = try open(storage)
         for _ in 0..<5 {
@@ -29,9 +31,10 @@ struct LazinessTests {
         case 0: #expect(try log.segments().count { $0.largestTimestamp > 0 } == 5)
         case 1: #expect(try log.offset(atOrAfter: .max) { _ in nil } == nil)
         case 2: #expect(try log.offset(atOrAfter: 0) { _ in nil }?.offset == 0)
+        case 3: for _ in 0..<4 { _ = try log.offset(atOrAfter: 0) { _ in nil } }
         default: #expect(try log.offsetOfMaxTimestamp { _ in nil } != nil)
         }
-        #expect(try log.knownSegments().dropLast().count { $0.offsetIndex != nil } == (way == 3 ? 1 : 0))
+        #expect(try log.knownSegments().dropLast().count { $0.offsetIndex != nil } == (way >= 3 ? 1 : 0))
     }
 
     @Test func `a partition without records creates nothing`() throws {

@@ -24,6 +24,8 @@ struct LogState: ~Copyable, Sendable {
     var generation: UInt64 = 0
     /// Whether it was cut since the cleaning that is under way began; nil if none is.
     var isCleaningStale: Bool?
+    /// The lookups by time since the indexes were last dropped.
+    var lookupCount = 0
     var failure: LogError?
     /// The log is being closed, and brought to the disk together with others.
     var isSecuredByOthers = false

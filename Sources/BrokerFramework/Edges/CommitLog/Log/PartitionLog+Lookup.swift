@@ -71,9 +71,13 @@ extension PartitionLog {
     }
 
     private func find(_ timestamp: Timestamp, _ decompressing: Decompression) throws(LogError) -> TimestampedOffset? {
-        let start = logStartOffset
+        let (start, isFrequent) = state.withLock { state in
+            state.lookupCount += 1
+            return (state.logStartOffset, state.lookupCount > 3)
+        }
         for segment in try knownSegments() where segment.nextOffset > start {
-            guard try largestTimestamp(of: segment) >= timestamp, var segment = try borrowingIndexes(of: segment)
+            guard try largestTimestamp(of: segment) >= timestamp,
+                var segment = try isFrequent ? loadedSegment(segment.baseOffset) : borrowingIndexes(of: segment)
             else { continue }
             let relative = Offset(segment.timeIndex?.relativeOffset(for: timestamp) ?? 0)
             let from = segment.offsetIndex?.position(for: max(relative, segment.relative(start))) ?? 0

@@ -243,6 +243,7 @@ extension PartitionLog {
     package func dropIndexes() {
         state.withLock { state in
             for index in state.sealed.indices { state.sealed[index].dropIndexes() }
+            state.lookupCount = 0
         }
     }
 }
