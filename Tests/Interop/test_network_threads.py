@@ -16,6 +16,7 @@ from messages import CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, PRODUCE, WRIT
 from records import Record, batch
 from talk import produce
 from test_cluster import cluster, leader, nodes_of, start_together  # noqa: F401 — a fixture
+from test_cluster_disks import apart  # noqa: F401 — a fixture
 from test_cluster_replicas import create, end, lead, put
 
 
@@ -120,3 +121,17 @@ def test_a_controller_answers_other_nodes_while_a_log_of_its_own_node_hangs(clus
             begun = time.monotonic()
             assert wire.call(CREATE_TOPICS, 5, topics=[{"name": "other"}], validate_only=True).topics[0].error == 0
             assert time.monotonic() - begun < 5
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="single threads are held by ptrace")
+def test_a_mere_controller_with_threads_that_wait_gives_nobody_else_up(apart):
+    controller, nodes = apart
+    controller.stop()
+    controller.overrides["num.network.threads"] = 3
+    start_together([controller])
+    create(nodes, [1, 2, 3], {})
+    for count in (1, 2, 3):
+        with held([controller], count):
+            time.sleep(3)
+        create(nodes, [1], {"min.insync.replicas": 1})
+    assert "counts as gone" not in controller.log(1000)

@@ -9,7 +9,7 @@ struct ForgetCommand: AsyncParsableCommand {
         discussion: """
             It is taken out of the metadata quorum, which needs a majority of its voters, and out of the list of brokers. Drain it \
             and stop it first. One that is dead can be drained, too. Of a stopped node's topics only those are seen \
-            that one may describe.
+            that one may describe. A controller that still runs keeps its vote.
 
             EXAMPLES
               broker cluster drain 3

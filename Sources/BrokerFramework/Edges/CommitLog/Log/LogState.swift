@@ -24,7 +24,7 @@ struct LogState: ~Copyable, Sendable {
     var generation: UInt64 = 0
     /// Whether it was cut since the cleaning that is under way began; nil if none is.
     var isCleaningStale: Bool?
-    /// The lookups by time since the indexes were last dropped.
+    /// The lookups by time since the indexes were last dropped. A reset to a date makes a few, and needs none kept.
     var lookupCount = 0
     var failure: LogError?
     /// The log is being closed, and brought to the disk together with others.

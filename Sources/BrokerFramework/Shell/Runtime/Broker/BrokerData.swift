@@ -35,6 +35,7 @@ struct BrokerData: Sendable {
         let standard = config.text(PluginKind.storage.prefix) ?? ""
         self.config = LiveBrokerConfig(config)
         let session = config.long("broker.session.timeout.ms")
+        // A question must outlast the session for which a broker is excused, and the silence after it.
         let watching = threads.outbound(config, requestTimeout: 3 * session, on: threads.controlPlane)
         watch = BrokerWatch(
             nodeID: config.nodeID, listener: config.interBrokerListener, configuration: watching,
