@@ -57,12 +57,13 @@ final class TransactionBench {
 
     @discardableResult
     func add(
-        _ partitions: [PartitionIndex], _ producer: (id: ProducerID, epoch: ProducerEpoch), to id: String = "a"
+        _ partitions: [PartitionIndex], _ producer: (id: ProducerID, epoch: ProducerEpoch), to id: String = "a",
+        verifyOnly: Bool = false
     ) -> CallToken {
         let change = TransactionChange(
             transactionalID: id, producerID: producer.id, epoch: producer.epoch,
             partitions: Set(partitions.map { TopicPartition(topic: "t", partition: $0) }), version: 2)
-        return call { $0.add(change, $1, at: now) }
+        return call { verifyOnly ? $0.verify(change, $1, at: now) : $0.add(change, $1, at: now) }
     }
 
     @discardableResult
@@ -88,6 +89,7 @@ final class TransactionBench {
         switch replies[call] {
         case .producer(let response): response.errorCode
         case .added(let code): code
+        case .lacking: .transactionAbortable
         case .ended(let response): response.errorCode
         case nil: nil
         }

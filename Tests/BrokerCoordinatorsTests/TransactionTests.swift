@@ -36,6 +36,23 @@ import Testing
         #expect(bench.code(call) == .notCoordinator)
     }
 
+    @Test(arguments: ["a", "begun at the next"])
+    func `nor one whose write it is asked about, unless a write of its own shows that it leads`(id: String) throws {
+        let bench = TransactionBench()
+        let producer = try #require(bench.producer(bench.begin()))
+        bench.add([0], producer)
+        bench.holdsWrites = true
+        let first = bench.add([1], producer, to: id, verifyOnly: true)
+        #expect(bench.code(bench.add([1], producer, to: id, verifyOnly: true)) == .concurrentTransactions)
+        #expect(bench.code(bench.add([0], producer, verifyOnly: true)) == ErrorCode.none)
+        bench.decide(.notLeaderOrFollower)
+        #expect(bench.code(first) == .notCoordinator)
+        let second = bench.add([1], producer, to: id, verifyOnly: true)
+        bench.decide()
+        #expect(bench.code(second) == (id == "a" ? .transactionAbortable : .invalidProducerIdMapping))
+        #expect(bench.shard.transactions.keys.sorted() == ["a"])
+    }
+
     @Test func `a client of transaction version 1 keeps its epoch, and may repeat how it ended`() throws {
         let bench = TransactionBench()
         let producer = try #require(bench.producer(bench.begin()))

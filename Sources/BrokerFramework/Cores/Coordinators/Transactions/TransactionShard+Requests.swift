@@ -84,10 +84,11 @@ extension TransactionShard {
         _ answer: TransactionReply, _ call: CallToken, for id: String,
         _ producer: (id: ProducerID, epoch: ProducerEpoch)
     ) {
-        guard let known = transactions[id], producer.id != known.producerID || producer.epoch >= known.epoch,
-            // Such writes must not put off its abort.
-            known.state != .ongoing || now.wall - known.started < Int64(known.timeout)
-        else {
+        let known = transactions[id]
+        if let known, producer.id == known.producerID, producer.epoch < known.epoch { return reply(call, answer) }
+        if isBusy(id) { return reply(call, answer.failed(.concurrentTransactions)) }
+        // Such writes must not put off its abort.
+        if let known, known.state == .ongoing, now.wall - known.started >= Int64(known.timeout) {
             return reply(call, answer)
         }
         change(id, to: known, reply: answer, call)
@@ -130,13 +131,16 @@ extension TransactionShard {
         return transaction.epoch == change.epoch && !transaction.isSpent ? nil : .producerFenced
     }
 
-    /// Whether partitions are part of a producer's open transaction.
-    package func verify(_ change: TransactionChange) -> @Sendable (TopicPartition) -> ErrorCode {
-        if let code = refusal(of: change) { return { _ in code } }
-        let transaction = transactions[change.transactionalID]
-        if transaction?.isDecided == true { return { _ in .concurrentTransactions } }
-        let partitions = transaction?.partitions ?? []
-        return { partitions.contains($0) ? .none : .transactionAbortable }
+    /// Says whether partitions are part of a producer's open transaction; answers later, with `.added` or `.lacking`.
+    package mutating func verify(_ change: TransactionChange, _ call: CallToken, at now: CoordinatorTime) {
+        self.now = now
+        let (id, producer) = (change.transactionalID, (change.producerID, change.epoch))
+        if let code = refusal(of: change) { return confirm(.added(code), call, for: id, producer) }
+        guard let known = transactions[id], !known.isDecided else {
+            return reply(call, .added(.concurrentTransactions))
+        }
+        if known.partitions.isSuperset(of: change.partitions) { return reply(call, .added(.none)) }
+        confirm(.lacking(change.partitions.subtracting(known.partitions)), call, for: id, producer)
     }
 
     /// Decides a transaction; answers later, with `.ended`.
@@ -156,7 +160,10 @@ extension TransactionShard {
         }
         guard !id.isEmpty else { return reply(call, .ended(.failure(.invalidRequest))) }
         if mustWait(for: id, .end(request, version: version, fresh: fresh, call)) { return }
-        guard let known = transactions[id] else { return reply(call, .ended(.failure(.invalidProducerIdMapping))) }
+        let producer = (request.producerID, request.producerEpoch)
+        guard let known = transactions[id] else {
+            return confirm(.ended(.failure(.invalidProducerIdMapping)), call, for: id, producer)
+        }
         let raisesEpoch = version >= 5
         if raisesEpoch, known.state != .ongoing, known.state != .empty, isRepeated(known) {
             let isSame = known.state == (request.committed ? .completeCommit : .completeAbort)
@@ -172,7 +179,6 @@ extension TransactionShard {
             let same = EndTxnResponse(producerID: known.producerID, producerEpoch: known.epoch)
             return reply(call, .ended(isSame ? same : .failure(code)))
         }
-        let producer = (request.producerID, request.producerEpoch)
         guard producer == (known.producerID, known.epoch) else {
             let code: ErrorCode = known.producerID == request.producerID ? .producerFenced : .invalidProducerIdMapping
             return confirm(.ended(.failure(code)), call, for: id, producer)

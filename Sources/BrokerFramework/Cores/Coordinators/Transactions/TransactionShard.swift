@@ -46,7 +46,7 @@ package struct TransactionShard: CoordinatorShard {
 
     /// What a write was for.
     enum Write: Sendable {
-        case change(String, Transaction, TransactionReply?, CallToken?)
+        case change(String, Transaction?, TransactionReply?, CallToken?)
         case expiry([String])
     }
 
@@ -130,12 +130,11 @@ package struct TransactionShard: CoordinatorShard {
 
     private mutating func expire() {
         let idle = transactions.filter { id, transaction in
-            transaction.state != .ongoing && !transaction.isDecided && !changing.contains(id)
-                && now.wall - transaction.updated >= settings.expiration
+            transaction.state != .ongoing && !isBusy(id) && now.wall - transaction.updated >= settings.expiration
         }.keys.sorted()
         guard !idle.isEmpty else { return }
         changing.formUnion(idle)
-        write(idle.map { .transactionLog(TransactionLogKey(transactionalID: $0), nil) }, for: .expiry(idle))
+        write(idle.map(Self.tombstone), for: .expiry(idle))
     }
 
     package mutating func written(_ token: WriteToken, _ failure: ErrorCode?, at now: CoordinatorTime) {
@@ -143,7 +142,7 @@ package struct TransactionShard: CoordinatorShard {
         switch writes.removeValue(forKey: token) {
         case .change(let id, let next, let reply, let call):
             changing.remove(id)
-            if failure == nil { apply(next, to: id) } else { tryAgain(id) }
+            if failure != nil { tryAgain(id) } else if let next { apply(next, to: id) }
             if let reply, let call { self.reply(call, failure.map { reply.failed($0.ofCoordinator()) } ?? reply) }
             // Who waits for an abort would ask for the same write again at once, without end.
             if let failure { refuseWaiting(for: id, failure.ofCoordinator()) } else { goOn(with: id) }
@@ -189,9 +188,15 @@ package struct TransactionShard: CoordinatorShard {
     // MARK: Changing
 
     /// Writes down what becomes of a transaction; until it is, nothing else may.
-    mutating func change(_ id: String, to next: Transaction, reply: TransactionReply?, _ call: CallToken?) {
+    ///
+    /// - Parameter next: nil for one that is not known, and stays so.
+    mutating func change(_ id: String, to next: Transaction?, reply: TransactionReply?, _ call: CallToken?) {
         changing.insert(id)
-        write([next.record(for: id)], for: .change(id, next, reply, call))
+        write([next?.record(for: id) ?? Self.tombstone(of: id)], for: .change(id, next, reply, call))
+    }
+
+    private static func tombstone(of id: String) -> Record {
+        .transactionLog(TransactionLogKey(transactionalID: id), nil)
     }
 
     private mutating func write(_ records: [TransactionCoordinatorRecord], for write: Write) {
@@ -224,9 +229,12 @@ package struct TransactionShard: CoordinatorShard {
 
     // MARK: Waiting
 
-    /// Whether a transaction cannot be changed now: what was asked for is then tried again when it can.
+    /// Whether a transaction cannot be changed now.
+    func isBusy(_ id: String) -> Bool { changing.contains(id) || transactions[id]?.isDecided == true }
+
+    /// The same; what was asked for is then tried again when it can.
     mutating func mustWait(for id: String, _ call: Waiting) -> Bool {
-        guard changing.contains(id) || transactions[id]?.isDecided == true else { return false }
+        guard isBusy(id) else { return false }
         wait(for: id, call)
         return true
     }
@@ -244,9 +252,7 @@ package struct TransactionShard: CoordinatorShard {
     private static let maximumWaitingCount = 100
 
     private mutating func goOn(with id: String) {
-        guard !changing.contains(id), transactions[id]?.isDecided != true,
-            let calls = waiting.removeValue(forKey: id)
-        else { return }
+        guard !isBusy(id), let calls = waiting.removeValue(forKey: id) else { return }
         timers.cancel(.patience(id))
         for call in calls {
             switch call {
@@ -268,17 +274,6 @@ package struct TransactionShard: CoordinatorShard {
         case .begin(_, _, let call): reply(call, .producer(.failure(code)))
         case .add(_, let call): reply(call, .added(code))
         case .end(_, _, _, let call): reply(call, .ended(.failure(code)))
-        }
-    }
-}
-
-extension TransactionReply {
-    /// The same answer for a write that failed: nothing of it was done.
-    fileprivate func failed(_ code: ErrorCode) -> TransactionReply {
-        switch self {
-        case .producer: .producer(.failure(code))
-        case .added: .added(code)
-        case .ended: .ended(.failure(code))
         }
     }
 }

@@ -1,5 +1,6 @@
 package import BrokerCoordinators
 package import BrokerMetadata
+internal import BrokerModel
 internal import BrokerPrimitives
 
 /// The coordinator of transactions.
@@ -13,19 +14,11 @@ extension TransactionCoordinator {
         _ change: TransactionChange, adds: Bool, for payer: (any Payer)?,
         then: @escaping @Sendable (TransactionGate.Verdict) -> Void
     ) {
-        guard adds else {
-            return inTurn(of: change.transactionalID, for: payer) { [self] in
-                do throws(KafkaError) {
-                    then(try ask(change.transactionalID) { shard, _ in shard.verify(change) })
-                } catch {
-                    then { [error] _ in error.code }
-                }
-            }
-        }
         submit(change.transactionalID, for: payer) { shard, call, now in
-            shard.add(change, call, at: now)
+            if adds { shard.add(change, call, at: now) } else { shard.verify(change, call, at: now) }
         } answer: { reply in
             if case .added(let code) = reply { then { _ in code } }
+            if case .lacking(let lacking) = reply { then { lacking.contains($0) ? .transactionAbortable : .none } }
         } refusal: { error in
             then { _ in error.code }
         }
