@@ -12,6 +12,19 @@ struct LargeReadersTests {
         #expect(!untaken.mayAdd(900_000))
     }
 
+    @Test(arguments: [true, false]) func `who has a new answer to take at every look is not given up`(reads: Bool) {
+        var untaken = UntakenAnswers(budget: InFlightBudget(limit: 0))
+        _ = untaken.add(250_000)
+        let verdicts = (0..<3).map { _ in
+            if reads {
+                untaken.remove(250_000)
+                _ = untaken.add(250_000)
+            }
+            return untaken.judge(waiting: 200_000)
+        }
+        #expect(verdicts.last == (reads ? .isWatched : .isGivenUp))
+    }
+
     @Test func `who stands still makes room first, then who has far more than others, and no other that reads`() {
         let (readers, second) = (LargeReaders(), Int64(1_000_000_000))
         let (idle, modest) = (EmbeddedChannel(), EmbeddedChannel())

@@ -245,6 +245,22 @@ def test_answers_of_many_small_partitions_take_little_memory(start_broker, stora
         wire.close()
 
 
+def test_hundreds_that_read_slowly_from_memory_leave_each_other_room(start_broker):
+    broker = start_broker()
+    name, records = create_topic(broker, partitions=4, storage="memory"), batch([Record(bytes(15_000))])
+    with broker.connect(timeout=60) as wire:
+        assert {produce(wire, name, records, partition=index % 4).error for index in range(320)} == {0}
+    wires = [broker.connect(timeout=60) for _ in range(150)]
+    for wire in wires:
+        wire.send(FETCH, 11, max_bytes=50 * MIB, topics=[
+            {"name": name, "partitions": [{"index": index, "offset": 0, "max_bytes": 2 * MIB} for index in range(4)]}])
+    for wire in wires:
+        assert select.select([wire.socket], [], [], 60)[0]
+    for wire in wires:
+        assert len(wire.frame()) > 200_000
+        wire.close()
+
+
 def test_many_topics_go_that_many_groups_have_never_read(victim, request):
     name = create_topic(victim)
     names = [f"going-{number}" for number in range(2000)]

@@ -31,7 +31,10 @@ extension ConnectionHandler {
         guard let login else { return false }
         guard belongsToLogin(frame) else {
             if peer == nil {
-                login.greet(Peer(id: id, principal: PrincipalName.anonymous, session.facts, isGuest: true))
+                login.greet(
+                    Peer(
+                        id: id, principal: PrincipalName.anonymous, session.facts, untaken: writer.budget, isGuest: true
+                    ))
                 return false
             }
             guard isLoginOver else { return false }

@@ -52,7 +52,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     private var restLoop: (any EventLoop)?
     /// When they are given up, in the timers' nanoseconds.
     private var restEnd: Int64 = 0
-    private let writer: ReplyWriter
+    let writer: ReplyWriter
     let timers: Timers
     private var pause: ConnectionPause
     private var halfRead: HalfReadFrame
@@ -117,7 +117,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         guard session.stage == .authenticated else { return true }
         guard let principal = identify(session.facts) else { return false }
         session.identified()
-        let peer = Peer(id: id, principal: principal, session.facts, loginEnd: session.end)
+        let peer = Peer(id: id, principal: principal, session.facts, untaken: writer.budget, loginEnd: session.end)
         // What is known of a connection outlasts the renewal of its login.
         if let known = self.peer, known.principal.utf8.elementsEqual(principal.utf8), known.hasProof == peer.hasProof {
             known.loginEnd.store(session.end ?? .max, ordering: .relaxed)

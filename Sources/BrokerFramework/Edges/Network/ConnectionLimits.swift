@@ -46,6 +46,8 @@ final class InFlightBudget: Sendable {
     init(limit: Int) { self.limit = limit }
 
     var isExhausted: Bool { taken.load(ordering: .relaxed) >= limit }
+    /// Negative if it is overdrawn.
+    var room: Int { limit - taken.load(ordering: .relaxed) }
     /// Whether so many halves of it are taken.
     func isUsed(halves: Int) -> Bool { taken.load(ordering: .relaxed) / halves >= limit / 2 }
     func take(_ byteCount: Int) { taken.wrappingAdd(byteCount, ordering: .relaxed) }

@@ -66,8 +66,15 @@ package final class Peer: Sendable {
     /// Whether the connection is gone, for other threads than its own.
     package let hasLeft = Atomic<Bool>(false)
 
-    init(id: UInt64, principal: String, _ facts: AuthenticationContext, loginEnd: Int64? = nil, isGuest: Bool = false) {
-        (self.id, self.isGuest) = (id, isGuest)
+    /// How many bytes its next answer should have in memory at most: the more others have yet to take, the fewer.
+    package var answerByteCount: Int { UntakenAnswers.share(of: untaken) }
+    private let untaken: InFlightBudget
+
+    init(
+        id: UInt64, principal: String, _ facts: AuthenticationContext, untaken: InFlightBudget, loginEnd: Int64? = nil,
+        isGuest: Bool = false
+    ) {
+        (self.id, self.isGuest, self.untaken) = (id, isGuest, untaken)
         self.principal = principal
         self.loginEnd = Atomic(loginEnd ?? .max)
         hasProof = facts.login.map { !$0.isDelegated } ?? (facts.certificate != nil)

@@ -35,6 +35,9 @@ final class ReplyWriter {
         untaken = UntakenAnswers(budget: untakenBudget)
     }
 
+    /// What the untaken answers of all connections count against.
+    var budget: InFlightBudget { untaken.budget }
+
     /// Whether no more answers should be made. When that is over the pipeline hears that its writability has changed.
     var isBackedUp: Bool { queuedCount >= Self.mostQueued }
 

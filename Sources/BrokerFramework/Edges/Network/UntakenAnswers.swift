@@ -15,14 +15,17 @@ struct UntakenAnswers {
     /// How often in a row too little may have been taken.
     private static let patience = 2
 
-    private let budget: InFlightBudget
+    let budget: InFlightBudget
     private(set) var held = 0
     private var isWatched = false
-    /// How much waited for the client when it was last looked at.
+    /// How much waited for the client when it was last looked at, and if anything did, what has been added since.
     private var lastWaiting = 0
     private var slowWatches = 0
 
     init(budget: InFlightBudget) { self.budget = budget }
+
+    /// How large an answer is made that could as well be smaller: so hundreds who read slowly leave each other room.
+    static func share(of budget: InFlightBudget) -> Int { max(budget.room / 16, large / 4) }
 
     /// Whether the client took enough between the last two looks.
     private(set) var isReading = false
@@ -37,6 +40,7 @@ struct UntakenAnswers {
     mutating func add(_ byteCount: Int) -> Bool {
         held += byteCount
         budget.take(byteCount)
+        if lastWaiting > 0 { lastWaiting += byteCount }
         defer { isWatched = true }
         return !isWatched
     }

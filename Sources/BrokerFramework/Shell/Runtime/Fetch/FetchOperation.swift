@@ -131,6 +131,7 @@ final class FetchOperation: Sendable {
         var byteCount = 0
         /// How much of the answer is in memory, where it stays until the client has taken it.
         var memoryByteCount = 0
+        var maxBytesInMemory = Int.max
         /// How much of it a disk may have to read while it is sent; a seek counts for 64 KiB.
         var diskByteCount = 0
         var firstWithRecords = Int.max
@@ -141,6 +142,7 @@ final class FetchOperation: Sendable {
             read.maxBytes = min(read.maxBytes, max(0, maxBytes - byteCount))
             read.minOneBatch = index < firstWithRecords
             read.sparesMemory = memoryByteCount > 1 << 20
+            read.maxBytesInMemory = max(0, maxBytesInMemory - memoryByteCount)
         }
 
         /// Leaves out the last records, as far as that is needed for so many more bytes.
@@ -184,6 +186,7 @@ final class FetchOperation: Sendable {
         let follower = follower
         let nearest = nearest
         var round = PartitionRound(Results(answers: requests.map { Answer(key: $0.key) }, maxBytes: maxBytes))
+        if follower == nil { round.answers.maxBytesInMemory = call.peer.answerByteCount }
         // With many partitions the time counts from the first records on: to get there may take all of it.
         var end =
             requests.count > 1 && requests.count <= Self.quickPartitionCount

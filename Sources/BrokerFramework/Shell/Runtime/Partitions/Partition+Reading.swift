@@ -66,12 +66,16 @@ extension Partition {
             return fetched
         }
         do throws(LogError) {
+            var maxBytes = wanted.maxBytes
             while true {
                 let slice = try log.read(
-                    from: wanted.offset, maxBytes: wanted.maxBytes, upperBound: limit,
-                    minimumOneBatch: wanted.minOneBatch)
+                    from: wanted.offset, maxBytes: maxBytes, upperBound: limit, minimumOneBatch: wanted.minOneBatch)
                 if slice.isEmpty { return fetched }
-                fetched.hasMoreBehind = slice.hasMoreBehind
+                if min(slice.byteCount, maxBytes) > wanted.maxBytesInMemory, (try? slice.region()) == nil {
+                    maxBytes = wanted.maxBytesInMemory
+                    continue
+                }
+                fetched.hasMoreBehind = slice.hasMoreBehind || maxBytes < wanted.maxBytes
                 if isThrottled { _ = throttle.note(slice.byteCount) }
                 if wanted.isolation == .readCommitted {
                     let end = max(wanted.offset, min(limit, log.offset(behind: slice)))
