@@ -1,3 +1,4 @@
+import Authorizers
 import BrokerTestKit
 import BrokerCoordinators
 import BrokerModel
@@ -17,8 +18,10 @@ import Testing
 @Suite(.timeLimit(.minutes(2)))
 struct BusyCoordinatorTests {
     /// A broker with both coordinators, and the topic `t`.
-    private func start(_ settings: [String: String] = [:]) async throws -> (Broker, TestClient) {
-        let broker = try await TestBroker().start(
+    private func start(
+        _ settings: [String: String] = [:], authorizer: any Authorizer = AllowAll()
+    ) async throws -> (Broker, TestClient) {
+        let broker = try await TestBroker(authorizer: authorizer).start(
             ["offsets.topic.num.partitions": "5", "transaction.state.log.num.partitions": "1"].merging(settings) { $1 },
             isEphemeral: true)
         let client = try await TestClient(broker)
@@ -49,6 +52,36 @@ struct BusyCoordinatorTests {
         #expect(response.responses.first?.partitionResponses.first?.errorCode == ErrorCode.none)
         // Before the coordinator is asked, and after that.
         #expect(broker.parts.containment.codecThreads.begunCount >= before + 2)
+        await broker.stop()
+    }
+
+    /// Counts how often it is asked about the topic `t`.
+    private final class Counting: Authorizer {
+        let count = Atomic(0)
+
+        func authorize(_ actions: [AuthorizableAction], for context: RequestContext) -> [AuthorizationResult] {
+            if actions.contains(.topic(.describe, "t")) { count.add(1, ordering: .relaxed) }
+            return actions.map { _ in .allowed }
+        }
+    }
+
+    @Test func `members that join together with one pattern have its topics looked up once`() async throws {
+        let (authorizer, door) = (Counting(), DispatchSemaphore(value: 0))
+        let (broker, _) = try await start(authorizer: authorizer)
+        let before = authorizer.count.load(ordering: .relaxed)
+        await holdShard(of: "g", broker, door)
+        var members: [TestClient] = []
+        for number in 0..<20 {
+            var request = ConsumerGroupHeartbeatRequest(groupID: "g", memberID: "m\(number)")
+            request.subscribedTopicRegex = "t.*"
+            members.append(try await TestClient(broker))
+            try await members[number].send(request, version: 1)
+        }
+        door.signal()
+        for member in members {
+            #expect(try await member.receive(ConsumerGroupHeartbeatResponse.self, version: 1, id: 1).errorCode == .none)
+        }
+        #expect(authorizer.count.load(ordering: .relaxed) == before + 1)
         await broker.stop()
     }
 

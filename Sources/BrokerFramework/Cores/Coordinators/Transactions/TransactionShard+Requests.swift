@@ -1,5 +1,5 @@
 package import BrokerModel
-package import BrokerPrimitives
+internal import BrokerPrimitives
 package import BrokerWire
 
 /// Partitions that a producer writes to within its transaction.

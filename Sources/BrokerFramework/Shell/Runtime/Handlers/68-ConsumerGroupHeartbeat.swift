@@ -87,14 +87,14 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
                     let new = shard.hasPattern(asked, in: group) ? "" : asked
                     return (shard.outdatedPatterns(of: group, heartbeat.topics, at: now), new, now.monotonic)
                 }
-                guard outdated.isEmpty || turn != nil else {
+                guard !outdated.isEmpty || !pattern.isEmpty else { return submit(heartbeat, call) }
+                guard let turn else {
                     if refreshing.wait(for: group, { findTopics(for: heartbeat, image, call, in: $0) }) { return }
                     throw KafkaError(.coordinatorLoadInProgress, "The group's patterns are being looked up; try again.")
                 }
-                guard !outdated.isEmpty || !pattern.isEmpty else { return submit(heartbeat, call) }
                 // One for each group. Where all look at once, their members give up before any search has ended.
                 let isKept = !outdated.isEmpty && heartbeat.request.memberEpoch > 0
-                inTurn(of: searches.usual, for: call, isKept: isKept) { [turn = outdated.isEmpty ? nil : turn] in
+                inTurn(of: searches.usual, for: call, isKept: isKept) {
                     let matchers = outdated + [try? Self.matcher(for: pattern)].compactMap(\.self)
                     let names = candidates(for: matchers, image).filter { !TopicName.isInternal($0) }
                     let rights = call.rights { names.map { .topic(.describe, $0) } }
@@ -103,7 +103,9 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
                     goOn(with: search, for: call, isKept: isKept) { found in
                         var informed = heartbeat
                         informed.matchers = found
-                        withExtendedLifetime(turn) { submit(informed, call, isKept: isKept) }
+                        // The group has a new pattern only when that is written down.
+                        let kept = pattern.isEmpty ? nil : turn
+                        withExtendedLifetime(turn) { submit(informed, call, isKept: isKept, holding: kept) }
                     }
                 }
             } catch { call.respond(.failure(error)) }
@@ -143,12 +145,13 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
     }
 
     private func submit(
-        _ heartbeat: ConsumerHeartbeat, _ call: Call<ConsumerGroupHeartbeatRequest>, isKept: Bool = false
+        _ heartbeat: ConsumerHeartbeat, _ call: Call<ConsumerGroupHeartbeatRequest>, isKept: Bool = false,
+        holding turn: TurnsByName.Turn? = nil
     ) {
         groups.submit(heartbeat.request.groupID, for: isKept && call.isAbandoned ? nil : call) { shard, token, now in
             shard.heartbeat(heartbeat, token, at: now)
         } answer: { reply in
-            if case .heartbeat(let response) = reply { call.respond(response) }
+            if case .heartbeat(let response) = reply { withExtendedLifetime(turn) { call.respond(response) } }
         } refusal: {
             call.respond(.failure($0))
         }
