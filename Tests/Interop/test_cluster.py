@@ -11,7 +11,8 @@ from broker import Broker, free_port, until
 from clients import Confluent
 from command_line import CommandLine
 from conftest import REPORT
-from messages import CREATE_TOPICS, METADATA, PRODUCE
+from groups import COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR
+from messages import API_VERSIONS, CREATE_TOPICS, FIND_COORDINATOR, METADATA, OFFSET_FETCH, PRODUCE
 from processor import Processor
 from records import Record, batch
 from test_restart import QUICK, Flow
@@ -31,6 +32,7 @@ log.dirs={data}
 http.listener=off
 """
 KILLS = 4
+UNSTABLE_OFFSET_COMMIT = 88
 
 
 class Node(Broker):
@@ -357,6 +359,18 @@ def test_groups_are_listed_right_after_a_broker_has_left(cluster):
     admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": cluster[1].address})
     until(lambda: len(admin.describe_cluster().result(10).nodes) == 2, 8, what="two brokers")
     assert not admin.list_consumer_groups(request_timeout=8).result().errors
+
+
+@pytest.mark.parametrize("software, named", [("librdkafka", [UNSTABLE_OFFSET_COMMIT]), ("apache-kafka-java", [])])
+def test_librdkafka_is_made_to_ask_the_next_coordinator_for_its_offsets(cluster, software, named):
+    with cluster[1].connect() as wire:
+        wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "partitions": 1, "replication": 3}])
+        home = until(lambda: max(0, wire.call(FIND_COORDINATOR, 3, key="g").node), 30, what="a coordinator")
+    with cluster[home % 3 + 1].connect() as wire:
+        wire.call(API_VERSIONS, 3, software_name=software, software_version="1")
+        (group,) = wire.call(OFFSET_FETCH, 9, groups=[{"group": "g", "topics": [{"name": "t", "partitions": [0]}]}]).groups
+    assert group.error in (COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR)
+    assert [row.error for topic in group.topics for row in topic.partitions] == named
 
 
 def test_a_client_is_told_a_controller_that_it_can_reach(cluster):

@@ -57,6 +57,8 @@ package final class Peer: Sendable {
     package let localPort: Int
     /// The client's software and its version, once it has told them (KIP-511).
     package let software = Mutex("")
+    /// Whether that is librdkafka, which those who wrap it tell in the name or the version.
+    package var isLibrdkafka: Bool { software.withLock { $0.contains("rdkafka") || $0.hasPrefix("confluent-kafka") } }
     /// The sequence numbers behind batches that it was refused lately, by a hash of their producer and partition.
     package let refusals = Mutex<[Int: Int32]>([:])
     /// For how many more requests those are kept; 0 if there are none.

@@ -1,6 +1,7 @@
 import BrokerCoordinators
 import BrokerMetadata
 import BrokerModel
+import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
@@ -92,15 +93,25 @@ struct OffsetFetchHandler: APIHandler {
             }
             if let refusal { throw KafkaError(refusal) }
             let image = metadata.image
-            if let topics = wanted.topics {
-                var seen: Set<TopicPartition> = []
-                answer.topics = topics.map { self.topic($0, stored, image, call, &seen) }
-            } else {
-                answer.topics = all(stored, image, call)
-            }
+            answer.topics = wanted.topics.map { topics($0, stored, image, call) } ?? all(stored, image, call)
             if let isUndecided { answer.hide(isUndecided, image) }
-        } catch { answer.errorCode = error.code }
+        } catch {
+            answer.errorCode = error.code
+            // librdkafka looks for the coordinator anew, but asks it only about what it is told is undecided: it would never read.
+            if error.code == .notCoordinator || error.code == .coordinatorNotAvailable, call.peer.isLibrdkafka {
+                answer.topics = topics(wanted.topics ?? [], nil, metadata.image, call)
+                answer.hide({ _ in true }, metadata.image)
+            }
+        }
         return answer
+    }
+
+    private func topics(
+        _ wanted: [OffsetFetchRequest.OffsetFetchRequestTopics], _ stored: GroupOffsets?, _ image: MetadataImage,
+        _ call: Call<OffsetFetchRequest>
+    ) -> [Topic] {
+        var seen: Set<TopicPartition> = []
+        return wanted.map { topic($0, stored, image, call, &seen) }
     }
 
     private func topic(
