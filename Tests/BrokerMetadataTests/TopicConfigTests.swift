@@ -89,6 +89,7 @@ struct TopicConfigTests {
         #expect(config.level(of: .lz4) == 9)
         #expect(config.level(of: .zstd) == 3)
         #expect(config.level(of: .snappy) == nil)
+        #expect(config.level(of: .gzip, for: 100 << 20) == 1)
     }
 
     @Test func `text is read without blanks, and a boolean in any case`() throws {

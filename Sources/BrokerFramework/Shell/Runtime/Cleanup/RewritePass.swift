@@ -12,7 +12,7 @@ package struct RewritePass {
     private var filter: any RecordFilter
     private let use: PluginUse?
     private let codecs: TopicCodecs
-    private let level: (CompressionType) -> Int?
+    private let level: (CompressionType, _ byteCount: Int) -> Int?
     /// By producer, in the order of the log.
     private let aborted: [ProducerID: [ClosedRange<Offset>]]
     /// The offset after the last record that all may read. Its batch stays, empty if need be: readers learn by it that there is no more.
@@ -48,7 +48,7 @@ package struct RewritePass {
     package init(
         _ filter: any RecordFilter, use: PluginUse? = nil, aborted: [AbortedTransaction], codecs: TopicCodecs,
         producers: [ProducerState] = [], markers: Markers? = nil, logEnd: Offset = .max,
-        level: @escaping (CompressionType) -> Int?
+        level: @escaping (CompressionType, _ byteCount: Int) -> Int?
     ) {
         self.filter = filter
         self.logEnd = logEnd
@@ -217,7 +217,8 @@ package struct RewritePass {
         if compression != .none {
             var compressed = ByteBuffer()
             guard let codec = codecs[compression],
-                (try? codec.compress(payload, level: level(compression), into: &compressed)) != nil
+                (try? codec.compress(payload, level: level(compression, payload.readableBytes), into: &compressed))
+                    != nil
             else { return nil }
             payload = compressed
         }

@@ -267,7 +267,8 @@ package struct BatchAdmission: Sendable {
             }
             var compressed = ByteBuffer()
             // Where the codec fails, the batch stays as it was received.
-            if (try? codec.compress(payload, level: config.level(of: target), into: &compressed)) != nil {
+            let level = config.level(of: target, for: payload.readableBytes)
+            if (try? codec.compress(payload, level: level, into: &compressed)) != nil {
                 (kept, stored) = (target, compressed)
             }
         }

@@ -78,7 +78,8 @@ extension TopicSettings {
     func compressed(_ builder: RecordBatchBuilder, as compression: CompressionType) -> ByteBuffer {
         var payload = ByteBuffer()
         guard compression != .none, let codec = plugins.codecs[compression],
-            (try? codec.compress(builder.payload, level: config.level(of: compression), into: &payload)) != nil
+            case let level = config.level(of: compression, for: builder.payload.readableBytes),
+            (try? codec.compress(builder.payload, level: level, into: &payload)) != nil
         else { return builder.build() }
         return builder.build(payload: payload, compression: compression)
     }
