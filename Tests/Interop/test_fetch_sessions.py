@@ -144,6 +144,16 @@ def test_a_session_outlives_its_connection(broker, session, three):
         assert (answer.error, answer.topics) == (0, [])
 
 
+def test_no_other_connection_goes_on_with_a_session_whose_fetch_waits(broker, session, three, ours):
+    if not ours:
+        pytest.skip("Kafka lets any number wait")
+    session.ask(everything(three, 1))
+    session.wire.send(FETCH, 12, max_wait=60_000, session_id=session.id, session_epoch=1)
+    with broker.connect() as session.wire:
+        for _ in range(20):  # Before the first has arrived the epoch is too high; after that it would be right.
+            assert session.ask(epoch=2).error == INVALID_FETCH_SESSION_EPOCH
+
+
 def test_ids_and_names_do_not_mix_in_a_session(session, three):
     session.ask(everything(three))
     answer = session.ask([place(topic_id(session.wire, three), version=13)], version=13)

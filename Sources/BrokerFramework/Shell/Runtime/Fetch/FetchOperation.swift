@@ -301,6 +301,7 @@ final class FetchOperation: Sendable {
     // MARK: Answering
 
     private func respond(_ results: Results) {
+        plan.session?.answered()
         if call.isCharged, refuseOverQuota(results.byteCount) { return }
         var response = FetchResponse(sessionID: plan.sessionID)
         var regions: [StorageRegion] = []

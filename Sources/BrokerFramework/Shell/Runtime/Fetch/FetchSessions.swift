@@ -9,8 +9,21 @@ package final class FetchSessions: Sendable {
     /// A session that is in use by at most one connection at a time.
     package final class Entry: Sendable {
         private let state: Mutex<FetchSession>
+        /// The connection whose fetch has no answer yet. Another one may go on after that: each that waits holds all of the session.
+        private let user: Atomic<UInt64>
+        private static let nobody = UInt64.max
 
-        init(_ session: FetchSession) { state = Mutex(session) }
+        init(_ session: FetchSession, of peer: UInt64) {
+            state = Mutex(session)
+            user = Atomic(peer)
+        }
+
+        fileprivate func use(by peer: UInt64) -> Bool {
+            let (isFree, last) = user.compareExchange(expected: Self.nobody, desired: peer, ordering: .relaxed)
+            return isFree || last == peer
+        }
+
+        func answered() { user.store(Self.nobody, ordering: .relaxed) }
 
         package func withSession<Result: Sendable>(_ body: (inout FetchSession) -> Result) -> Result {
             state.withLock { body(&$0) }
@@ -81,7 +94,9 @@ package final class FetchSessions: Sendable {
         let result: Result<(requests: [FetchSession.Request], growth: Int), KafkaError> =
             entry.withSession { session in
                 guard session.usesTopicIDs == usesTopicIDs else { return .failure(.init(.fetchSessionTopicIdError)) }
-                guard session.nextEpoch == epoch else { return .failure(.init(.invalidFetchSessionEpoch)) }
+                guard session.nextEpoch == epoch, entry.use(by: peer) else {
+                    return .failure(.init(.invalidFetchSessionEpoch))
+                }
                 let count = session.count
                 session.update(adding: requests, forgetting: forgotten)
                 session.advanceEpoch()
@@ -129,7 +144,7 @@ package final class FetchSessions: Sendable {
             let id = state.cache.admit(
                 size: requests.count, isPrivileged: isPrivileged, now: now, generator: &generator
             ) {
-                let entry = Entry(FetchSession(usesTopicIDs: usesTopicIDs, requests: requests))
+                let entry = Entry(FetchSession(usesTopicIDs: usesTopicIDs, requests: requests), of: peer)
                 made = entry
                 return entry
             }
