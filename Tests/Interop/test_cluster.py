@@ -1,4 +1,5 @@
 """Three nodes, set up as Kafka's documentation does it: what a majority has acknowledged survives the loss of one."""
+import select
 import shutil
 import signal
 import subprocess
@@ -18,6 +19,7 @@ from records import Record, batch
 from test_restart import QUICK, Flow
 from test_routing import PARTITIONS, ROUTED, ConfluentLoad, JavaLoad, assert_placed_once, finish, routes
 from test_transactions import committed
+from wire import framed, request_bytes
 
 PROPERTIES = """
 process.roles=broker,controller
@@ -371,6 +373,21 @@ def test_librdkafka_is_made_to_ask_the_next_coordinator_for_its_offsets(cluster,
         (group,) = wire.call(OFFSET_FETCH, 9, groups=[{"group": "g", "topics": [{"name": "t", "partitions": [0]}]}]).groups
     assert group.error in (COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR)
     assert [row.error for topic in group.topics for row in topic.partitions] == named
+
+
+def test_large_changes_that_a_broker_forwards_take_turns_with_small_ones(cluster):
+    (told,) = CommandLine(cluster[1].executable, cluster[1]).rows("cluster", "describe")
+    forwarder, many = cluster[told["quorum"]["leader"] % 3 + 1], [{"name": f"t{n}", "partitions": 1, "replication": 1} for n in range(1500)]
+    frame, wires = framed(request_bytes(CREATE_TOPICS, 5, 1, {"topics": many, "validate_only": True})), []
+    for _ in range(60):
+        wires.append(forwarder.connect(120))
+        wires[-1].write(frame)
+    until(lambda: len(select.select([wire.socket for wire in wires], [], [], 0)[0]) > 8, 120, 0.002, "the first answers")
+    with forwarder.connect(120) as wire:
+        assert wire.call(CREATE_TOPICS, 5, topics=many[:1], validate_only=True).topics[0].error == 0
+    assert len(select.select([wire.socket for wire in wires], [], [], 0)[0]) < 50
+    for wire in wires:
+        wire.close()
 
 
 def test_a_client_is_told_a_controller_that_it_can_reach(cluster):

@@ -23,6 +23,9 @@ package final class ControllerChannel: Sendable {
     /// Who waits for a connection that is being opened: a login costs both sides milliseconds.
     private let waiting = Mutex<[Opening: [@Sendable (OutboundConnection?) -> Void]]>([:])
 
+    /// Clients' large requests go one at a time: the controller takes a connection's in order, and could not drop any that are abandoned.
+    private let largeRequests = TurnsByName()
+
     private struct Opening: Hashable {
         let asker: Asker
         let address: String
@@ -141,7 +144,7 @@ package final class ControllerChannel: Sendable {
         guard let envelope = try? EnvelopeRequest(command, version: context.version, client: client) else {
             return then(nil)
         }
-        connection.ask(envelope) { answer in
+        let tell: @Sendable (EnvelopeResponse?) -> Void = { answer in
             guard let envelope = answer, envelope.errorCode != .notController else { return then(nil) }
             // It may have been decided, and would be again and again.
             let failure = KafkaError(
@@ -150,5 +153,13 @@ package final class ControllerChannel: Sendable {
                 (try? envelope.response(to: Command.self, version: context.version))
                     ?? command.response(to: failure, version: context.version))
         }
+        guard envelope.requestData.readableBytes > 4 << 10 else { return connection.ask(envelope, then: tell) }
+        let waits = largeRequests.wait(for: connection.address) { [configuration] turn in
+            configuration.group.next().execute {
+                if context.isAbandoned() { return then(nil) }
+                connection.ask(envelope) { answer in withExtendedLifetime(turn) { tell(answer) } }
+            }
+        }
+        if !waits { then(nil) }
     }
 }
