@@ -174,6 +174,24 @@ struct BusyCoordinatorTests {
         await broker.stop()
     }
 
+    @Test func `a small step does not wait for all heavy ones before it`() async throws {
+        let (broker, _) = try await start()
+        let (groups, door) = (broker.parts.data.groups, DispatchSemaphore(value: 0))
+        let order = Mutex<[Bool]>([])
+        await holdShard(of: "g", broker, door)
+        for isHeavy in [true, true, true, false] {
+            groups.submit("g", for: nil, isHeavy: isHeavy) { _, _, _ in
+                order.withLock { $0.append(isHeavy) }
+            } answer: { _ in
+            } refusal: { _ in
+            }
+        }
+        door.signal()
+        await broker.settle()
+        #expect(order.withLock { $0 } == [true, false, true, true])
+        await broker.stop()
+    }
+
     @Test func `consumer groups of all shards have one bound, which lets very small ones in`() async throws {
         let (broker, client) = try await start(["coordinator.memory.max.bytes": "280000"])
         try await client.create("wide", partitions: 500)

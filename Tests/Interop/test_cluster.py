@@ -376,7 +376,7 @@ def test_librdkafka_is_made_to_ask_the_next_coordinator_for_its_offsets(cluster,
 
 
 def test_large_changes_that_a_broker_forwards_take_turns_with_small_ones(cluster):
-    (told,) = CommandLine(cluster[1].executable, cluster[1]).rows("cluster", "describe")
+    (told,) = CommandLine(cluster[1].executable, cluster[1]).rows("cluster", "describe", "--verbose")
     forwarder, many = cluster[told["quorum"]["leader"] % 3 + 1], [{"name": f"t{n}", "partitions": 1, "replication": 1} for n in range(1500)]
     frame, wires = framed(request_bytes(CREATE_TOPICS, 5, 1, {"topics": many, "validate_only": True})), []
     for _ in range(60):

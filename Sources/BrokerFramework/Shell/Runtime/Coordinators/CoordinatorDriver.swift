@@ -73,11 +73,16 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
 
     /// Lets the shard of `key` decide something, behind all that was handed in before. Either `answer` gets its reply, or `refusal`
     /// hears why there is no such shard: once, on any thread.
+    ///
+    /// - Parameter isHeavy: whether it takes so long that others must not wait for many such, and may overtake it.
     package func submit(
-        _ key: String, for payer: (any Payer)?, request: @escaping Request, answer: @escaping Answer,
+        _ key: String, for payer: (any Payer)?, isHeavy: Bool = false, request: @escaping Request,
+        answer: @escaping Answer,
         refusal: @escaping Refusal
     ) {
-        do throws(KafkaError) { submit(try slot(of: key), payer, request, answer, refusal) } catch { refusal(error) }
+        do throws(KafkaError) { submit(try slot(of: key), payer, isHeavy, request, answer, refusal) } catch {
+            refusal(error)
+        }
     }
 
     /// The same for the shard of a partition.
@@ -87,13 +92,13 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         guard let slot = state.withLock({ $0.slots[partition] }) else {
             return refusal(KafkaError(.notLeaderOrFollower))
         }
-        submit(slot, nil, request, answer, refusal)
+        submit(slot, nil, false, request, answer, refusal)
     }
 
     /// Runs `work` where it may `ask` the shard of `key`, behind all that was handed in before.
     package func inTurn(of key: String, for payer: (any Payer)?, _ work: @escaping @Sendable () -> Void) {
         guard let slot = try? slot(of: key) else { return threads.run(work) }
-        inTurn(of: slot, for: payer, work)
+        inTurn(of: slot.lane, for: payer, work)
     }
 
     /// The same for a request that `work` answers, unless its client has left by then.
@@ -101,8 +106,8 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         inTurn(of: key, for: call, call.unlessAbandoned(work))
     }
 
-    private func inTurn(of slot: Slot, for payer: (any Payer)?, _ work: @escaping @Sendable () -> Void) {
-        slot.lane.inTurn { if let payer { payer.pay(for: work) } else { work() } }
+    private func inTurn(of lane: SideLane, for payer: (any Payer)?, _ work: @escaping @Sendable () -> Void) {
+        lane.inTurn { if let payer { payer.pay(for: work) } else { work() } }
     }
 
     /// Where steps have piled up for the shard of `key`, the connection's next request waits until they are taken: so connections take
@@ -190,10 +195,10 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     }
 
     private func submit(
-        _ slot: Slot, _ payer: (any Payer)?, _ request: @escaping Request, _ answer: @escaping Answer,
+        _ slot: Slot, _ payer: (any Payer)?, _ isHeavy: Bool, _ request: @escaping Request, _ answer: @escaping Answer,
         _ refusal: @escaping Refusal
     ) {
-        inTurn(of: slot, for: payer) { [self] in
+        inTurn(of: isHeavy ? slot.heavyLane : slot.lane, for: payer) { [self] in
             if payer?.isAbandoned == true { return refusal(KafkaError(.coordinatorNotAvailable)) }
             do throws(KafkaError) { carryOut(try slot.submit(at: now, answer: answer, request), slot) } catch {
                 refusal(error)
@@ -328,8 +333,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
             let partition = try partitions.leading(topic, number)
             return Slot(
                 number: number, log: CoordinatorLog(partition: partition, compression: compression),
-                lane: SideLane(threads),
-                blank: makeShard())
+                threads: threads, blank: makeShard())
         } catch {
             logger.error(
                 "a coordinator's partition cannot be opened; its keys are not served",

@@ -51,6 +51,8 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     let number: PartitionIndex
     let log: CoordinatorLog<Shard.Record>
     let lane: SideLane
+    /// Leads into it, one step at a time: for those that are known to take milliseconds.
+    let heavyLane: SideLane
     /// A shard that knows nothing: what is here before loading and after the end.
     private let blank: Shard
     private let state: Mutex<State>
@@ -59,10 +61,11 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     private let appending = Mutex(())
     private let timer = Mutex<(timer: Timers.Timer, number: UInt64)?>(nil)
 
-    init(number: PartitionIndex, log: CoordinatorLog<Shard.Record>, lane: SideLane, blank: Shard) {
+    init(number: PartitionIndex, log: CoordinatorLog<Shard.Record>, threads: any WorkThreads, blank: Shard) {
         self.number = number
         self.log = log
-        self.lane = lane
+        lane = SideLane(threads)
+        heavyLane = SideLane(threads, otherwise: lane)
         self.blank = blank
         state = Mutex(State(shard: blank))
     }
