@@ -292,6 +292,23 @@ def test_a_lookup_by_time_does_not_wait_for_one_in_bombs(start_broker):
         assert {(row.error, row.offset) for row in wire.receive(LIST_OFFSETS, 7)[1].topics[0].partitions} == {(0, 0)}
 
 
+def test_a_request_does_not_wait_for_each_connection_of_one_who_asks_for_costly_things(start_broker):
+    victim = start_broker()
+    name, wires = create_topic(victim), [victim.connect(timeout=120) for _ in range(60)]
+    assert produce(wires[0], name, batch([Record(bytes(100 * MIB))], codec=ZSTD)).error == 0
+
+    def answered():
+        return len(select.select([wire.socket for wire in wires], [], [], 0)[0])
+
+    for wire in wires:
+        wire.send(LIST_OFFSETS, 7, topics=[{"name": name, "partitions": [{"index": 0, "timestamp": 1}]}])
+    until(answered, 60, what="the first answer")
+    with victim.connect(timeout=120) as other:
+        assert other.call(DESCRIBE_CONFIGS, 4, resources=[{"type": 2, "name": name}]).results[0].error == 0
+    assert answered() < 40
+    victim.kill()
+
+
 def test_a_router_does_not_wait_for_those_of_a_topic_with_costly_records(start_broker):
     victim = start_broker()
     mined, plain = (create_topic(victim, partitions=count, partitioner_mode="route") for count in (100, 1))

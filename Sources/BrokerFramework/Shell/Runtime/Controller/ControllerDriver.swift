@@ -2,6 +2,7 @@ package import BrokerConsensus
 package import BrokerController
 internal import BrokerMetadata
 package import BrokerModel
+internal import BrokerPluginAPI
 package import BrokerPrimitives
 package import BrokerWire
 package import BrokerWorld
@@ -21,6 +22,7 @@ package final class ControllerDriver: Sendable {
     let trustsLoginsSince = Atomic<Int64>(.min)
     /// Changes that were given up on, and still wait somewhere.
     private let overdueCount = Atomic(0)
+    private let turns = TurnsByName()
     private let channel: ControllerChannel?
     let timers: Timers
     private let settings: Controller.Settings
@@ -135,11 +137,14 @@ package final class ControllerDriver: Sendable {
         _ command: Command, for context: ControllerRequestContext,
         then: @escaping @Sendable (Result<Command.Response, KafkaError>) -> Void
     ) {
-        eventLoop.execute { [controller] in
-            let work = { controller.value.process(command, context, TopicPolicyReview.Verdicts(), then) }
-            guard context.client != nil else { return work() }
-            controller.value.inTurn {
-                if context.isAbandoned() { then(.failure(KafkaError(.requestTimedOut))) } else { work() }
+        let work: TurnsByName.Work = { [controller] in
+            if context.client != nil, context.isAbandoned() { return then(.failure(KafkaError(.requestTimedOut))) }
+            controller.value.process(command, context, TopicPolicyReview.Verdicts(), then)
+        }
+        guard let client = context.client else { return eventLoop.execute(work) }
+        eventLoop.execute { [controller, turns] in
+            turns.hand(work, of: "\(Command.apiKey.rawValue) \(client.host) \(client.principal)") {
+                controller.value.inTurn($0)
             }
         }
     }

@@ -32,6 +32,7 @@ package final class Dispatcher: FrameHandler {
     private let inquiries: any WorkThreads
     /// Small requests that may take seconds get one thread: large ones, which must be decoded, do not wait for them.
     private let longRequests: SideLane
+    private let turns = TurnsByName()
     /// The connections over which another node has sent a large request: its next ones are told without being decoded.
     private let nodes = Mutex<Set<UInt64>>([])
 
@@ -186,9 +187,22 @@ package final class Dispatcher: FrameHandler {
         let waiting = consume arrival
         let work = later(request, handler, waiting, metrics)
         let threads = Handler.waitsForShards ? inquiries : side
-        if handler.isLong(request) { return longRequests.inTurn(work) }
+        if handler.isLong(request) {
+            return hand(work, of: waiting, Handler.Request.apiKey, as: "long", to: longRequests.inTurn)
+        }
         // A heartbeat that waits behind thousands of clients gets its broker fenced. Who only claims to be a node waits as they do.
-        if handler.isFromNode(request), mayBeNode(waiting) { threads.runFirst(work) } else { threads.run(work) }
+        if handler.isFromNode(request), mayBeNode(waiting) { return threads.runFirst(work) }
+        hand(work, of: waiting, Handler.Request.apiKey, as: "small", to: threads.run)
+    }
+
+    /// Users, hosts and APIs take turns, however many connections each has.
+    ///
+    /// - Parameter kind: tells the queues apart.
+    private func hand(
+        _ work: @escaping TurnsByName.Work, of arrival: Arrival, _ key: APIKey, as kind: String,
+        to queue: @escaping @Sendable (@escaping TurnsByName.Work) -> Void
+    ) {
+        turns.hand(work, of: "\(kind) \(key.rawValue) \(arrival.peer.host) \(arrival.peer.principal)", to: queue)
     }
 
     private func setAside(_ arrival: Arrival, _ key: APIKey) {
@@ -233,12 +247,14 @@ package final class Dispatcher: FrameHandler {
                     nodes.withLock { _ = $0.insert(arrival.peer.id) }
                 }
                 guard handler.isLong(request) else { return carryOut(request, handler, arrival, metrics) }
-                longRequests.inTurn(later(request, handler, arrival, metrics))
+                let work = later(request, handler, arrival, metrics)
+                hand(work, of: arrival, Handler.Request.apiKey, as: "long", to: longRequests.inTurn)
             } catch { refuse(error, arrival.peer, arrival.reply) }
         }
         let threads = Handler.waitsForShards ? inquiries : side
         // A follower of some hundred busy partitions must not wait behind clients. What is huge would hold up heartbeats.
-        if isKnown, arrival.byteCount <= 1 << 20 { threads.runFirst(work) } else { threads.runLong(work) }
+        if isKnown, arrival.byteCount <= 1 << 20 { return threads.runFirst(work) }
+        hand(work, of: arrival, Handler.Request.apiKey, as: "large", to: threads.runLong)
     }
 
     /// What carries a request out when its turn has come, unless its client has left.
