@@ -291,18 +291,18 @@ final class QuorumController {
     /// Does soon what a client wants. However much of that waits, the quorum and the brokers are heard in between.
     func inTurn(_ work: @escaping () -> Void) {
         turns.append(work)
-        if turns.count == 1 { scheduleTurns() }
+        if turns.count == 1 { eventLoop.assumeIsolated().execute(takeTurns) }
     }
 
-    private func scheduleTurns() {
-        eventLoop.assumeIsolated().execute { [self] in
-            let end = now() + 20
-            repeat {
-                turns.first?()
-                turns.removeFirst()
-            } while !turns.isEmpty && now() < end
-            if !turns.isEmpty { scheduleTurns() }
-        }
+    private func takeTurns() {
+        let begun = now()
+        repeat {
+            turns.first?()
+            turns.removeFirst()
+        } while !turns.isEmpty && now() < begun + 20
+        guard !turns.isEmpty else { return }
+        // A follower's fetch takes several steps here, which must not each wait for a long decision.
+        eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(min((now() - begun) / 4, 100)), takeTurns)
     }
 
     func process<Command: ControllerCommand>(
