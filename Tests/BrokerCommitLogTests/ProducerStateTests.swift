@@ -262,6 +262,16 @@ struct ProducerStateTests {
         #expect(log.activeProducers.map(\.producerID) == [2])
     }
 
+    @Test(arguments: [1, 2] as [Offset])
+    func `a producer is as old as its records where a hole was copied behind them`(next: Offset) throws {
+        let log = try open(MemoryStorageBackend(), smallSegments { $0.producerExpirationMilliseconds = 100 })
+        var other = batch(1)
+        other.setInteger(next, at: other.readerIndex)
+        for bytes in [idempotent(0), other] { _ = try log.appendReplicated(bytes, now: 5000) }
+        log.removeExpiredProducers(now: 5001)
+        #expect(log.activeProducers.isEmpty == (next == 2))
+    }
+
     @Test func `truncation does not make a producer as old as its records`() throws {
         let log = try open(MemoryStorageBackend(), smallSegments { $0.producerExpirationMilliseconds = 100 })
         try log.append(idempotent(0, producer: 1), now: 5000)

@@ -82,6 +82,7 @@ extension LogState {
             if header.hasProducerID {
                 try add(header, in: records, at: position, origin: .replica, now: now, to: &producerAppend)
             }
+            if header.baseOffset > nextOffset { producers.holeEnd = header.baseOffset }
             headers.add(header)
             position += header.totalByteCount
             nextOffset = header.nextOffset

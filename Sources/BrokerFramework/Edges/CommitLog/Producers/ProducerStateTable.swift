@@ -13,6 +13,8 @@ package struct ProducerStateTable: Hashable, Sendable {
     private var endedTransactions: [EndedTransaction] = []
     private var verifications: [ProducerID: Verification] = [:]
     private var nextGuard: UInt64 = 1
+    /// Where the last hole ends that the log was copied with, since it was opened.
+    var holeEnd: Offset = 0
 
     private struct OpenTransaction: Hashable, Sendable {
         var producerID: ProducerID
@@ -112,7 +114,9 @@ package struct ProducerStateTable: Hashable, Sendable {
     /// broker itself has brought here is known for ever: it may bring it again after any time.
     package mutating func removeExpired(now: Timestamp, lifetime: Int64) {
         producers = producers.filter { _, producer in
-            producer.transactionStart != nil || now - producer.lastTimestamp < lifetime
+            // Its leader may have forgotten it, and cleaned its last batches away: what was copied tells a false sequence then.
+            let copied = producer.batches.last.flatMap { $0.lastOffset < holeEnd ? $0.timestamp : nil }
+            return producer.transactionStart != nil || now - (copied ?? producer.lastTimestamp) < lifetime
                 || RouterProducerID.contains(producer.producerID)
         }
         verifications = verifications.filter { now - $0.value.timestamp < lifetime }
