@@ -131,6 +131,12 @@ def test_classic_members_take_over_from_the_last_other_one_where_the_group_canno
     old.close()
 
 
+def test_groups_work_where_nothing_is_ever_to_expire(start_broker):
+    broker = start_broker({"group.initial.rebalance.delay.ms": 100, "offsets.retention.check.interval.ms": 2**63 - 1})
+    with Member(broker, serving(broker, fresh())) as member:
+        member.join()
+
+
 def test_a_classic_join_that_is_refused_leaves_the_group_as_it_is(broker, topic):
     name, group = topic(), serving(broker, fresh())
     reader = Reader(broker, group, [name])

@@ -220,7 +220,7 @@ struct GroupContext: Sendable {
 
     /// Sets a timer. What is set in a step is never due in the same step, or a step might never end.
     mutating func set(_ purpose: TimerKey.Purpose, of group: String, in milliseconds: Int64) {
-        timers.set(TimerKey(group: group, purpose: purpose), at: now.monotonic &+ max(1, milliseconds))
+        timers.set(TimerKey(group: group, purpose: purpose), at: now.monotonic.later(by: max(1, milliseconds)))
     }
 
     mutating func cancel(_ purpose: TimerKey.Purpose, of group: String) {

@@ -101,7 +101,7 @@ package struct TransactionShard: CoordinatorShard {
             if transaction.isDecided { effects.append(.perform(transaction.markers(for: id))) }
             if transaction.state == .ongoing { setTimeout(of: id, transaction, notBefore: settings.grace) }
         }
-        timers.set(.expiration, at: now.monotonic + settings.expirationInterval)
+        timers.set(.expiration, at: now.monotonic.later(by: settings.expirationInterval))
     }
 
     // MARK: Time and writes
@@ -116,7 +116,7 @@ package struct TransactionShard: CoordinatorShard {
             case .patience(let id): refuseWaiting(for: id, .concurrentTransactions)
             case .expiration:
                 expire()
-                timers.set(.expiration, at: now.monotonic + max(1, settings.expirationInterval))
+                timers.set(.expiration, at: now.monotonic.later(by: max(1, settings.expirationInterval)))
             }
         }
     }
