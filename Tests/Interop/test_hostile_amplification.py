@@ -246,7 +246,7 @@ def test_answers_of_many_small_partitions_take_little_memory(start_broker, stora
 
 
 def test_hundreds_that_read_slowly_from_memory_leave_each_other_room(start_broker):
-    broker = start_broker()
+    broker = start_broker({"socket.send.buffer.bytes": 65536})
     name, records = create_topic(broker, partitions=4, storage="memory"), batch([Record(bytes(15_000))])
     with broker.connect(timeout=60) as wire:
         assert {produce(wire, name, records, partition=index % 4).error for index in range(320)} == {0}

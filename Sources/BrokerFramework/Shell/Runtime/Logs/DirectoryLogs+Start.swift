@@ -78,7 +78,7 @@ extension DirectoryLogs {
             await recover(owned, threads: threads, progress: progress, configuration: configuration)
         }
         let entries = state.withLock { $0.entries }
-        return missing(image)
+        return missing(image, of: broker)
             + owned.compactMap { name, topic in
                 // What cannot be opened may have everything, or nothing.
                 guard let log = entries[name]?.log else {
@@ -172,9 +172,11 @@ extension DirectoryLogs {
     }
 
     /// The logs that somebody has taken away since.
-    private func missing(_ image: MetadataImage) -> [RecoveredLog] {
+    private func missing(_ image: MetadataImage, of broker: NodeID) -> [RecoveredLog] {
         state.withLock { $0.outdated }.sorted().compactMap { partition in
-            guard let topic = image.topics[partition.topic], isShort(partition, endingAt: 0) else { return nil }
+            guard let topic = image.topics[partition.topic],
+                image.topics.partition(partition)?.replicas.contains(broker) == true, isShort(partition, endingAt: 0)
+            else { return nil }
             return RecoveredLog(topic.id, partition.partition, ends: [.none], isDamaged: true)
         }
     }
