@@ -390,6 +390,18 @@ def test_large_changes_that_a_broker_forwards_take_turns_with_small_ones(cluster
         wire.close()
 
 
+def test_hundreds_of_partitions_that_followers_flush_aside_are_asked_for_again(cluster):
+    with cluster[1].connect(60) as wire:
+        wire.call(CREATE_TOPICS, 5, topics=[{
+            "name": "t", "assignments": [{"index": index, "brokers": [1, 2, 3]} for index in range(150)],
+            "configs": [{"name": "flush.messages", "value": "1"}, {"name": "min.insync.replicas", "value": "3"}]}])
+        until_known(cluster.values(), "t")
+        for offset in range(3):
+            answer = wire.call(PRODUCE, 9, timeout=25_000, topics=[
+                {"name": "t", "partitions": [{"index": index, "records": batch()} for index in range(150)]}])
+            assert {(row.error, row.base_offset) for row in answer.topics[0].partitions} == {(0, offset)}
+
+
 def test_a_client_is_told_a_controller_that_it_can_reach(cluster):
     for id, node in cluster.items():
         with node.connect() as wire:

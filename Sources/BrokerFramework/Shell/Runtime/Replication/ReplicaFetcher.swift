@@ -19,9 +19,9 @@ final class ReplicaFetcher: Sendable {
         var partitions: [Key: Partition] = [:]
         /// Those that are not to be asked for now, and until when, in the timers' nanoseconds.
         var resting: [Key: Int64] = [:]
-        /// Those whose logs are being cut, and that are not asked for meanwhile.
-        var cutting: Set<Key> = []
-        /// Of the records that wait for those cuts.
+        /// Those whose logs are being cut, or flushed with many others, and that are not asked for meanwhile.
+        var aside: Set<Key> = []
+        /// Of the records that wait for such cuts.
         var cuttingByteCount = 0
         /// For how many milliseconds those have rested last whose last answer was an error.
         var backoffs: [Key: Int64] = [:]
@@ -135,13 +135,16 @@ final class ReplicaFetcher: Sendable {
                 let now = surroundings.timers.now()
                 state.resting = state.resting.filter { $0.value > now }
             }
-            let keys = state.unflushed.filter { state.resting[$0] == nil }
+            let keys = state.unflushed.filter { state.resting[$0] == nil && !state.aside.contains($0) }
             state.unflushed.subtract(keys)
-            return keys.compactMap { key in
+            let due = keys.compactMap { key in
                 state.partitions[key].flatMap { partition in partition.unflushedEnd.map { (key, partition, $0) } }
             }
+            if due.count > Self.awaitedFlushCount { state.aside.formUnion(due.map(\.0)) }
+            return due
         }
         if due.isEmpty { return ask() }
+        let isAside = due.count > Self.awaitedFlushCount
         let gathering = Gathering((), left: due.count)
         for (key, partition, end) in due {
             partition.whenAcknowledged(below: end, by: .leader, within: .max) { [self] error in
@@ -149,11 +152,18 @@ final class ReplicaFetcher: Sendable {
                     backOff(key)
                     _ = state.withLock { $0.unflushed.insert(key) }
                 }
-                if gathering.settle({ _ in }) != nil { next() }
+                guard gathering.settle({ _ in }) != nil else { return }
+                guard isAside else { return next() }
+                state.withLock { $0.aside.subtract(due.map(\.0)) }
+                begin()
             }
             partition.flusher.flush(partition, upTo: end)
         }
+        if isAside { ask() }
     }
+
+    /// More may take seconds: the other partitions are copied meanwhile.
+    private static let awaitedFlushCount = 100
 
     private func ask() {
         throttle()
@@ -161,7 +171,7 @@ final class ReplicaFetcher: Sendable {
             state.partitions = state.partitions.filter { $0.value.followedEnd != nil }
             let now = surroundings.timers.now()
             let isNeeded = state.partitions.keys.contains {
-                state.resting[$0] ?? now <= now && !state.cutting.contains($0)
+                state.resting[$0] ?? now <= now && !state.aside.contains($0)
             }
             if !isNeeded { state.isBusy = false }
             if state.connection?.isOpen != true {
@@ -236,8 +246,7 @@ final class ReplicaFetcher: Sendable {
             state.requestCount += 1
             // One that has interrupted another is answered soon, and not interrupted: partitions may come faster than answers.
             state.unanswered = exchange(&state.hasNew, with: false) ? nil : state.requestCount
-            if state.unanswered == nil || !state.cutting.isEmpty || state.partitions.values.contains(where: \.isAwaited)
-            {
+            if state.unanswered == nil || !state.aside.isEmpty || state.partitions.values.contains(where: \.isAwaited) {
                 request.maxWaitMs = min(request.maxWaitMs, Self.shortWaitMilliseconds)
             } else if state.emptyCount >= Self.quietCount {
                 // New records end the wait, and each request is about all partitions.
@@ -250,7 +259,7 @@ final class ReplicaFetcher: Sendable {
             }
             var told: [Key: Partition.FollowedEnd] = [:]
             var wanted: [Int: [TopicID: [FetchRequest.FetchPartition]]] = [:]
-            for (key, partition) in state.partitions where state.resting[key] == nil && !state.cutting.contains(key) {
+            for (key, partition) in state.partitions where state.resting[key] == nil && !state.aside.contains(key) {
                 guard let end = partition.followedEnd else { continue }
                 // It was added just now, and is flushed before the next request.
                 if state.unflushed.contains(key), partition.unflushedEnd != nil {
@@ -392,14 +401,14 @@ final class ReplicaFetcher: Sendable {
         _ partition: Partition, _ key: Key, holding byteCount: Int = 0,
         _ cut: @escaping @Sendable () throws(LogError) -> Void
     ) {
-        guard state.withLock({ $0.cutting.insert(key).inserted }) else { return }
+        guard state.withLock({ $0.aside.insert(key).inserted }) else { return }
         state.withLock { $0.cuttingByteCount += byteCount }
         surroundings.threads.runLong { [self] in
             do throws(LogError) { if !state.withLock({ $0.isStopped }) { try cut() } } catch {
                 failed(partition, key, error)
             }
             state.withLock { state in
-                state.cutting.remove(key)
+                state.aside.remove(key)
                 state.cuttingByteCount -= byteCount
             }
             begin()
