@@ -25,7 +25,8 @@ extension Controller {
                     throw KafkaError(.invalidRequest, "Each resource must appear at most once.")
                 }
                 try checkForm(of: alteration)
-                let changes = try normalized(alteration.changes, of: resource.kind)
+                let changes = try normalized(
+                    alteration.changes, \.name, \.value, of: resource.kind, refusal: .invalidRequest)
                 if let refusal = refusal(resource) { throw refusal }
                 try check(resource)
                 let base = Request.replacesAll ? fixed(of: resource) : image.config(of: resource)
@@ -67,18 +68,23 @@ extension Controller {
         }
     }
 
-    /// The changes with each key as it is called today, and each value as it is read.
-    private func normalized(
-        _ changes: [ResourceAlteration.Change], of kind: ConfigResource.Kind
-    ) throws(KafkaError) -> [ResourceAlteration.Change] {
+    /// The configs, or their changes, with each key as it is called today, and each value as it is read.
+    ///
+    /// - Throws: `refusal` if a key is there under two of its names.
+    func normalized<Config>(
+        _ configs: [Config], _ name: WritableKeyPath<Config, String>, _ value: WritableKeyPath<Config, String?>,
+        of kind: ConfigResource.Kind, refusal: ErrorCode
+    ) throws(KafkaError) -> [Config] {
         let schema = schema(of: kind)
         var spelled: [String: String] = [:]
-        var renamed = changes
-        for (index, change) in changes.enumerated() {
-            renamed[index].name = schema.currentName(of: change.name)
-            renamed[index].value = change.value.map { schema.normalized(change.name, $0) }
-            if let other = spelled.updateValue(change.name, forKey: renamed[index].name) {
-                throw KafkaError(.invalidRequest, schema.refusalOfBoth(other, change.name))
+        var renamed = configs
+        for (index, config) in configs.enumerated() {
+            let written = config[keyPath: name]
+            let current = schema.currentName(of: written)
+            renamed[index][keyPath: name] = current
+            renamed[index][keyPath: value] = config[keyPath: value].map { schema.normalized(written, $0) }
+            if let other = spelled.updateValue(written, forKey: current), other != written {
+                throw KafkaError(refusal, schema.refusalOfBoth(other, written))
             }
         }
         return renamed

@@ -31,7 +31,7 @@ extension Controller {
                     throw KafkaError(.invalidRequest, "Duplicate topic name.")
                 }
                 if isExcessive { throw Self.excessive }
-                topic.configs = try normalized(topic.configs)
+                topic.configs = try normalized(topic.configs, \.name, \.value, of: .topic, refusal: .invalidConfig)
                 let created = try create(topic, placement: &placement, generator: &generator)
                 let configs = Self.configs(of: topic)
                 if let judge {
@@ -95,24 +95,6 @@ extension Controller {
         let replicas = try assignments(for: topic, placement: &placement, generator: &generator)
         let id = KafkaUUID.random(using: &generator)
         return TopicImage(name: topic.name, id: id, partitions: replicas.map(newPartition))
-    }
-
-    /// The configs with each key as it is called today, and each value as it is read.
-    private func normalized(
-        _ configs: [CreateTopicsRequest.CreatableTopicConfig]
-    ) throws(KafkaError) -> [CreateTopicsRequest.CreatableTopicConfig] {
-        let schema = settings.config.schemas.topic
-        var spelled: [String: String] = [:]
-        var renamed = configs
-        for (index, config) in configs.enumerated() {
-            renamed[index].name = schema.currentName(of: config.name)
-            renamed[index].value = config.value.map { schema.normalized(config.name, $0) }
-            guard let other = spelled.updateValue(config.name, forKey: renamed[index].name), other != config.name else {
-                continue
-            }
-            throw KafkaError(.invalidConfig, schema.refusalOfBoth(other, config.name))
-        }
-        return renamed
     }
 
     private func checkConfigs(of topic: CreateTopicsRequest.CreatableTopic) throws(KafkaError) {
