@@ -18,6 +18,15 @@ struct CodeWriter {
         line("}")
     }
 
+    /// A block with nothing in it but a `switch` over `subject`, whose cases are what `cases` writes.
+    mutating func block(_ head: String, switching subject: String, _ cases: (inout CodeWriter) -> Void) {
+        block(head) { code in
+            code.line("switch \(subject) {")
+            cases(&code)
+            code.line("}")
+        }
+    }
+
     /// Moves what `body` writes one step in.
     mutating func indented(_ body: (inout CodeWriter) -> Void) {
         depth += 1

@@ -1,9 +1,11 @@
 /// Writes the files that list all messages: `APIKey`, the record families, the registry.
 struct IndexCode {
+    private typealias API = (schema: Schema, key: Int, listeners: [String], unstable: Int16?)
+
     let schemas: [Schema]
 
     func apiKey(to code: inout CodeWriter) {
-        let apis = schemas.compactMap { schema -> (schema: Schema, key: Int, listeners: [String], unstable: Int16?)? in
+        let apis = schemas.compactMap { schema -> API? in
             guard case .api(let key, let listeners, let unstable) = schema.kind else { return nil }
             return (schema, key, listeners, unstable)
         }
@@ -13,43 +15,29 @@ struct IndexCode {
         }
         code.line()
         code.block("extension APIKey") { code in
-            func table(_ head: String, _ documentation: String, _ value: @escaping (Schema, Int16?, [String]) -> String)
-            {
+            func table(_ head: String, _ documentation: String, _ value: @escaping (API) -> String) {
                 code.line("/// \(documentation)")
-                code.block(head) { code in
-                    code.line("switch self {")
-                    for api in apis {
-                        code.line(
-                            "case .\(Names.member(api.schema.name)): \(value(api.schema, api.unstable, api.listeners))")
-                    }
-                    code.line("}")
+                code.block("public var \(head)", switching: "self") { code in
+                    for api in apis { code.line("case .\(Names.member(api.schema.name)): \(value(api))") }
                 }
-                code.line()
             }
-            table("public var name: String", "Kafka's name.") { schema, _, _ in "\"\(schema.name)\"" }
-            table("public var firstVersion: Int16", "The oldest version.") { schema, _, _ in "\(schema.versions.first)"
+            table("name: String", "Kafka's name.") { "\"\($0.schema.name)\"" }
+            code.line()
+            table("firstVersion: Int16", "The oldest version.") { "\($0.schema.versions.first)" }
+            code.line()
+            table("lastVersion: Int16", "The newest version, stable or not.") { "\($0.schema.versions.last)" }
+            code.line()
+            table("lastStableVersion: Int16", "The newest version that is advertised without being asked for.") { api in
+                "\(api.unstable.map { $0 - 1 } ?? api.schema.versions.last)"
             }
-            table("public var lastVersion: Int16", "The newest version, stable or not.") { schema, _, _ in
-                "\(schema.versions.last)"
+            code.line()
+            table("firstFlexibleVersion: Int16?", "The first version with compact lengths and tagged fields.") { api in
+                api.schema.firstFlexible.map(String.init) ?? "nil"
             }
-            table(
-                "public var lastStableVersion: Int16", "The newest version that is advertised without being asked for."
-            ) {
-                schema, unstable, _ in "\(unstable.map { $0 - 1 } ?? schema.versions.last)"
-            }
-            table(
-                "public var firstFlexibleVersion: Int16?", "The first version with compact lengths and tagged fields."
-            ) {
-                schema, _, _ in schema.firstFlexible.map(String.init) ?? "nil"
-            }
-            code.line("/// Which listeners of a KRaft cluster answer this API.")
-            code.block("public var listeners: Listeners") { code in
-                code.line("switch self {")
-                for api in apis {
-                    let list = api.listeners.sorted().map { ".\($0)" }.joined(separator: ", ")
-                    code.line("case .\(Names.member(api.schema.name)): [\(list)]")
-                }
-                code.line("}")
+            code.line()
+            table("listeners: Listeners", "Which listeners of a KRaft cluster answer this API.") { api in
+                let list = api.listeners.sorted().map { ".\($0)" }.joined(separator: ", ")
+                return "[\(list)]"
             }
         }
     }
@@ -67,24 +55,22 @@ struct IndexCode {
         code.line()
         code.block("extension MetadataRecord") { code in
             code.line("/// The record inside.")
-            code.block("public var content: any WireMetadataRecord") { code in
-                code.line("switch self {")
+            code.block("public var content: any WireMetadataRecord", switching: "self") { code in
                 for record in records { code.line("case .\(record.member)(let record): record") }
-                code.line("}")
             }
             code.line()
             code.line("/// The type to decode for a record type's number, or nil when there is none.")
-            code.block("package static func type(_ number: UInt32) -> (any WireMetadataRecord.Type)?") { code in
-                code.line("switch number {")
+            code.block(
+                "package static func type(_ number: UInt32) -> (any WireMetadataRecord.Type)?", switching: "number"
+            ) { code in
                 for record in records { code.line("case \(record.name).recordType: \(record.name).self") }
                 code.line("default: nil")
-                code.line("}")
             }
             code.line()
             code.block(
-                "package init?(type number: UInt32, version: Int16, from reader: inout WireReader) throws(WireError)"
+                "package init?(type number: UInt32, version: Int16, from reader: inout WireReader) throws(WireError)",
+                switching: "number"
             ) { code in
-                code.line("switch number {")
                 for record in records {
                     code.line("case \(record.name).recordType:")
                     code.indented {
@@ -92,7 +78,6 @@ struct IndexCode {
                     }
                 }
                 code.line("default: return nil")
-                code.line("}")
             }
         }
     }
@@ -131,17 +116,15 @@ struct IndexCode {
                 code.line("}")
             }
             code.line()
-            code.block("public func encodedKey() throws(WireError) -> ByteBuffer") { code in
-                code.line("switch self {")
+            code.block("public func encodedKey() throws(WireError) -> ByteBuffer", switching: "self") { code in
                 for record in records {
                     code.line("case .\(record.member)(let key, _): try CoordinatorRecordFrame.encodeKey(key)")
                 }
                 code.line("case .unknown(let type): throw CoordinatorRecordFrame.unknownType(type)")
-                code.line("}")
             }
             code.line()
-            code.block("public func encodedValue(version: Int16) throws(WireError) -> ByteBuffer?") { code in
-                code.line("switch self {")
+            code.block("public func encodedValue(version: Int16) throws(WireError) -> ByteBuffer?", switching: "self") {
+                code in
                 for record in records {
                     code.line("case .\(record.member)(_, let value):")
                     code.indented {
@@ -149,7 +132,6 @@ struct IndexCode {
                     }
                 }
                 code.line("case .unknown(let type): throw CoordinatorRecordFrame.unknownType(type)")
-                code.line("}")
             }
         }
     }
