@@ -42,7 +42,7 @@ struct MachineFacts: Hashable, Sendable {
 /// Judges the machine.
 enum MachineChecks {
     static func findings(_ facts: MachineFacts) -> [Finding] {
-        [openFiles(facts), memory(facts)] + clock(facts)
+        [openFiles(facts), memory(facts), clock(facts)]
     }
 
     private static func openFiles(_ facts: MachineFacts) -> Finding {
@@ -68,19 +68,17 @@ enum MachineChecks {
     }
 
     /// Retention and timestamps go by the wall clock.
-    private static func clock(_ facts: MachineFacts) -> [Finding] {
+    private static func clock(_ facts: MachineFacts) -> Finding {
         let year2024: Timestamp = 1_704_067_200_000
         guard facts.clock > year2024 else {
-            return [
-                .fail(
-                    "clock", "The clock is before 2024.",
-                    advice: "Set it: records would be stamped with wrong times, and deleted at wrong times.")
-            ]
+            return .fail(
+                "clock", "The clock is before 2024.",
+                advice: "Set it: records would be stamped with wrong times, and deleted at wrong times.")
         }
         guard let keeper = facts.clockKeeper else {
             // In a container the clock is the host's business, so this is no warning.
-            return [.ok("clock", "The clock is plausible; nobody was found here who keeps it right.")]
+            return .ok("clock", "The clock is plausible; nobody was found here who keeps it right.")
         }
-        return [.ok("clock", "The clock is plausible, and kept right by \(keeper).")]
+        return .ok("clock", "The clock is plausible, and kept right by \(keeper).")
     }
 }
