@@ -69,10 +69,7 @@ extension [ClusterFacts.Node] {
             for (index, node) in enumerated() {
                 group.addTask {
                     let configuration = ClientConfiguration(probing: node.address, by: security, within: seconds)
-                    do throws(ClientError) {
-                        try await BrokerConnection.open(to: node.address, configuration: configuration).close()
-                        return (index, nil)
-                    } catch { return (index, "\(error)") }
+                    return (index, await configuration.problem(reaching: node.address))
                 }
             }
             var nodes = self
@@ -91,5 +88,11 @@ extension ClientConfiguration {
         operationTimeoutMilliseconds = Int64(seconds * 1000)
         requestTimeoutMilliseconds = operationTimeoutMilliseconds
         connectTimeoutMilliseconds = operationTimeoutMilliseconds
+    }
+
+    /// Why no connection can be opened; nil if one can.
+    func problem(reaching address: BrokerAddress) async -> String? {
+        do { try await BrokerConnection.open(to: address, configuration: self).close() } catch { return "\(error)" }
+        return nil
     }
 }

@@ -68,11 +68,7 @@ struct ListenerFacts: Hashable, Sendable {
         var told = Told(
             clusterID: metadata.clusterID, brokerCount: metadata.brokers.count,
             advertised: (nodeID ?? metadata.brokers.keys.min()).flatMap { metadata.brokers[$0]?.address })
-        if let advertised = told.advertised {
-            do throws(ClientError) {
-                try await BrokerConnection.open(to: advertised, configuration: configuration).close()
-            } catch { told.unreachable = "\(error)" }
-        }
+        if let advertised = told.advertised { told.unreachable = await configuration.problem(reaching: advertised) }
         return told
     }
 
