@@ -107,10 +107,8 @@ struct ReassignmentPlan {
 
     /// Which of the replicas leads costs no copying.
     private mutating func chooseLeader(_ replicas: inout [NodeID]) {
-        guard let first = replicas.first,
-            let leader = replicas.min(by: { ledCount[$0, default: 0] < ledCount[$1, default: 0] })
-        else { return }
-        let chosen = ledCount[leader, default: 0] < ledCount[first, default: 0] ? leader : first
+        // Of equals the first, so that a leader stays unless another leads fewer.
+        guard let chosen = replicas.min(by: { ledCount[$0, default: 0] < ledCount[$1, default: 0] }) else { return }
         replicas.removeAll { $0 == chosen }
         replicas.insert(chosen, at: 0)
         ledCount[chosen, default: 0] += 1
