@@ -150,8 +150,10 @@ struct BrokerAssembly {
         tell(operations, of: basis, data, quorum, clients)
         if let exporter = try MetricsExporter(config, clusterID: directory.owner.clusterID, operations, logger: logger)
         {
-            exporter.start(every: config.long("otlp.interval.ms"), threads.timers, threads.workers)
-            shutdown.add { exporter.stop() }
+            let exports = threads.timers.every(milliseconds: config.long("otlp.interval.ms")) {
+                threads.workers.run { exporter.export() }
+            }
+            shutdown.add { exports.cancel() }
         }
         do throws(PluginError) {
             operations.open(try ConsoleDoor(config, bound: bound, plugins: plugins, metadata: data.metadata))

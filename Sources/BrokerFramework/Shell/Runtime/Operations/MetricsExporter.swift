@@ -19,7 +19,6 @@ final class MetricsExporter: Sendable {
     /// Whether the last attempt has failed: only the first of a row is told.
     private let hasFailed = Atomic(false)
     private let isUnderWay = Atomic(false)
-    private let timer = Mutex<Timers.Timer?>(nil)
 
     /// Nil if nobody wants it.
     init?(
@@ -43,14 +42,7 @@ final class MetricsExporter: Sendable {
         ]
     }
 
-    func start(every milliseconds: Int64, _ timers: Timers, _ workers: Workers) {
-        let repeating = timers.every(milliseconds: milliseconds) { [self] in workers.run { self.export() } }
-        timer.withLock { $0 = repeating }
-    }
-
-    func stop() { timer.withLock { $0 }?.cancel() }
-
-    private func export() {
+    func export() {
         guard !isUnderWay.exchange(true, ordering: .relaxed) else { return }
         let now = operations.world.wallTime().milliseconds
         let page = operations.metrics.scrape().openTelemetry(of: resource, since: begun, at: now)
