@@ -30,8 +30,6 @@ struct DirectoryFacts: Hashable, Sendable {
         var nodeID: Int32
     }
 
-    init(path: String) { self.path = path }
-
     static func gather(_ path: String) -> DirectoryFacts {
         var facts = DirectoryFacts(path: path)
         var information = stat()

@@ -6,9 +6,7 @@ internal import Logging
 struct JSONLogHandler: LogHandler {
     var logLevel: Logger.Level = .info
     var metadata: Logger.Metadata = [:]
-    private let label: String
-
-    init(label: String) { self.label = label }
+    let label: String
 
     subscript(metadataKey key: String) -> Logger.Metadata.Value? {
         get { metadata[key] }

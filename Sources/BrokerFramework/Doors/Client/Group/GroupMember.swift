@@ -96,8 +96,6 @@ struct GroupMember: Sendable {
         var topics: [String] { Set(members.flatMap(\.topics)).sorted() }
     }
 
-    init(settings: Settings) { self.settings = settings }
-
     /// Who commits.
     struct Identity: Hashable, Sendable {
         var memberID: String

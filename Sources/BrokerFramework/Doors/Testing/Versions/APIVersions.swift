@@ -31,8 +31,6 @@ public struct APIVersions: Sendable, Hashable {
         return reduced
     }
 
-    private init(release: String?) { self.release = release }
-
     /// What is left of the versions of an API.
     var limit: @Sendable (APIKey, ClosedRange<Int16>) -> ClosedRange<Int16>? {
         get throws(TestBrokerError) {
