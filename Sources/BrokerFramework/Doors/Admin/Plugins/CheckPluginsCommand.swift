@@ -94,14 +94,7 @@ struct CheckPluginsCommand: AsyncParsableCommand {
                 advice: EditDistance.nearest(to: kind, among: kinds).map { "Did you mean '\($0)'?" }
                     ?? "There are: \(kinds.joined(separator: ", ")).")
         }
-        let found = all.filter { (name == nil || $0.name == name) && (kind == nil || $0.kind.rawValue == kind) }
-        guard !found.isEmpty else {
-            throw CommandFailure(
-                "There is no plug-in '\(name ?? "")'.", kind: .notFound,
-                advice: EditDistance.nearest(to: name ?? "", among: all.map(\.name)).map { "Did you mean '\($0)'?" }
-                    ?? "'broker plugins list' shows all.")
-        }
-        return found.sorted { $0.kind < $1.kind }
+        return try AdminPlugins.find(name, kind: kind).sorted { $0.kind < $1.kind }
     }
 
     /// The values of -c, each of which must be an option of a plug-in that is examined.

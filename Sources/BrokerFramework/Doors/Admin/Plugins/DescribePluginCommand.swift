@@ -20,13 +20,7 @@ struct DescribePluginCommand: AsyncParsableCommand {
     var output: OutputFormat = .text
 
     func run() async throws {
-        let found = AdminPlugins.current.registrations.filter { $0.name == name }
-        guard !found.isEmpty else {
-            throw CommandFailure(
-                "There is no plug-in '\(name)'.", kind: .notFound,
-                advice: EditDistance.nearest(to: name, among: AdminPlugins.current.registrations.map(\.name))
-                    .map { "Did you mean '\($0)'?" } ?? "'broker plugins list' shows all.")
-        }
+        let found = try AdminPlugins.find(name)
         var out = Output()
         switch output {
         case .text: for (index, plugin) in found.enumerated() { describe(plugin, isFirst: index == 0, to: &out) }

@@ -35,6 +35,17 @@ public enum AdminPlugins {
         }
     }
 
+    /// Those of that name and kind, of any where it is nil; at least one.
+    static func find(_ name: String?, kind: String? = nil) throws(CommandFailure) -> [PluginRegistration] {
+        let all = current.registrations
+        let found = all.filter { (name == nil || $0.name == name) && (kind == nil || $0.kind.rawValue == kind) }
+        guard found.isEmpty else { return found }
+        throw CommandFailure(
+            "There is no plug-in '\(name ?? "")'.", kind: .notFound,
+            advice: EditDistance.nearest(to: name ?? "", among: all.map(\.name)).map { "Did you mean '\($0)'?" }
+                ?? "'broker plugins list' shows all.")
+    }
+
     /// The name of the partitioner that is used where none is chosen.
     static var standardPartitioner: String { current.all(.partitioner).first?.name ?? "key-hash" }
 }
