@@ -89,9 +89,8 @@ struct DirectoryFacts: Hashable, Sendable {
 
     /// The type of the mount that a path is on, from the kernel's table of mounts.
     private static func fileSystem(_ path: String) -> String? {
-        guard let resolved = realpath(path, nil) else { return nil }
-        defer { free(resolved) }
-        return TextFile.read("/proc/self/mounts").flatMap { fileSystem(of: String(cString: resolved), mounts: $0) }
+        guard let resolved = FrameworkLocation.absolute(path) else { return nil }
+        return TextFile.read("/proc/self/mounts").flatMap { fileSystem(of: resolved, mounts: $0) }
     }
 
     /// - Parameter mounts: lines of device, mount point and type; a later mount covers an earlier one.

@@ -14,10 +14,7 @@ enum FrameworkLocation {
 
     /// How a package names what lies beside it, so that it builds on other machines, too; as it is if it lies elsewhere.
     static func named(in package: String, _ framework: String) -> String {
-        var package = package
-        while package.count > 1, package.hasSuffix("/") { package.removeLast() }
-        let parent = package.lastIndex(of: "/").map { String(package[..<$0]) + "/" } ?? "./"
-        guard let slash = framework.lastIndex(of: "/"), let place = absolute(parent),
+        guard let slash = framework.lastIndex(of: "/"), let place = absolute(PackageWriter.split(package).parent),
             place == framework[..<slash]
         else { return framework }
         return ".." + framework[slash...]
