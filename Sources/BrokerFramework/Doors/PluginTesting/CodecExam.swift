@@ -190,9 +190,8 @@ public struct CodecExam {
     }
 
     private func limits(_ codec: any CompressionCodec, _ findings: inout Findings) {
-        var bomb = ByteBuffer()
         let plain = ByteBuffer(repeating: 0, count: 2 << 20)
-        do throws(CodecError) { try codec.compress(plain, level: nil, into: &bomb) } catch { return }
+        guard let bomb = compressed(codec, plain) else { return }
         for limit in [0, 1, 4096, plain.readableBytes - 1] {
             var output = ByteBuffer()
             do throws(CodecError) {
