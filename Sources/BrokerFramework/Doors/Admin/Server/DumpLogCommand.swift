@@ -100,8 +100,8 @@ struct DumpLogCommand: AsyncParsableCommand {
             return .userScramCredential(user)
         }
         guard case .config(var config) = record, config.value != nil else { return record }
-        let definition = [Known.schemas.topic, Known.schemas.broker].lazy.compactMap { $0[config.name] }.first
-        switch (definition ?? Known.schemas.ofListener(config.name))?.type {
+        let definition = [schemas.topic, schemas.broker].lazy.compactMap { $0[config.name] }.first
+        switch (definition ?? schemas.ofListener(config.name))?.type {
         case .password: config.value = "(secret)"
         // An option of a plug-in that another executable has.
         case nil where [ConfigResource.Kind.topic, .broker].map(\.rawValue).contains(config.resourceType):
@@ -110,11 +110,9 @@ struct DumpLogCommand: AsyncParsableCommand {
         }
         return .config(config)
     }
-}
 
-private enum Known {
     // Made once: it is asked about every record.
-    static let schemas = AdminPlugins.schemas
+    private static let schemas = AdminPlugins.schemas
 }
 
 /// The fields of a message as `name=value`, without those that are empty.
