@@ -3,7 +3,7 @@ package import BrokerPluginAPI
 /// What a topic's configuration says of its partitioner.
 package struct ConfiguredPartitioner: Hashable, Sendable {
     /// The partitioner's name; nil where the cluster knows of none, as Apache Kafka does.
-    package let name: String?
+    package var name: String? { values[PluginKind.partitioner.prefix] }
     /// The values of the topic's configs.
     package let values: [String: String]
 
@@ -13,7 +13,6 @@ package struct ConfiguredPartitioner: Hashable, Sendable {
         let entries = try await AdminClient(cluster: cluster).describeConfigs(
             .topic(topic), keys: [prefix, "\(prefix).*"])
         values = Dictionary(entries.compactMap { entry in entry.value.map { (entry.name, $0) } }) { first, _ in first }
-        name = values[PluginKind.partitioner.prefix]
     }
 
     /// The keys that the partitioner's options name.
