@@ -131,7 +131,6 @@ final class FetchOperation: Sendable {
         var byteCount = 0
         /// How much of the answer is in memory, where it stays until the client has taken it.
         var memoryByteCount = 0
-        var maxBytesInMemory = Int.max
         /// How much of it a disk may have to read while it is sent; a seek counts for 64 KiB.
         var diskByteCount = 0
         var firstWithRecords = Int.max
@@ -142,7 +141,6 @@ final class FetchOperation: Sendable {
             read.maxBytes = min(read.maxBytes, max(0, maxBytes - byteCount))
             read.minOneBatch = index < firstWithRecords
             read.sparesMemory = memoryByteCount > 1 << 20
-            read.maxBytesInMemory = max(0, maxBytesInMemory - memoryByteCount)
         }
 
         /// Leaves out the last records, as far as that is needed for so many more bytes.
@@ -151,6 +149,25 @@ final class FetchOperation: Sendable {
                 byteCount -= answers[index].partition?.records.byteCount ?? 0
                 answers[index].partition?.records = .none
             }
+        }
+
+        /// The same with no more than so many bytes of records in memory, or one batch.
+        func shrunk(to limit: Int) -> Results {
+            var (shrunk, left) = (self, limit)
+            for (index, answer) in answers.enumerated() {
+                guard case .bytes(let bytes)? = answer.partition?.records else { continue }
+                var (batches, count) = (RecordBatchSequence(bytes), 0)
+                while let more = (try? batches.nextWhole())?.buffer.readableBytes,
+                    count + more <= left || count == 0 && index == firstWithRecords
+                { count += more }
+                // A slice would keep all of it.
+                shrunk.answers[index].partition?.records = .bytes(
+                    ByteBuffer(bytes: bytes.readableBytesView.prefix(count)))
+                shrunk.byteCount -= bytes.readableBytes - count
+                left -= count
+            }
+            shrunk.maxBytes = shrunk.byteCount
+            return shrunk
         }
 
         mutating func note(_ result: consuming Result<FetchedPartition, PartitionError>, at index: Int) {
@@ -186,7 +203,6 @@ final class FetchOperation: Sendable {
         let follower = follower
         let nearest = nearest
         var round = PartitionRound(Results(answers: requests.map { Answer(key: $0.key) }, maxBytes: maxBytes))
-        if follower == nil { round.answers.maxBytesInMemory = call.peer.answerByteCount }
         // With many partitions the time counts from the first records on: to get there may take all of it.
         var end =
             requests.count > 1 && requests.count <= Self.quickPartitionCount
@@ -302,6 +318,11 @@ final class FetchOperation: Sendable {
 
     private func respond(_ results: Results) {
         plan.session?.answered()
+        let share = call.peer.answerByteCount
+        if results.memoryByteCount > share, replica.id < 0 { send(results.shrunk(to: share)) } else { send(results) }
+    }
+
+    private func send(_ results: Results) {
         if call.isCharged, refuseOverQuota(results.byteCount) { return }
         var response = FetchResponse(sessionID: plan.sessionID)
         var regions: [StorageRegion] = []

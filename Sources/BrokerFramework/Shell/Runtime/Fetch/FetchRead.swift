@@ -16,8 +16,6 @@ package struct FetchRead: Sendable {
     package var minOneBatch = true
     /// Whether the answer has much in memory already.
     var sparesMemory = false
-    /// In place of `maxBytes`, if that is more, for a storage whose records can be sent from memory only.
-    var maxBytesInMemory = Int.max
     package var isolation: Isolation
     /// The follower that asks; nil for a consumer.
     package var follower: Follower?

@@ -66,16 +66,12 @@ extension Partition {
             return fetched
         }
         do throws(LogError) {
-            var maxBytes = wanted.maxBytes
             while true {
                 let slice = try log.read(
-                    from: wanted.offset, maxBytes: maxBytes, upperBound: limit, minimumOneBatch: wanted.minOneBatch)
+                    from: wanted.offset, maxBytes: wanted.maxBytes, upperBound: limit,
+                    minimumOneBatch: wanted.minOneBatch)
                 if slice.isEmpty { return fetched }
-                if min(slice.byteCount, maxBytes) > wanted.maxBytesInMemory, (try? slice.region()) == nil {
-                    maxBytes = wanted.maxBytesInMemory
-                    continue
-                }
-                fetched.hasMoreBehind = slice.hasMoreBehind || maxBytes < wanted.maxBytes
+                fetched.hasMoreBehind = slice.hasMoreBehind
                 if isThrottled { _ = throttle.note(slice.byteCount) }
                 if wanted.isolation == .readCommitted {
                     let end = max(wanted.offset, min(limit, log.offset(behind: slice)))
