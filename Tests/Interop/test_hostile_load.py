@@ -1,5 +1,6 @@
 """Hostile clients in numbers: each gets an error, is held back or cut off; nobody else notices, and nothing is left."""
 import contextlib
+import signal
 import time
 
 import pytest
@@ -12,7 +13,7 @@ from hostile import Hostile
 from messages import (API_VERSIONS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, FETCH, LIST_OFFSETS, METADATA,
                       OFFSET_FOR_LEADER_EPOCH, PRODUCE)
 from records import Record, batch
-from talk import OFFSET_OUT_OF_RANGE, fetch, place, produce, values
+from talk import OFFSET_OUT_OF_RANGE, end_offset, fetch, place, produce, values
 from wire import Closed, framed, request_bytes
 
 pytestmark = pytest.mark.alone
@@ -75,6 +76,20 @@ def test_connections_may_come_and_go_as_fast_as_they_can(victim, request):
         rate = attacker.result()
     request.config.stash[REPORT].append(f"{rate:.0f} connections a second opened and closed by one client")
     assert rate > 500
+
+
+def test_single_requests_do_not_each_wait_for_a_round_of_those_who_have_sent_many(start_broker):
+    broker = start_broker({"num.network.threads": 1})
+    name, wires = create_topic(broker), [broker.connect(120) for _ in range(400)]
+    one = framed(request_bytes(PRODUCE, 9, 1, {"acks": 0, "topics": [{"name": name, "partitions": [{"index": 0, "records": batch()}]}]}))
+    with broker.connect(120) as other:
+        broker.freeze()
+        for wire in wires:
+            wire.write(one * 600)
+        broker.process.send_signal(signal.SIGCONT)
+        ends = [end_offset(other, name) for _ in range(10)]
+    broker.kill()
+    assert ends[-1] < 400 * 600, ends
 
 
 def test_requests_that_are_begun_and_left_hold_nobody_up(victim, request):

@@ -183,7 +183,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         let begun = timers.now()
         guard let restLoop, let peer, !isTurnedAway, !isLoginOver, begun < restEnd else { return endRest() }
         let bound = NIOLoopBound(self, eventLoop: restLoop)
-        while heldFor == nil, !mustWait, timers.now() - begun < Self.turn {
+        while heldFor == nil, !mustWait, timers.now() - begun < LoopTurns.longest {
             guard case .frame(let frame) = accumulator.next(), !belongsToLogin(frame) else { return endRest() }
             guard handler.hasEffect(frame) else { continue }
             handler.received(
@@ -276,19 +276,17 @@ final class ConnectionHandler: ChannelInboundHandler {
     /// So many bytes of answers may wait for one before them; no more requests are taken then.
     private static let maximumHeldByteCount = 4 << 20
 
-    /// How long a client with many requests may have its event loop for itself, in nanoseconds.
-    private static let turn: Int64 = 2_000_000
-
-    private func handleFrames() {
+    /// - Parameter hasWaited: whether this is its turn. If it queued again, those with many requests would keep the queue from ending.
+    private func handleFrames(hasWaited: Bool = false) {
         guard !isHandlingFrames, let context, let bound, peer != nil || login != nil else { return }
-        var (handled, begun) = (0, Int64(0))
+        var (handled, begun) = (0, Int64?.none)
         isHandlingFrames = true
         defer {
             isHandlingFrames = false
             halfRead.note(accumulator.heldByteCount)
         }
         while mayHandle {
-            if turns.isCrowded, mustQueue { return turns.enqueue(giveWay()) }
+            if turns.isCrowded, !hasWaited, mustQueue { return turns.enqueue(giveWay()) }
             switch accumulator.next() {
             case .needsMore:
                 return
@@ -306,10 +304,10 @@ final class ConnectionHandler: ChannelInboundHandler {
                 guard accumulator.heldByteCount > 0 else { return }
                 handled += 1
                 // The clock is asked only where requests come in numbers.
-                guard handled % 4 == 0 else { continue }
+                guard handled % 4 == 0 || hasWaited else { continue }
                 let now = timers.now()
-                if handled == 4 { begun = now }
-                if now - begun > Self.turn { turns.wait(giveWay()) }
+                if now - (begun ?? now) > turns.length { turns.waitAgain(giveWay()) }
+                begun = begun ?? now
             }
         }
         if budget.isExhausted { waitForBudget() }
@@ -347,7 +345,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         isWaitingForTurn = true
         return { [bound] in
             bound?.value.isWaitingForTurn = false
-            bound?.value.resume()
+            bound?.value.resume(hasWaited: true)
         }
     }
 
@@ -390,9 +388,9 @@ final class ConnectionHandler: ChannelInboundHandler {
         }
     }
 
-    private func resume() {
+    private func resume(hasWaited: Bool = false) {
         let begun = accumulator.heldByteCount > 0 ? timers.now() : nil
-        handleFrames()
+        handleFrames(hasWaited: hasWaited)
         writer.flush()
         if let begun { turns.note(timers.now() - begun) }
         readIfAllowed()

@@ -36,6 +36,8 @@ final class LoopTurns: Sendable {
     private let queue = Mutex<CircularBuffer<Turn>>([])
     /// Whether any stand in the queue, and it is not their turn.
     private let isQueueing = Atomic(false)
+    /// How many connections wait that have used up a turn.
+    private let backlogCount = Atomic(0)
     /// How often turns were left over for later.
     private let sliceCount = Atomic(0)
     /// Those who want to look again.
@@ -45,6 +47,21 @@ final class LoopTurns: Sendable {
 
     /// Whether so many had much to do at the same moment that others are to queue. Nobody passes while any do.
     var isCrowded: Bool { busy.load(ordering: .relaxed) > 250_000_000 || isQueueing.load(ordering: .relaxed) }
+
+    /// How long a client with many requests may have the event loop for itself, in nanoseconds.
+    static let longest: Int64 = 2_000_000
+
+    /// The same now: the more of them wait, the shorter, or a round would take seconds.
+    var length: Int64 { max(Self.longest / Int64(1 + backlogCount.load(ordering: .relaxed) / 16), 50_000) }
+
+    /// The same as `wait`, for one who has had the event loop for so long.
+    func waitAgain(_ turn: @escaping @Sendable () -> Void) {
+        backlogCount.add(1, ordering: .relaxed)
+        wait { [self] in
+            backlogCount.subtract(1, ordering: .relaxed)
+            turn()
+        }
+    }
 
     /// A connection has had the event loop for so many nanoseconds.
     ///
