@@ -174,22 +174,36 @@ struct BusyCoordinatorTests {
         await broker.stop()
     }
 
-    @Test func `a small step does not wait for all heavy ones before it`() async throws {
+    private struct Owner: Payer {
+        let owner: String
+        let isAbandoned = false
+
+        func pay(for work: () -> Void) { work() }
+    }
+
+    @Test func `users and hosts take turns at a shard`() async throws {
         let (broker, _) = try await start()
         let (groups, door) = (broker.parts.data.groups, DispatchSemaphore(value: 0))
-        let order = Mutex<[Bool]>([])
+        let order = Mutex("")
         await holdShard(of: "g", broker, door)
-        for isHeavy in [true, true, true, false] {
-            groups.submit("g", for: nil, isHeavy: isHeavy) { _, _, _ in
-                order.withLock { $0.append(isHeavy) }
-            } answer: { _ in
-            } refusal: { _ in
-            }
+        for name in ["a", "a", "a", "b"] {
+            groups.inTurn(of: "g", for: Owner(owner: name)) { order.withLock { $0 += name } }
         }
         door.signal()
         await broker.settle()
-        #expect(order.withLock { $0 } == [true, false, true, true])
+        #expect(order.withLock { $0 } == "abaa")
         await broker.stop()
+    }
+
+    @Test func `what must overtake nothing waits for all of every name`() {
+        let queue = Mutex<[TurnsByName.Work]>([])
+        let order = Mutex("")
+        let turns = TurnsByName()
+        @Sendable func enqueue(_ work: @escaping TurnsByName.Work) { queue.withLock { $0.append(work) } }
+        for name in ["a", "a", "a", "b"] { turns.hand({ order.withLock { $0 += name } }, of: name, to: enqueue) }
+        turns.handLast({ order.withLock { $0 += "!" } }, to: enqueue)
+        while let work = queue.withLock({ $0.isEmpty ? nil : $0.removeFirst() }) { work() }
+        #expect(order.withLock { $0 } == "abaa!")
     }
 
     @Test func `consumer groups of all shards have one bound, which lets very small ones in`() async throws {

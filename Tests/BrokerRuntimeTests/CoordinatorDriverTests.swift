@@ -56,6 +56,7 @@ struct CoordinatorDriverTests {
     }
 
     private struct Gone: Payer {
+        let owner = "gone"
         let isAbandoned = true
         func pay(for work: () -> Void) { work() }
     }

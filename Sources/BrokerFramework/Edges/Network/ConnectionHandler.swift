@@ -125,7 +125,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         }
         if let guest = login?.guest { peer.software.withLock { $0 = guest.software.withLock { $0 } } }
         self.peer = peer
-        writer.owner = "\(principal) \(peer.host)"
+        writer.owner = peer.owner
         accumulator.maximumFrameByteCount = limits.maximumFrameByteCount
         if login != nil { halfRead.move(to: halfReadBudget) }
         arrivalCheck?.cancel()

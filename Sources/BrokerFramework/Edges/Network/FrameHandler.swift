@@ -46,6 +46,8 @@ package final class Peer: Sendable {
     package let host: String
     /// Who it is: `User:alice`.
     package let principal: String
+    /// The user and the host: who has one share of what is shared fairly, however many connections that is.
+    package let owner: String
     /// Whether it has proved that itself, and not by a delegation token: only then it may have such tokens made (KIP-48).
     package let hasProof: Bool
     /// Whether it has yet to log in, and may only ask for the versions.
@@ -82,6 +84,7 @@ package final class Peer: Sendable {
         hasProof = facts.login.map { !$0.isDelegated } ?? (facts.certificate != nil)
         listener = facts.listener
         host = facts.host
+        owner = "\(principal) \(host)"
         localHost = facts.localHost
         localPort = facts.localPort
     }

@@ -16,8 +16,6 @@ package struct ConsumerHeartbeat: Sendable {
     package var assignmentInterval: Int64 = 0
     /// What the member's pattern, if it brings one, and those of the group stand for now.
     package var matchers: [TopicMatcher] = []
-    /// How many partitions its group had when it came.
-    package var groupPartitionCount = 0
     /// What the member knows if it speaks the older protocol; nil for any other.
     var classic: ConsumerGroupMemberMetadataValue.ClassicMemberMetadata?
 
@@ -35,15 +33,6 @@ package struct ConsumerHeartbeat: Sendable {
 
     /// The member that it is from.
     var memberID: String { request.memberID.isEmpty ? newID : request.memberID }
-
-    /// Whether thousands of partitions may be shared out for it, since its member comes, goes or subscribes.
-    package var isHeavy: Bool {
-        guard request.memberEpoch <= 0 || request.subscribedTopicNames != nil || request.subscribedTopicRegex != nil
-        else { return false }
-        let names = (request.subscribedTopicNames ?? []) + matchers.flatMap(\.names)
-        return names.count > 1000
-            || names.reduce(groupPartitionCount) { $0 + (topics.find($1)?.partitionCount ?? 0) } > 1000
-    }
 
     /// What the client says it has; nil if it says nothing.
     var owned: Set<AssignablePartition>? {

@@ -19,9 +19,6 @@ extension GroupShard {
     /// Whether a group keeps the topics of a pattern already.
     package func hasPattern(_ pattern: String, in id: String) -> Bool { consumerGroups[id]?.patterns[pattern] != nil }
 
-    /// How many partitions a group has.
-    package func partitionCount(of id: String) -> Int { consumerGroups[id]?.partitionCount ?? 0 }
-
     /// A group, and the name of the assignor that shares its partitions out.
     package func consumerGroup(_ id: String) -> (group: ConsumerGroup, assignor: String)? {
         consumerGroups[id].map { ($0, $0.preferredAssignor ?? assignors.names.first ?? "uniform") }

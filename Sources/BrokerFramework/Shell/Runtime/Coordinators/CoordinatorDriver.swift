@@ -71,18 +71,13 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
 
     // MARK: Asking
 
-    /// Lets the shard of `key` decide something, behind all that was handed in before. Either `answer` gets its reply, or `refusal`
+    /// Lets the shard of `key` decide something, behind all that the payer's owner has handed in before. Either `answer` gets its reply, or `refusal`
     /// hears why there is no such shard: once, on any thread.
-    ///
-    /// - Parameter isHeavy: whether it takes so long that others must not wait for many such, and may overtake it.
     package func submit(
-        _ key: String, for payer: (any Payer)?, isHeavy: Bool = false, request: @escaping Request,
-        answer: @escaping Answer,
+        _ key: String, for payer: (any Payer)?, request: @escaping Request, answer: @escaping Answer,
         refusal: @escaping Refusal
     ) {
-        do throws(KafkaError) { submit(try slot(of: key), payer, isHeavy, request, answer, refusal) } catch {
-            refusal(error)
-        }
+        do throws(KafkaError) { submit(try slot(of: key), payer, request, answer, refusal) } catch { refusal(error) }
     }
 
     /// The same for the shard of a partition.
@@ -92,13 +87,13 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         guard let slot = state.withLock({ $0.slots[partition] }) else {
             return refusal(KafkaError(.notLeaderOrFollower))
         }
-        submit(slot, nil, false, request, answer, refusal)
+        submit(slot, nil, request, answer, refusal)
     }
 
-    /// Runs `work` where it may `ask` the shard of `key`, behind all that was handed in before.
+    /// Runs `work` where it may `ask` the shard of `key`, in the same order.
     package func inTurn(of key: String, for payer: (any Payer)?, _ work: @escaping @Sendable () -> Void) {
         guard let slot = try? slot(of: key) else { return threads.run(work) }
-        inTurn(of: slot.lane, for: payer, work)
+        inTurn(of: slot, for: payer, work)
     }
 
     /// The same for a request that `work` answers, unless its client has left by then.
@@ -106,16 +101,19 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         inTurn(of: key, for: call, call.unlessAbandoned(work))
     }
 
-    private func inTurn(of lane: SideLane, for payer: (any Payer)?, _ work: @escaping @Sendable () -> Void) {
-        lane.inTurn { if let payer { payer.pay(for: work) } else { work() } }
+    private func inTurn(of slot: Slot, for payer: (any Payer)?, _ work: @escaping @Sendable () -> Void) {
+        guard let payer else { return slot.lane.inTurn(work) }
+        slot.turns.hand({ payer.pay(for: work) }, of: payer.owner) { slot.lane.inTurn($0) }
     }
 
-    /// Where steps have piled up for the shard of `key`, the connection's next request waits until they are taken: so connections take
+    /// Where an owner's steps have piled up for the shard of `key`, the connection's next request waits until they are taken: so connections take
     /// turns in the lane, however much each of them has sent. Before the request is handed in.
     func pace(_ call: Call<some WireRequest>, at key: String) {
-        guard call.eventLoop.inEventLoop, let lane = try? slot(of: key).lane, lane.waitingCount >= 8 else { return }
+        guard call.eventLoop.inEventLoop, let slot = try? slot(of: key), slot.turns.count(of: call.owner) >= 7 else {
+            return
+        }
         call.holdNext()
-        lane.inTurn { call.letNext() }
+        inTurn(of: slot, for: call) { call.letNext() }
     }
 
     /// Lets the shard of `key` decide something that is answered at once. Waits for the step that it is at: not on an event loop.
@@ -195,10 +193,10 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     }
 
     private func submit(
-        _ slot: Slot, _ payer: (any Payer)?, _ isHeavy: Bool, _ request: @escaping Request, _ answer: @escaping Answer,
+        _ slot: Slot, _ payer: (any Payer)?, _ request: @escaping Request, _ answer: @escaping Answer,
         _ refusal: @escaping Refusal
     ) {
-        inTurn(of: isHeavy ? slot.heavyLane : slot.lane, for: payer) { [self] in
+        inTurn(of: slot, for: payer) { [self] in
             if payer?.isAbandoned == true { return refusal(KafkaError(.coordinatorNotAvailable)) }
             do throws(KafkaError) { carryOut(try slot.submit(at: now, answer: answer, request), slot) } catch {
                 refusal(error)
@@ -207,10 +205,15 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     }
 
     /// Has the slot take a step that nobody waits for, in its turn.
-    private func step(_ slot: Slot, _ step: @escaping @Sendable (CoordinatorTime) throws -> Slot.FollowUp) {
-        slot.lane.inTurn { [self] in
+    ///
+    /// - Parameter isLast: whether it must overtake no client's.
+    private func step(
+        _ slot: Slot, isLast: Bool = false, _ step: @escaping @Sendable (CoordinatorTime) throws -> Slot.FollowUp
+    ) {
+        let work: TurnsByName.Work = { [self] in
             if let followUp = try? step(now) { carryOut(followUp, slot) }
         }
+        if isLast { slot.turns.handLast(work) { slot.lane.inTurn($0) } } else { slot.lane.inTurn(work) }
     }
 
     /// What is done outside of the slot's lock: answers, waiting for records to be committed, the next deadline.
@@ -237,7 +240,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         let timer = timers.schedule(at: deadline.multipliedCapped(by: 1_000_000)) { [weak self, weak slot] in
             guard let self, let slot else { return }
             // Not the time of its turn: signs of life that have come by then wait behind it.
-            step(slot) { [now] _ in try slot.tick(deadline, at: now) }
+            step(slot, isLast: true) { [now] _ in try slot.tick(deadline, at: now) }
         }
         slot.keep(timer, number: number)
     }
@@ -271,7 +274,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         guard !removed.isEmpty else { return }
         let renewed = Set(removed.filter { image.topics[$0] != nil })
         for slot in slots {
-            step(slot) {
+            step(slot, isLast: true) {
                 try slot.ask(at: $0) { shard, now in shard.removed(topics: removed, renewed: renewed, at: now) }.1
             }
         }
@@ -333,7 +336,8 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
             let partition = try partitions.leading(topic, number)
             return Slot(
                 number: number, log: CoordinatorLog(partition: partition, compression: compression),
-                threads: threads, blank: makeShard())
+                lane: SideLane(threads),
+                blank: makeShard())
         } catch {
             logger.error(
                 "a coordinator's partition cannot be opened; its keys are not served",

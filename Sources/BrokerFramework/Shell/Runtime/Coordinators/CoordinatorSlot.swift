@@ -51,8 +51,8 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     let number: PartitionIndex
     let log: CoordinatorLog<Shard.Record>
     let lane: SideLane
-    /// Leads into it, one step at a time: for those that are known to take milliseconds.
-    let heavyLane: SideLane
+    /// Clients' steps come into the lane by these, one of each owner at a time.
+    let turns = TurnsByName()
     /// A shard that knows nothing: what is here before loading and after the end.
     private let blank: Shard
     private let state: Mutex<State>
@@ -61,11 +61,10 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     private let appending = Mutex(())
     private let timer = Mutex<(timer: Timers.Timer, number: UInt64)?>(nil)
 
-    init(number: PartitionIndex, log: CoordinatorLog<Shard.Record>, threads: any WorkThreads, blank: Shard) {
+    init(number: PartitionIndex, log: CoordinatorLog<Shard.Record>, lane: SideLane, blank: Shard) {
         self.number = number
         self.log = log
-        lane = SideLane(threads)
-        heavyLane = SideLane(threads, otherwise: lane)
+        self.lane = lane
         self.blank = blank
         state = Mutex(State(shard: blank))
     }

@@ -104,7 +104,7 @@ struct ProduceHandler: APIHandler {
         let change = TransactionChange(
             transactionalID: id, producerID: producer.producerID, epoch: producer.epoch,
             partitions: Set(asked.map(\.batch.partition)), version: 2)
-        gate.ask(change, adds: call.version >= 12) { verdict in
+        gate.ask(change, adds: call.version >= 12, for: call) { verdict in
             let codes = asked.map { entry -> ErrorCode in
                 // One client has one identity.
                 let isSame = entry.batch.producerID == producer.producerID && entry.batch.epoch == producer.epoch

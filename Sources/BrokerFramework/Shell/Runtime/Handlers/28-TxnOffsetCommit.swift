@@ -36,7 +36,7 @@ struct TxnOffsetCommitHandler: APIHandler {
         let change = TransactionChange(
             transactionalID: request.transactionalID, producerID: request.producerID, epoch: request.producerEpoch,
             partitions: [partition.topic], version: 2)
-        gate.ask(change, adds: call.version >= 5) { [self] verdict in
+        gate.ask(change, adds: call.version >= 5, for: call) { [self] verdict in
             let code = verdict(partition.topic)
             let rest: @Sendable () -> Void = {
                 guard code != .none else { return commit(request, call, verification: verification.token) }

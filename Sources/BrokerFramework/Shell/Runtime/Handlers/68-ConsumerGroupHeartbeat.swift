@@ -83,27 +83,25 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
         groups.inTurn(of: group, answering: call) {
             do throws(KafkaError) {
                 let asked = heartbeat.request.subscribedTopicRegex ?? ""
-                var sized = heartbeat
                 let (outdated, pattern, now) = try groups.ask(group) { shard, now in
-                    sized.groupPartitionCount = shard.partitionCount(of: group)
                     let new = shard.hasPattern(asked, in: group) ? "" : asked
                     return (shard.outdatedPatterns(of: group, heartbeat.topics, at: now), new, now.monotonic)
                 }
-                guard !outdated.isEmpty || !pattern.isEmpty else { return submit(sized, call) }
+                guard !outdated.isEmpty || !pattern.isEmpty else { return submit(heartbeat, call) }
                 guard let turn else {
                     if refreshing.wait(for: group, { findTopics(for: heartbeat, image, call, in: $0) }) { return }
                     throw KafkaError(.coordinatorLoadInProgress, "The group's patterns are being looked up; try again.")
                 }
                 // One for each group. Where all look at once, their members give up before any search has ended.
                 let isKept = !outdated.isEmpty && heartbeat.request.memberEpoch > 0
-                inTurn(of: searches.usual, for: call, isKept: isKept) { [sized] in
+                inTurn(of: searches.usual, for: call, isKept: isKept) {
                     let matchers = outdated + [try? Self.matcher(for: pattern)].compactMap(\.self)
                     let names = candidates(for: matchers, image).filter { !TopicName.isInternal($0) }
                     let rights = call.rights { names.map { .topic(.describe, $0) } }
                     let visible = names.filter { rights.allows(.topic(.describe, $0)) }
                     let search = TopicSearch(matchers, among: visible, version: heartbeat.topics.version, at: now)
                     goOn(with: search, for: call, isKept: isKept) { found in
-                        var informed = sized
+                        var informed = heartbeat
                         informed.matchers = found
                         // The group has a new pattern only when that is written down.
                         let kept = pattern.isEmpty ? nil : turn
@@ -150,8 +148,7 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
         _ heartbeat: ConsumerHeartbeat, _ call: Call<ConsumerGroupHeartbeatRequest>, isKept: Bool = false,
         holding turn: TurnsByName.Turn? = nil
     ) {
-        let payer = isKept && call.isAbandoned ? nil : call
-        groups.submit(heartbeat.request.groupID, for: payer, isHeavy: heartbeat.isHeavy) { shard, token, now in
+        groups.submit(heartbeat.request.groupID, for: isKept && call.isAbandoned ? nil : call) { shard, token, now in
             shard.heartbeat(heartbeat, token, at: now)
         } answer: { reply in
             if case .heartbeat(let response) = reply { withExtendedLifetime(turn) { call.respond(response) } }

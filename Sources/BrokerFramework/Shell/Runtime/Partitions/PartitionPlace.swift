@@ -34,10 +34,13 @@ package enum PartitionPlace: Sendable {
     }
 
     /// Calls `body` soon, where the partition may be touched.
-    func run(for use: RecordUse, _ body: @escaping @Sendable (Result<Partition, PartitionError>) -> Void) {
+    func run(
+        for use: RecordUse, of owner: String? = nil,
+        _ body: @escaping @Sendable (Result<Partition, PartitionError>) -> Void
+    ) {
         switch self {
-        case .here(let partition): partition.lane.run(use) { body(.success(partition)) }
-        case .elsewhere(_, let lane, let find): lane.run(use) { body(Result(catching: find)) }
+        case .here(let partition): partition.lane.run(use, for: owner) { body(.success(partition)) }
+        case .elsewhere(_, let lane, let find): lane.run(use, for: owner) { body(Result(catching: find)) }
         }
     }
 

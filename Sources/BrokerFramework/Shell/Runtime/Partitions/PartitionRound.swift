@@ -119,7 +119,7 @@ private final class Visit<Answers: PartitionAnswers>: Sendable {
         for gathering: Gathering<Answers>, _ payer: (any Payer)?,
         _ done: @escaping @Sendable (Result<Answers.Work.Answer, PartitionError>) -> Void
     ) {
-        place.run(for: use) { [self] partition in
+        place.run(for: use, of: payer?.owner) { [self] partition in
             let work = state.withLock { $0.work.take() }
             guard var work else { return }
             gathering.peek { $0.fit(&work, at: position) }

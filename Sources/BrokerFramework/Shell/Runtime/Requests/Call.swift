@@ -188,6 +188,9 @@ package enum CallEnd<Response: WireResponse>: Sendable {
 
 /// A client's request, which pays for the time that it takes on other threads than its handler's.
 package protocol Payer: Sendable {
+    /// Whose it is, where users and hosts take turns.
+    var owner: String { get }
+
     /// Does `work`, and counts its time against `request_percentage`.
     func pay(for work: () -> Void)
 
@@ -196,6 +199,8 @@ package protocol Payer: Sendable {
 }
 
 extension Call: Payer {
+    package var owner: String { peer.owner }
+
     package func pay(for work: () -> Void) {
         guard isCharged, quotas.isActive(.requestPercentage) else { return work() }
         let begun = dispatcher.world.monotonicNanoseconds()

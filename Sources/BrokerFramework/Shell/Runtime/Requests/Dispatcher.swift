@@ -188,11 +188,11 @@ package final class Dispatcher: FrameHandler {
         let work = later(request, handler, waiting, metrics)
         let threads = Handler.waitsForShards ? inquiries : side
         if handler.isLong(request) {
-            return hand(work, of: waiting, Handler.Request.apiKey, as: "long", to: longRequests.inTurn)
+            return hand(work, of: waiting, Handler.Request.apiKey, as: "long") { self.longRequests.inTurn($0) }
         }
         // A heartbeat that waits behind thousands of clients gets its broker fenced. Who only claims to be a node waits as they do.
         if handler.isFromNode(request), mayBeNode(waiting) { return threads.runFirst(work) }
-        hand(work, of: waiting, Handler.Request.apiKey, as: "small", to: threads.run)
+        hand(work, of: waiting, Handler.Request.apiKey, as: "small") { threads.run($0) }
     }
 
     /// Users, hosts and APIs take turns, however many connections each has.
@@ -202,7 +202,7 @@ package final class Dispatcher: FrameHandler {
         _ work: @escaping TurnsByName.Work, of arrival: Arrival, _ key: APIKey, as kind: String,
         to queue: @escaping @Sendable (@escaping TurnsByName.Work) -> Void
     ) {
-        turns.hand(work, of: "\(kind) \(key.rawValue) \(arrival.peer.host) \(arrival.peer.principal)", to: queue)
+        turns.hand(work, of: "\(kind) \(key.rawValue) \(arrival.peer.owner)", to: queue)
     }
 
     private func setAside(_ arrival: Arrival, _ key: APIKey) {
@@ -248,7 +248,7 @@ package final class Dispatcher: FrameHandler {
                 }
                 guard handler.isLong(request) else { return carryOut(request, handler, arrival, metrics) }
                 let work = later(request, handler, arrival, metrics)
-                hand(work, of: arrival, Handler.Request.apiKey, as: "long", to: longRequests.inTurn)
+                hand(work, of: arrival, Handler.Request.apiKey, as: "long") { self.longRequests.inTurn($0) }
             } catch { refuse(error, arrival.peer, arrival.reply) }
         }
         let threads = Handler.waitsForShards ? inquiries : side

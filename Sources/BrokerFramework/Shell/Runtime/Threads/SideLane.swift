@@ -7,7 +7,7 @@ internal import Synchronization
 package final class SideLane: Sendable {
     private struct State {
         var isWanted: Bool
-        var waiting: Deque<@Sendable () -> Void> = []
+        var waiting: Deque<(owner: String?, work: @Sendable () -> Void)> = []
         var isRunning = false
         /// How much other work is under way.
         var otherCount = 0
@@ -29,8 +29,9 @@ package final class SideLane: Sendable {
         inUse = Atomic(isWanted)
     }
 
-    private func handOn(_ work: @escaping @Sendable () -> Void) {
-        if let otherwise, !state.withLock({ $0.isWanted }) { otherwise.inTurn(work) } else { threads.run(work) }
+    private func handOn(for owner: String?, _ work: @escaping @Sendable () -> Void) {
+        if let otherwise, !state.withLock({ $0.isWanted }) { return otherwise.inTurn(for: owner, work) }
+        if let owner { threads.run(for: owner, work) } else { threads.run(work) }
     }
 
     /// Whether appends must come here, or they would overtake others.
@@ -51,7 +52,7 @@ package final class SideLane: Sendable {
     }
 
     /// Runs `work` soon; after those before it, if it appends.
-    func run(_ use: RecordUse, _ work: @escaping @Sendable () -> Void) {
+    func run(_ use: RecordUse, for owner: String? = nil, _ work: @escaping @Sendable () -> Void) {
         guard use == .appending else {
             state.withLock { $0.otherCount += 1 }
             let counted: @Sendable () -> Void = { [self] in
@@ -59,31 +60,33 @@ package final class SideLane: Sendable {
                 state.withLock { $0.otherCount -= 1 }
                 stuckOthers.store(false, ordering: .relaxed)
             }
-            return use == .replicating ? threads.runFirst(counted) : handOn(counted)
+            return use == .replicating ? threads.runFirst(counted) : handOn(for: owner, counted)
         }
-        inTurn(work)
+        inTurn(for: owner, work)
     }
 
     /// Runs `work` when all before it is done.
-    func inTurn(_ work: @escaping @Sendable () -> Void) {
+    ///
+    /// - Parameter owner: the client whose turn it takes on the threads.
+    func inTurn(for owner: String? = nil, _ work: @escaping @Sendable () -> Void) {
         let starts = state.withLock { state in
-            state.waiting.append(work)
+            state.waiting.append((owner, work))
             inUse.store(true, ordering: .relaxed)
             return !exchange(&state.isRunning, with: true)
         }
-        if starts { handOn { self.runNext() } }
+        if starts { handOn(for: owner) { self.runNext() } }
     }
 
     /// One at a time, so that lanes take turns on the threads.
     private func runNext() {
-        state.withLock { $0.waiting.popFirst() }?()
-        let isMore = state.withLock { state in
+        state.withLock { $0.waiting.popFirst() }?.work()
+        let next = state.withLock { state in
             state.isRunning = !state.waiting.isEmpty
             stuckAppends.store(false, ordering: .relaxed)
             inUse.store(state.isWanted || state.isRunning, ordering: .relaxed)
-            return state.isRunning
+            return state.waiting.first
         }
-        if isMore { handOn { self.runNext() } }
+        if let next { handOn(for: next.owner) { self.runNext() } }
     }
 
     // MARK: What does not come back

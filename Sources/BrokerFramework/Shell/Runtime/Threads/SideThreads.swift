@@ -29,11 +29,16 @@ package final class SideThreads: WorkThreads {
     /// Of those who work, so many do what takes long.
     private static let longLimit = 2
     private let state = UnfairMutex(State())
+    private let turns = TurnsByName()
 
     package init() {}
 
     /// Runs `work` soon, on one of the threads; at once if they have ended.
     package func run(_ work: @escaping @Sendable () -> Void) { add(work, to: \.queue) }
+
+    package func run(for owner: String, _ work: @escaping @Sendable () -> Void) {
+        turns.hand(work, of: owner) { self.run($0) }
+    }
 
     package func runFirst(_ work: @escaping @Sendable () -> Void) {
         add(

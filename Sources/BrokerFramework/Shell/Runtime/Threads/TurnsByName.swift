@@ -32,6 +32,17 @@ final class TurnsByName: Sendable {
         }
     }
 
+    /// The same for what must overtake nothing that is waiting by now, under whichever name.
+    func handLast(_ work: @escaping Work, to queue: @escaping @Sendable (@escaping Work) -> Void) {
+        let names = waiting.withLock { $0.keys.sorted() }
+        if names.isEmpty { return queue(work) }
+        let gathering = Gathering((), left: names.count)
+        for name in names { hand({ if gathering.settle({ _ in }) != nil { work() } }, of: name, to: queue) }
+    }
+
+    /// How many wait behind the one whose turn it is.
+    func count(of name: String) -> Int { waiting.withLock { $0[name]?.count ?? 0 } }
+
     /// Answers false, and does nothing, if too many wait: their clients may have left long ago.
     ///
     /// - Parameter begin: is called when all before it have let go of their turns, on the thread of the last: it must hand the

@@ -2,6 +2,9 @@
 package protocol WorkThreads: Sendable {
     func run(_ work: @escaping @Sendable () -> Void)
 
+    /// The same for a client's: it waits for one piece of each other owner, however many those have.
+    func run(for owner: String, _ work: @escaping @Sendable () -> Void)
+
     /// The same for what takes long because somebody has asked for much: it leaves some of the threads to the others.
     func runLong(_ work: @escaping @Sendable () -> Void)
 
@@ -25,6 +28,8 @@ enum WorkSize {
 }
 
 extension WorkThreads {
+    package func run(for owner: String, _ work: @escaping @Sendable () -> Void) { run(work) }
+
     package func runLong(_ work: @escaping @Sendable () -> Void) { run(work) }
 
     package func runFirst(_ work: @escaping @Sendable () -> Void) { run(work) }

@@ -37,14 +37,16 @@ package final class TransactionGate: Sendable {
     /// - Parameters:
     ///   - adds: whether partitions become part of the transaction by this, since their client says nothing of them itself.
     ///   - then: called once, on any thread.
-    package func ask(_ change: TransactionChange, adds: Bool, then: @escaping @Sendable (Verdict) -> Void) {
+    package func ask(
+        _ change: TransactionChange, adds: Bool, for payer: any Payer, then: @escaping @Sendable (Verdict) -> Void
+    ) {
         let topics = metadata.image.topics
         let place = topics.home(of: change.transactionalID, in: coordinator.topic)
         guard let leader = topics.partition(place)?.leader, leader >= 0 else {
             return then { _ in .coordinatorNotAvailable }
         }
         if leader == nodeID {
-            coordinator.decide(change, adds: adds, for: nil, then: then)
+            coordinator.decide(change, adds: adds, for: payer, then: then)
         } else {
             ask(change, adds: adds, broker: leader, until: timers.deadline(afterMilliseconds: patience.longest), then)
         }
