@@ -13,7 +13,7 @@ from clients import Confluent
 from command_line import CommandLine
 from conftest import REPORT
 from groups import COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR
-from messages import API_VERSIONS, CREATE_TOPICS, FIND_COORDINATOR, METADATA, OFFSET_FETCH, PRODUCE
+from messages import API_VERSIONS, CREATE_TOPICS, DELETE_TOPICS, FIND_COORDINATOR, METADATA, OFFSET_FETCH, PRODUCE
 from processor import Processor
 from records import Record, batch
 from test_restart import QUICK, Flow
@@ -375,7 +375,7 @@ def test_librdkafka_is_made_to_ask_the_next_coordinator_for_its_offsets(cluster,
     assert [row.error for topic in group.topics for row in topic.partitions] == named
 
 
-def test_large_changes_that_a_broker_forwards_take_turns_with_small_ones(cluster):
+def test_changes_that_a_broker_forwards_take_turns_with_those_of_another_kind(cluster):
     (told,) = CommandLine(cluster[1].executable, cluster[1]).rows("cluster", "describe", "--verbose")
     forwarder, many = cluster[told["quorum"]["leader"] % 3 + 1], [{"name": f"t{n}", "partitions": 1, "replication": 1} for n in range(1500)]
     frame, wires = framed(request_bytes(CREATE_TOPICS, 5, 1, {"topics": many, "validate_only": True})), []
@@ -384,7 +384,7 @@ def test_large_changes_that_a_broker_forwards_take_turns_with_small_ones(cluster
         wires[-1].write(frame)
     until(lambda: len(select.select([wire.socket for wire in wires], [], [], 0)[0]) > 8, 120, 0.002, "the first answers")
     with forwarder.connect(120) as wire:
-        assert wire.call(CREATE_TOPICS, 5, topics=many[:1], validate_only=True).topics[0].error == 0
+        assert wire.call(DELETE_TOPICS, 5, names=["none"]).topics[0].error == 3
     assert len(select.select([wire.socket for wire in wires], [], [], 0)[0]) < 50
     for wire in wires:
         wire.close()

@@ -23,8 +23,9 @@ package final class ControllerChannel: Sendable {
     /// Who waits for a connection that is being opened: a login costs both sides milliseconds.
     private let waiting = Mutex<[Opening: [@Sendable (OutboundConnection?) -> Void]]>([:])
 
-    /// Clients' large requests go one at a time: the controller takes a connection's in order, and could not drop any that are abandoned.
-    private let largeRequests = TurnsByName()
+    /// Each user, host and API has one request under way: the controller takes a connection's in order, and could not drop any that
+    /// are abandoned.
+    private let turns = TurnsByName()
 
     private struct Opening: Hashable {
         let asker: Asker
@@ -153,13 +154,12 @@ package final class ControllerChannel: Sendable {
                 (try? envelope.response(to: Command.self, version: context.version))
                     ?? command.response(to: failure, version: context.version))
         }
-        guard envelope.requestData.readableBytes > 4 << 10 else { return connection.ask(envelope, then: tell) }
-        let waits = largeRequests.wait(for: connection.address) { [configuration] turn in
+        let name = "\(connection.address) \(Command.apiKey.rawValue) \(client.host) \(client.principal)"
+        _ = turns.wait(for: name, mostWaiting: .max) { [configuration] turn in
             configuration.group.next().execute {
                 if context.isAbandoned() { return then(nil) }
                 connection.ask(envelope) { answer in withExtendedLifetime(turn) { tell(answer) } }
             }
         }
-        if !waits { then(nil) }
     }
 }
