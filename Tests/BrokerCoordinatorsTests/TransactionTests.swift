@@ -43,7 +43,6 @@ import Testing
         bench.add([0], producer)
         bench.holdsWrites = true
         let first = bench.add([1], producer, to: id, verifyOnly: true)
-        #expect(bench.code(bench.add([1], producer, to: id, verifyOnly: true)) == .concurrentTransactions)
         #expect(bench.code(bench.add([0], producer, verifyOnly: true)) == ErrorCode.none)
         bench.decide(.notLeaderOrFollower)
         #expect(bench.code(first) == .notCoordinator)

@@ -84,14 +84,11 @@ extension TransactionShard {
         _ answer: TransactionReply, _ call: CallToken, for id: String,
         _ producer: (id: ProducerID, epoch: ProducerEpoch)
     ) {
-        let known = transactions[id]
-        if let known, producer.id == known.producerID, producer.epoch < known.epoch { return reply(call, answer) }
-        if isBusy(id) { return reply(call, answer.failed(.concurrentTransactions)) }
-        // Such writes must not put off its abort.
-        if let known, known.state == .ongoing, now.wall - known.started >= Int64(known.timeout) {
+        if let known = transactions[id], producer.id == known.producerID, producer.epoch < known.epoch {
             return reply(call, answer)
         }
-        change(id, to: known, reply: answer, call)
+        // No client has this id, and nothing is smaller.
+        write([Self.tombstone(of: "")], for: .confirmation(answer, call))
     }
 
     /// Makes partitions part of a transaction, which begins with the first; answers later, with `.added`.

@@ -46,7 +46,8 @@ package struct TransactionShard: CoordinatorShard {
 
     /// What a write was for.
     enum Write: Sendable {
-        case change(String, Transaction?, TransactionReply?, CallToken?)
+        case change(String, Transaction, TransactionReply?, CallToken?)
+        case confirmation(TransactionReply, CallToken)
         case expiry([String])
     }
 
@@ -142,10 +143,12 @@ package struct TransactionShard: CoordinatorShard {
         switch writes.removeValue(forKey: token) {
         case .change(let id, let next, let reply, let call):
             changing.remove(id)
-            if failure != nil { tryAgain(id) } else if let next { apply(next, to: id) }
+            if failure == nil { apply(next, to: id) } else { tryAgain(id) }
             if let reply, let call { self.reply(call, failure.map { reply.failed($0.ofCoordinator()) } ?? reply) }
             // Who waits for an abort would ask for the same write again at once, without end.
             if let failure { refuseWaiting(for: id, failure.ofCoordinator()) } else { goOn(with: id) }
+        case .confirmation(let reply, let call):
+            self.reply(call, failure.map { reply.failed($0.ofCoordinator()) } ?? reply)
         case .expiry(let ids):
             changing.subtract(ids)
             if failure == nil { for id in ids { store(nil, as: id) } }
@@ -179,6 +182,7 @@ package struct TransactionShard: CoordinatorShard {
         for calls in waiting.values { for call in calls { refuse(call, code) } }
         waiting = [:]
         for case .change(_, _, let reply?, let call?) in writes.values { self.reply(call, reply.failed(code)) }
+        for case .confirmation(let reply, let call) in writes.values { self.reply(call, reply.failed(code)) }
         writes = [:]
     }
 
@@ -188,18 +192,16 @@ package struct TransactionShard: CoordinatorShard {
     // MARK: Changing
 
     /// Writes down what becomes of a transaction; until it is, nothing else may.
-    ///
-    /// - Parameter next: nil for one that is not known, and stays so.
-    mutating func change(_ id: String, to next: Transaction?, reply: TransactionReply?, _ call: CallToken?) {
+    mutating func change(_ id: String, to next: Transaction, reply: TransactionReply?, _ call: CallToken?) {
         changing.insert(id)
-        write([next?.record(for: id) ?? Self.tombstone(of: id)], for: .change(id, next, reply, call))
+        write([next.record(for: id)], for: .change(id, next, reply, call))
     }
 
-    private static func tombstone(of id: String) -> Record {
+    static func tombstone(of id: String) -> Record {
         .transactionLog(TransactionLogKey(transactionalID: id), nil)
     }
 
-    private mutating func write(_ records: [TransactionCoordinatorRecord], for write: Write) {
+    mutating func write(_ records: [TransactionCoordinatorRecord], for write: Write) {
         let token = WriteToken(nextWrite)
         nextWrite += 1
         writes[token] = write
@@ -230,7 +232,7 @@ package struct TransactionShard: CoordinatorShard {
     // MARK: Waiting
 
     /// Whether a transaction cannot be changed now.
-    func isBusy(_ id: String) -> Bool { changing.contains(id) || transactions[id]?.isDecided == true }
+    private func isBusy(_ id: String) -> Bool { changing.contains(id) || transactions[id]?.isDecided == true }
 
     /// The same; what was asked for is then tried again when it can.
     mutating func mustWait(for id: String, _ call: Waiting) -> Bool {
