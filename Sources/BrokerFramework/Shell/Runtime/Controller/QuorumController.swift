@@ -32,8 +32,9 @@ final class QuorumController {
     private let channel: ControllerChannel?
     private let watch: BrokerWatch?
     private var isFlushScheduled = false
-    /// What clients want decided; the first may be under way.
+    /// What clients want decided.
     private var turns: Deque<() -> Void> = []
+    private var isTakingTurns = false
     private var timer: Timers.Timer?
     private var isStopped = false
     /// Whether this node has had everything that was committed when it came.
@@ -291,16 +292,18 @@ final class QuorumController {
     /// Does soon what a client wants. However much of that waits, the quorum and the brokers are heard in between.
     func inTurn(_ work: @escaping () -> Void) {
         turns.append(work)
-        if turns.count == 1 { eventLoop.assumeIsolated().execute(takeTurns) }
+        if !exchange(&isTakingTurns, with: true) { eventLoop.assumeIsolated().execute(takeTurns) }
     }
 
     private func takeTurns() {
         let begun = now()
-        repeat {
-            turns.first?()
-            turns.removeFirst()
-        } while !turns.isEmpty && now() < begun + 20
-        guard !turns.isEmpty else { return }
+        while now() < begun + 20 {
+            guard let turn = turns.popFirst() else {
+                isTakingTurns = false
+                return
+            }
+            turn()
+        }
         // A follower's fetch takes several steps here, which must not each wait for a long decision.
         eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(min((now() - begun) / 4, 100)), takeTurns)
     }
