@@ -79,7 +79,7 @@ final class FetchOperation: Sendable {
         if requests.count > Self.quickPartitionCount {
             return isOfFollower
                 ? handler.threads.runFirst { self.read() }
-                : handler.threads.run(call.unlessAbandoned { self.call.pay(for: self.read) })
+                : handler.threads.run(for: call.owner, call.unlessAbandoned { self.call.pay(for: self.read) })
         }
         guard call.eventLoop.inEventLoop else { return call.eventLoop.execute { self.attempt() } }
         inTurn { self.call.isWanted ? self.read() : self.judge(Results()) }

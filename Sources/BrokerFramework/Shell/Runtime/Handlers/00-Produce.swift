@@ -111,7 +111,9 @@ struct ProduceHandler: APIHandler {
                 return isSame ? verdict(entry.batch.partition) : .invalidProducerIdMapping
             }
             let work: @Sendable () -> Void = { append(answers, codes, request, call) }
-            guard call.byteCount <= Self.quickByteCount, isQuick(request) else { return threads.run(work) }
+            guard call.byteCount <= Self.quickByteCount, isQuick(request) else {
+                return threads.run(for: call.owner, work)
+            }
             // Hundreds of verdicts may come together, for which only the transactions' lane has time.
             if MultiThreadedEventLoopGroup.currentEventLoop == nil { work() } else { call.runUnlessCrowded(work) }
         }

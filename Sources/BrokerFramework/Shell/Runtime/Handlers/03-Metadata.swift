@@ -92,7 +92,7 @@ struct MetadataHandler: APIHandler {
     ) {
         let byteCount = request.topics?.reduce(0) { $0 + 16 + ($1.name?.utf8.count ?? 0) } ?? 0
         if byteCount > Self.quickByteCount { return threads.runLong(work) }
-        if isQuick(request) { call.runUnlessCrowded(work) } else { threads.run(work) }
+        if isQuick(request) { call.runUnlessCrowded(work) } else { threads.run(for: call.owner, work) }
     }
 
     /// Answers when those who led the topics' partitions on a broker that has just ended have successors, but soon. Whoever hears

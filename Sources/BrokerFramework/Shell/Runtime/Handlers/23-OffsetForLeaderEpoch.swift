@@ -32,7 +32,7 @@ struct OffsetForLeaderEpochHandler: APIHandler {
                 }
             }
         }
-        round.finish(partitions.timers) { call.respond($0.response) }
+        round.finish(partitions.timers, for: call) { call.respond($0.response) }
     }
 
     private struct Answers: PartitionAnswers {

@@ -36,7 +36,7 @@ struct DeleteGroupsHandler: APIHandler {
                     results.filter { $0.errorCode == .none }.map { "group \($0.groupID.excerpt)" }
                 }
             } else if begun.settle({ _ in }) != nil {
-                threads.run { delete(names, from: indices.upperBound, gathering, call) }
+                threads.run(for: call.owner) { delete(names, from: indices.upperBound, gathering, call) }
             }
         }
         for (index, name) in zip(indices, names[indices]) {

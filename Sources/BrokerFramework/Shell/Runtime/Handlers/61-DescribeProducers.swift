@@ -23,7 +23,7 @@ struct DescribeProducersHandler: APIHandler {
                 }
             }
         }
-        round.finish(partitions.timers) { call.respond($0.response) }
+        round.finish(partitions.timers, for: call) { call.respond($0.response) }
     }
 
     private struct ProducerLookup: PartitionWork {
