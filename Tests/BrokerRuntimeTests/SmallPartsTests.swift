@@ -180,6 +180,14 @@ struct FetchSessionsTests {
 
     @Test func `a session never becomes larger than the requests it saves`() throws {
         let many = (0..<Int32(FetchSessions.maximumPartitionCount)).map { request($0) }
+        var followed = try sessions.plan(
+            of: 9, sessionID: 0, epoch: 0, usesTopicIDs: false, requests: many + [request(-1)], forgotten: [],
+            isPrivileged: true)
+        followed = try sessions.plan(
+            of: 9, sessionID: followed.sessionID, epoch: 1, usesTopicIDs: false, requests: [], forgotten: [],
+            isPrivileged: true)
+        #expect(followed.requests.count == many.count + 1, "a follower's may be larger")
+        sessions.disconnected(9)
         #expect(try plan(0, 0, many + [request(-1)]).id == 0)
         let largest = try plan(0, 0, many)
         #expect(try plan(largest.id, 1).requests.count == many.count)

@@ -54,7 +54,7 @@ package final class FetchSessions: Sendable {
         var begun: [UInt64: Int32] = [:]
     }
 
-    /// Whoever fetches from more partitions names them every time: the session would be larger than the requests.
+    /// A consumer that fetches from more partitions names them every time: the session would be larger than the requests.
     package static let maximumPartitionCount = 10_000
 
     private let state: UnfairMutex<State>
@@ -108,7 +108,7 @@ package final class FetchSessions: Sendable {
             end(sessionID)
             return Plan(requests: [])
         }
-        if all.count > Self.maximumPartitionCount || !mayBeKept {
+        if all.count > Self.maximumPartitionCount && !isPrivileged || !mayBeKept {
             end(sessionID)
             throw notFound
         }
@@ -136,7 +136,7 @@ package final class FetchSessions: Sendable {
     private func begin(
         _ requests: [FetchSession.Request], of peer: UInt64, usesTopicIDs: Bool, isPrivileged: Bool, now: Int64
     ) -> Plan {
-        guard requests.count <= Self.maximumPartitionCount else { return Plan(requests: requests) }
+        guard requests.count <= Self.maximumPartitionCount || isPrivileged else { return Plan(requests: requests) }
         var generator = world.generator
         var made: Entry?
         let id = state.withLock { state in
