@@ -42,6 +42,17 @@ struct LoopTurnsTests {
         await loop.advanceTime(by: .seconds(1))
     }
 
+    @Test func `each owner has one place at a time`() async throws {
+        let loop = NIOAsyncTestingEventLoop()
+        let turns = LoopTurns(loop)
+        let order = Mutex("")
+        try await loop.executeInContext {
+            for owner in ["a", "a", "a", "b", "b"] { turns.wait(of: owner) { order.withLock { $0 += owner } } }
+        }
+        await loop.advanceTime(by: .seconds(1))
+        #expect(order.withLock { $0 } == "ababa")
+    }
+
     @Test func `nobody overtakes those who found the loop crowded`() async throws {
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let (turns, done) = (LoopTurns(loop), Progress())

@@ -279,14 +279,14 @@ final class ConnectionHandler: ChannelInboundHandler {
     /// - Parameter hasWaited: whether this is its turn. If it queued again, those with many requests would keep the queue from ending.
     private func handleFrames(hasWaited: Bool = false) {
         guard !isHandlingFrames, let context, let bound, peer != nil || login != nil else { return }
-        var (handled, begun) = (0, Int64?.none)
+        var (handled, begun) = (0, hasWaited ? timers.now() : nil)
         isHandlingFrames = true
         defer {
             isHandlingFrames = false
             halfRead.note(accumulator.heldByteCount)
         }
         while mayHandle {
-            if turns.isCrowded, !hasWaited, mustQueue { return turns.enqueue(giveWay()) }
+            if turns.isCrowded, !hasWaited, mustQueue { return turns.enqueue(of: owner, giveWay()) }
             switch accumulator.next() {
             case .needsMore:
                 return
@@ -306,7 +306,7 @@ final class ConnectionHandler: ChannelInboundHandler {
                 // The clock is asked only where requests come in numbers.
                 guard handled % 4 == 0 || hasWaited else { continue }
                 let now = timers.now()
-                if now - (begun ?? now) > turns.length { turns.waitAgain(giveWay()) }
+                if now - (begun ?? now) > turns.length { turns.waitAgain(of: owner, giveWay()) }
                 begun = begun ?? now
             }
         }
@@ -349,11 +349,15 @@ final class ConnectionHandler: ChannelInboundHandler {
         }
     }
 
+    private var owner: String { peer?.owner ?? session.facts.host }
+
     var isOpen: Bool { !isClosing }
 
-    func takeTurn(_ work: @escaping @Sendable () -> Void) { turns.wait(work) }
+    func takeTurn(_ work: @escaping @Sendable () -> Void) { turns.wait(of: owner, work) }
 
-    func runUnlessCrowded(_ work: @escaping @Sendable () -> Void) { turns.runUnlessCrowded(now: timers.now, work) }
+    func runUnlessCrowded(_ work: @escaping @Sendable () -> Void) {
+        turns.runUnlessCrowded(of: owner, now: timers.now, work)
+    }
 
     /// A fetch that is woken does not end the hold of a later request.
     func hold(until number: UInt64) { heldFor = max(heldFor ?? 0, number) }

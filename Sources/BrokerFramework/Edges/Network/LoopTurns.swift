@@ -8,23 +8,27 @@ import Synchronization
 final class LoopTurns: Sendable {
     private typealias Turn = @Sendable () -> Void
 
+    /// Turns in the order in which they came, but each owner has one place at a time, however many connections it has.
     private struct Waiting {
-        /// Each round has a turn of every host that waits.
-        var rounds: CircularBuffer<CircularBuffer<(host: String?, turn: Turn)>> = []
-        var counts: [String: Int] = [:]
+        private var places: CircularBuffer<(owner: String?, turn: Turn)> = []
+        /// Has every owner that has a place.
+        private var behind: [String: CircularBuffer<Turn>] = [:]
 
-        mutating func append(_ turn: @escaping Turn, of host: String?) {
-            let round = min(host.map { counts[$0, default: 0] } ?? 0, rounds.count)
-            if round == rounds.count { rounds.append([]) }
-            rounds[offset: round].append((host, turn))
-            if let host { counts[host, default: 0] += 1 }
+        var first: Turn? { places.first?.turn }
+
+        /// Answers whether it is the only one.
+        mutating func append(_ turn: @escaping Turn, of owner: String?) -> Bool {
+            if let owner {
+                if behind[owner]?.append(turn) != nil { return false }
+                behind[owner] = CircularBuffer(initialCapacity: 1)
+            }
+            places.append((owner, turn))
+            return places.count == 1
         }
 
         mutating func removeFirst() {
-            if let host = rounds[offset: 0].removeFirst().host, let count = counts[host] {
-                counts[host] = count > 1 ? count - 1 : nil
-            }
-            if rounds[offset: 0].isEmpty { rounds.removeFirst() }
+            guard let owner = places.removeFirst().owner else { return }
+            if let next = behind[owner]?.popFirst() { places.append((owner, next)) } else { behind[owner] = nil }
         }
     }
 
@@ -32,8 +36,8 @@ final class LoopTurns: Sendable {
     private let waiting = Mutex(Waiting())
     /// For how many nanoseconds connections have had the event loop since it last showed that it gets to other things.
     private let busy = Atomic<Int64>(0)
-    /// Those who found the loop crowded, in the order in which they came.
-    private let queue = Mutex<CircularBuffer<Turn>>([])
+    /// Those who found the loop crowded.
+    private let queue = Mutex(Waiting())
     /// Whether any stand in the queue, and it is not their turn.
     private let isQueueing = Atomic(false)
     /// How many connections wait that have used up a turn.
@@ -55,9 +59,9 @@ final class LoopTurns: Sendable {
     var length: Int64 { max(Self.longest / Int64(1 + backlogCount.load(ordering: .relaxed) / 16), 50_000) }
 
     /// The same as `wait`, for one who has had the event loop for so long.
-    func waitAgain(_ turn: @escaping @Sendable () -> Void) {
+    func waitAgain(of owner: String, _ turn: @escaping @Sendable () -> Void) {
         backlogCount.add(1, ordering: .relaxed)
-        wait { [self] in
+        wait(of: owner) { [self] in
             backlogCount.subtract(1, ordering: .relaxed)
             turn()
         }
@@ -76,20 +80,18 @@ final class LoopTurns: Sendable {
     /// Does at once what is cheap by itself, and may come by the thousand; in its turn if the loop is crowded. On the event loop.
     ///
     /// - Parameter now: in nanoseconds.
-    func runUnlessCrowded(now: @escaping @Sendable () -> Int64, _ work: @escaping @Sendable () -> Void) {
-        if isCrowded { return enqueue { [self] in runUnlessCrowded(now: now, work) } }
+    func runUnlessCrowded(
+        of owner: String? = nil, now: @escaping @Sendable () -> Int64, _ work: @escaping @Sendable () -> Void
+    ) {
+        if isCrowded { return enqueue(of: owner) { [self] in runUnlessCrowded(of: owner, now: now, work) } }
         let begun = now()
         work()
         note(now() - begun)
     }
 
-    /// Calls `turn`, which notes its time, after all who found the loop crowded before. On the event loop.
-    func enqueue(_ turn: @escaping @Sendable () -> Void) {
-        let isFirst = queue.withLock { queue in
-            defer { queue.append(turn) }
-            return queue.isEmpty
-        }
-        guard isFirst else { return }
+    /// Calls `turn`, which notes its time, after those who found the loop crowded before. On the event loop.
+    func enqueue(of owner: String? = nil, _ turn: @escaping @Sendable () -> Void) {
+        guard queue.withLock({ $0.append(turn, of: owner) }) else { return }
         isQueueing.store(true, ordering: .relaxed)
         scheduleQueue()
     }
@@ -100,9 +102,9 @@ final class LoopTurns: Sendable {
             busy.store(0, ordering: .relaxed)
             while busy.load(ordering: .relaxed) < 20_000_000, let turn = queue.withLock({ $0.first }) {
                 turn()
-                queue.withLock { _ = $0.removeFirst() }
+                queue.withLock { $0.removeFirst() }
             }
-            guard !queue.withLock({ $0.isEmpty }) else { return }
+            guard queue.withLock({ $0.first != nil }) else { return }
             isQueueing.store(true, ordering: .relaxed)
             eventLoop.execute { [self] in scheduleQueue() }
         }
@@ -123,15 +125,9 @@ final class LoopTurns: Sendable {
         }
     }
 
-    /// Calls `turn` on the event loop, when all who came before have had theirs.
-    ///
-    /// - Parameter host: whose turn it is, where one host with many connections must not keep the others waiting.
-    func wait(of host: String? = nil, _ turn: @escaping @Sendable () -> Void) {
-        let isAlone = waiting.withLock { waiting in
-            defer { waiting.append(turn, of: host) }
-            return waiting.rounds.isEmpty
-        }
-        if isAlone { scheduleNext() }
+    /// Calls `turn` on the event loop, when those who came before have had theirs.
+    func wait(of owner: String? = nil, _ turn: @escaping @Sendable () -> Void) {
+        if waiting.withLock({ $0.append(turn, of: owner) }) { scheduleNext() }
     }
 
     /// Turns get half as much time as the rest of the loop has had since the last: on a busy one, each would cost a whole round.
@@ -147,10 +143,10 @@ final class LoopTurns: Sendable {
         var (isMore, count) = (true, 0)
         // A few at a time: what they leave for later is a part of them, and comes before the next.
         repeat {
-            waiting.withLock { $0.rounds.first?.first?.turn }?()
+            waiting.withLock { $0.first }?()
             isMore = waiting.withLock { waiting in
                 waiting.removeFirst()
-                return !waiting.rounds.isEmpty
+                return waiting.first != nil
             }
             count += 1
         } while isMore && count < 16 && eventLoop.now < end
