@@ -15,6 +15,7 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
     private let isServed: Bool
     /// Searches take turns on one thread, and those that turn out costly on another: nobody else waits for them.
     private let searches: (usual: SideLane, costly: SideLane)
+    private let searching = TurnsByName()
     /// What one heartbeat finds for its group's patterns serves all that wait behind it.
     private let refreshing = TurnsByName()
     private let world: World
@@ -126,7 +127,8 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
         _ work: @escaping @Sendable () -> Void
     ) {
         let paid: @Sendable () -> Void = { call.pay(for: work) }
-        lane.inTurn(isKept ? paid : call.unlessAbandoned(paid))
+        let name = "\(lane === searches.usual) \(call.owner)"
+        searching.hand(isKept ? paid : call.unlessAbandoned(paid), of: name) { lane.inTurn($0) }
     }
 
     /// Behind whoever waits by now.
