@@ -43,8 +43,11 @@ def test_other_nodes_hear_from_a_broker_while_many_connections_have_much_to_do(s
         wire.write(frame * 3)
     watch.send(API_VERSIONS, 0)
     broker.process.send_signal(signal.SIGCONT)
-    watch.frame()
-    assert len(select.select([wire.socket for wire in crowd], [], [], 0)[0]) < len(crowd)
+    answer = watch.frame()
+    # A whole turn is one request with records, or hundreds for the versions; where many wait it is a few of those.
+    most = 0 if work == "records" else 100 * len(answer)
+    assert any(not select.select([wire.socket], [], [], 0)[0] or len(wire.socket.recv(most + 1, socket.MSG_PEEK)) <= most
+               for wire in reversed(crowd))
     broker.kill()
 
 
