@@ -81,15 +81,16 @@ def test_connections_may_come_and_go_as_fast_as_they_can(victim, request):
 def test_single_requests_do_not_each_wait_for_a_round_of_those_who_have_sent_many(start_broker):
     broker = start_broker({"num.network.threads": 1})
     name, wires = create_topic(broker), [broker.connect(120) for _ in range(400)]
-    one = framed(request_bytes(PRODUCE, 9, 1, {"acks": 0, "topics": [{"name": name, "partitions": [{"index": 0, "records": batch()}]}]}))
+    slow = batch([Record(b"", headers=[(b"", b"")] * 100_000)], codec=4)  # So that no connection is done in one turn.
+    one = framed(request_bytes(PRODUCE, 9, 1, {"acks": 0, "topics": [{"name": name, "partitions": [{"index": 0, "records": slow}]}]}))
     with broker.connect(120) as other:
         broker.freeze()
         for wire in wires:
-            wire.write(one * 600)
+            wire.write(one * 60)
         broker.process.send_signal(signal.SIGCONT)
         ends = [end_offset(other, name) for _ in range(10)]
     broker.kill()
-    assert ends[-1] < 400 * 600, ends
+    assert ends[-1] < 400 * 60, ends
 
 
 def test_requests_that_are_begun_and_left_hold_nobody_up(victim, request):
