@@ -1,10 +1,10 @@
 import BrokerCommitLog
-import BrokerConsensus
 import BrokerModel
 import BrokerPluginAPI
 import BrokerTestKit
 import Testing
 
+@testable import BrokerConsensus
 @testable import BrokerRuntime
 
 struct QuorumTests {

@@ -68,16 +68,6 @@ package struct LeaderChange: Hashable, Sendable {
     package let leaderID: Int32
     package let voters: [ReplicaKey]
     package let grantingVoters: [ReplicaKey]
-
-    package init(
-        offset: Int64, epoch: Int32, leaderID: Int32, voters: [ReplicaKey], grantingVoters: [ReplicaKey]
-    ) {
-        self.offset = offset
-        self.epoch = epoch
-        self.leaderID = leaderID
-        self.voters = voters
-        self.grantingVoters = grantingVoters
-    }
 }
 
 /// Why the state machine may not append.

@@ -18,9 +18,4 @@ package struct ElectionState: Hashable, Sendable {
 package struct LeaderAndEpoch: Hashable, Sendable {
     package let epoch: Int32
     package let leaderID: Int32?
-
-    package init(epoch: Int32, leaderID: Int32?) {
-        self.epoch = epoch
-        self.leaderID = leaderID
-    }
 }

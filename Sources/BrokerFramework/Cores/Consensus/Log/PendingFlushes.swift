@@ -2,8 +2,6 @@
 package struct FlushToken: Hashable, Sendable, Comparable {
     package let value: UInt64
 
-    package init(value: UInt64) { self.value = value }
-
     package static func < (left: FlushToken, right: FlushToken) -> Bool { left.value < right.value }
 }
 

@@ -38,8 +38,6 @@ package enum RaftResponse: Hashable, Sendable {
 package struct CorrelationID: Hashable, Sendable, Comparable {
     package let value: UInt64
 
-    package init(value: UInt64) { self.value = value }
-
     package static func < (left: CorrelationID, right: CorrelationID) -> Bool { left.value < right.value }
 }
 
