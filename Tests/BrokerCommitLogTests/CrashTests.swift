@@ -1,9 +1,10 @@
-import BrokerCommitLog
 import BrokerModel
 import BrokerPluginAPI
 import BrokerTestKit
 import NIOCore
 import Testing
+
+@testable import BrokerCommitLog
 
 /// A life of a log directory with one partition, step by step; stops where the storage does.
 private struct Life {

@@ -1,4 +1,3 @@
-import BrokerCommitLog
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
@@ -6,6 +5,8 @@ import BrokerTestKit
 import MemoryStorage
 import NIOCore
 import Testing
+
+@testable import BrokerCommitLog
 
 private func bytes(_ hex: String) -> ByteBuffer {
     let digits = hex.filter { $0 != " " && $0 != "\n" }

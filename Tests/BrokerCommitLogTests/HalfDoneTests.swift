@@ -1,10 +1,11 @@
-import BrokerCommitLog
 import BrokerModel
 import BrokerPluginAPI
 import BrokerTestKit
 import NIOCore
 import Synchronization
 import Testing
+
+@testable import BrokerCommitLog
 
 /// Has a log's old segments deleted just when a flush finds no room for its epochs, or appends to one whenever names change.
 private final class MeddlingStorage: StorageBackend {

@@ -1,4 +1,3 @@
-import BrokerCommitLog
 import BrokerModel
 import BrokerPluginAPI
 import BrokerTestKit
@@ -6,6 +5,8 @@ import FileStorage
 import MemoryStorage
 import NIOCore
 import Testing
+
+@testable import BrokerCommitLog
 
 /// The dumbest log there is: all batches in an array.
 private struct Oracle {

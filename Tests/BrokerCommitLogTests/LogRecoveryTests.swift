@@ -1,10 +1,11 @@
-import BrokerCommitLog
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerTestKit
 import NIOCore
 import Testing
+
+@testable import BrokerCommitLog
 
 /// One test for each row of `LogRecoveryRow`, named by its letter.
 struct LogRecoveryTests {

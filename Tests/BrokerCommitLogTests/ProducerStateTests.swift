@@ -1,10 +1,11 @@
-import BrokerCommitLog
 import BrokerModel
 import BrokerPluginAPI
 import BrokerTestKit
 import MemoryStorage
 import NIOCore
 import Testing
+
+@testable import BrokerCommitLog
 
 struct ProducerStateTests {
     private func idempotent(

@@ -1,9 +1,10 @@
-import BrokerCommitLog
 import BrokerModel
 import BrokerPluginAPI
 import BrokerTestKit
 import NIOCore
 import Testing
+
+@testable import BrokerCommitLog
 
 struct RewriteTests {
     private func written(_ storage: CrashStorage) throws -> PartitionLog {

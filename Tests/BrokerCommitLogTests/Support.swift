@@ -1,9 +1,10 @@
 import BrokerCLibrary
-import BrokerCommitLog
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
 import NIOCore
+
+@testable import BrokerCommitLog
 
 let partition = TopicPartition(topic: "orders", partition: 0)
 let topicID = KafkaUUID(high: 0x1234, low: 0x5678)

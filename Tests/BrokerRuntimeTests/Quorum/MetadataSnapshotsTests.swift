@@ -1,4 +1,3 @@
-import BrokerCommitLog
 import BrokerConsensus
 import BrokerController
 import BrokerMetadata
@@ -10,6 +9,8 @@ import BrokerWire
 import MemoryStorage
 import NIOCore
 import Testing
+
+@testable import BrokerCommitLog
 
 struct MetadataSnapshotsTests {
     private let storage = MemoryStorageBackend()

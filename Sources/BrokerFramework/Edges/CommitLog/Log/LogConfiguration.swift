@@ -45,21 +45,14 @@ package struct LogRecoveryFacts: Hashable, Sendable {
     /// Whether the log directory was left in order: it held `.kafka_cleanshutdown`.
     package var wasClean: Bool
     /// Everything below was flushed, by `recovery-point-offset-checkpoint`.
-    package var recoveryPoint: Offset
+    package var recoveryPoint: Offset = 0
     /// By `log-start-offset-checkpoint`; 0 without an entry.
-    package var logStartOffset: Offset
+    package var logStartOffset: Offset = 0
     /// False if the partition is known to have no directory: then opening it does no I/O at all.
-    package var hasDirectory: Bool
+    package var hasDirectory = true
     /// Whether what was appended was flushed before anyone relied on it, and before the next segment began, as in the
     /// metadata log: what is broken is damage then, unless it is the log's very end, and nothing is cut.
     package var isAlwaysFlushed = false
-
-    package init(wasClean: Bool, recoveryPoint: Offset = 0, logStartOffset: Offset = 0, hasDirectory: Bool = true) {
-        self.wasClean = wasClean
-        self.recoveryPoint = recoveryPoint
-        self.logStartOffset = logStartOffset
-        self.hasDirectory = hasDirectory
-    }
 
     /// For a partition that was never written.
     package static let nothing = LogRecoveryFacts(wasClean: true, hasDirectory: false)

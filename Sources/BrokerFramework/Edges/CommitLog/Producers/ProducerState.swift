@@ -14,26 +14,19 @@ package struct ProducerState: Hashable, Sendable {
     }
 
     package let producerID: ProducerID
-    package var epoch: ProducerEpoch
+    /// −1 while nothing is known of it.
+    package var epoch: ProducerEpoch = -1
     /// The last batches of this epoch: the ones that a repeat is recognised by.
     package var batches = BatchWindow()
     /// Of the coordinator that last ended a transaction of this producer; −1 if none did.
-    package var coordinatorEpoch: Int32
-    package var lastTimestamp: Timestamp
+    package var coordinatorEpoch: Int32 = -1
+    package var lastTimestamp: Timestamp = -1
     /// Where the open transaction begins in this partition.
     package var transactionStart: Offset?
     /// Whether the next batch may have any sequence number: what came before it is not in this log.
     var maySkipAhead = false
     /// Whether the batch that would come next was handed to another log.
     var hasLeft = false
-
-    /// A producer of which nothing is known.
-    package init(producerID: ProducerID) {
-        self.producerID = producerID
-        epoch = -1
-        coordinatorEpoch = -1
-        lastTimestamp = -1
-    }
 
     package var lastSequence: Int32 { batches.last?.lastSequence ?? -1 }
     package var lastOffset: Offset { batches.last?.lastOffset ?? -1 }

@@ -11,11 +11,6 @@ package struct OffsetIndex: Hashable, Sendable {
         /// Counted from the segment's base offset.
         package var relativeOffset: Int32
         package var position: Int32
-
-        package init(relativeOffset: Int32, position: Int32) {
-            self.relativeOffset = relativeOffset
-            self.position = position
-        }
     }
 
     package private(set) var entries: [Entry] = []

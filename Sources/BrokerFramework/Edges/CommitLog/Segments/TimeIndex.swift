@@ -11,11 +11,6 @@ package struct TimeIndex: Hashable, Sendable {
         package var timestamp: Timestamp
         /// Counted from the segment's base offset.
         package var relativeOffset: Int32
-
-        package init(timestamp: Timestamp, relativeOffset: Int32) {
-            self.timestamp = timestamp
-            self.relativeOffset = relativeOffset
-        }
     }
 
     package private(set) var entries: [Entry] = []

@@ -9,13 +9,6 @@ package struct AbortedTransaction: Hashable, Sendable {
     package var lastOffset: Offset
     /// Below this offset nothing was undecided once the marker was written.
     package var lastStableOffset: Offset
-
-    package init(producerID: ProducerID, firstOffset: Offset, lastOffset: Offset, lastStableOffset: Offset) {
-        self.producerID = producerID
-        self.firstOffset = firstOffset
-        self.lastOffset = lastOffset
-        self.lastStableOffset = lastStableOffset
-    }
 }
 
 /// The file `NNN.txnindex`: aborted transactions in the order of their markers.
