@@ -51,8 +51,6 @@ package struct LoginProgress: Sendable {
     }
 
     package var exchange: Exchange?
-
-    package init() {}
 }
 
 /// What becomes of a step.

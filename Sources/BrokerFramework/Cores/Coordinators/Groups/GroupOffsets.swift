@@ -50,8 +50,6 @@ package struct GroupOffsets: Sendable, Equatable {
     private var topics: [String: [PartitionIndex: CommittedOffset]] = [:]
     package private(set) var count = 0
 
-    package init() {}
-
     package var isEmpty: Bool { count == 0 }
     /// In order.
     package var topicNames: [String] { topics.keys.sorted() }

@@ -76,8 +76,6 @@ package struct BatchWindow: Hashable, Sendable {
     private var slot3: ProducerState.Batch?
     private var slot4: ProducerState.Batch?
 
-    package init() {}
-
     /// The newest.
     package var last: ProducerState.Batch? { slot4 }
 

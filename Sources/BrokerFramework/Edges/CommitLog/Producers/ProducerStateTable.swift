@@ -37,8 +37,6 @@ package struct ProducerStateTable: Hashable, Sendable {
         var timestamp: Timestamp
     }
 
-    package init() {}
-
     /// All producers, by id.
     package var list: [ProducerState] { producers.values.sorted { $0.producerID < $1.producerID } }
 

@@ -20,8 +20,6 @@ package final class TopicPolicyReview: Sendable {
     package struct Verdicts: Sendable {
         package fileprivate(set) var byChange: [TopicChange: Verdict] = [:]
         fileprivate var rounds = 0
-
-        package init() {}
     }
 
     /// What the controller did not find judged is judged again, so often.

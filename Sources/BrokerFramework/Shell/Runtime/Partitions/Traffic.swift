@@ -15,8 +15,6 @@ package struct Traffic: Hashable, Sendable {
     package var isrShrinks: UInt64 = 0
     package var isrExpansions: UInt64 = 0
 
-    package init() {}
-
     package static func += (left: inout Traffic, right: Traffic) {
         left.messagesIn &+= right.messagesIn
         left.bytesIn &+= right.bytesIn

@@ -15,8 +15,6 @@ package struct QuorumMembership: Sendable {
     /// The voters that the last leader in the log had, wherever they were named.
     private(set) var lastVoters: [Int32] = []
 
-    package init() {}
-
     package var voters: VoterSet? { history?.current }
 
     /// Takes note of a control batch.

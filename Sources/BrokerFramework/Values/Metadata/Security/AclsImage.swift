@@ -11,8 +11,6 @@ public struct AclsImage: Sendable {
     /// How many records name the address of a client.
     package private(set) var countWithHost = 0
 
-    init() {}
-
     public var count: Int { ids.count }
 
     public var all: some Sequence<AccessControlEntry> { ids.keys }

@@ -8,8 +8,6 @@ internal import HashTreeCollections
 package struct DelegationTokensImage: Sendable {
     private var tokens: TreeDictionary<String, DelegationTokenRecord> = [:]
 
-    init() {}
-
     package subscript(id: String) -> DelegationTokenRecord? { tokens[id] }
 
     package var count: Int { tokens.count }

@@ -24,8 +24,6 @@ public struct ScramImage: Equatable, Sendable {
     /// By their names' bytes: Kafka may have made two that are one `String`.
     private var users: TreeDictionary<[UInt8], [ScramHash: ScramCredential]> = [:]
 
-    init() {}
-
     public subscript(user: String, hash: ScramHash) -> ScramCredential? { users[Array(user.utf8)]?[hash] }
 
     /// The mechanisms of a user, with the iterations of each.
