@@ -1,5 +1,6 @@
-import BrokerRuntime
 import Testing
+
+@testable import BrokerRuntime
 
 struct HealthTests {
     private func standing(
@@ -73,8 +74,8 @@ struct HealthTests {
     @Test(arguments: [(nil, true), (0, true), (9999, true), (10_000, false), (Int64.max, false)] as [(Int64?, Bool)])
     func `a thread is dead only when it was silent for its limit`(silent: Int64?, isOK: Bool) {
         let report = HealthReport.liveness([
-            .init("a", silentMilliseconds: nil, limitMilliseconds: 1),
-            .init("b", silentMilliseconds: silent, limitMilliseconds: 10_000),
+            .init(name: "a", silentMilliseconds: nil, limitMilliseconds: 1),
+            .init(name: "b", silentMilliseconds: silent, limitMilliseconds: 10_000),
         ])
         #expect(report.isOK == isOK && report.checks.count == 2)
     }

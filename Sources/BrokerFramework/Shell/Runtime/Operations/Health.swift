@@ -38,11 +38,6 @@ package struct HealthReport: Hashable, Sendable {
         package var value: Int64
     }
 
-    package init(_ checks: [HealthCheck], figures: [Figure] = []) {
-        self.checks = checks
-        self.figures = figures
-    }
-
     package var isOK: Bool { checks.allSatisfy(\.isOK) }
 
     /// The report as JSON. Checks that are fine are told only if `isVerbose`.
@@ -76,7 +71,7 @@ extension HealthReport {
             case .stopping: "Stopping."
             }
         return HealthReport(
-            [HealthCheck("started", isOK: progress.phase >= .started, detail)],
+            checks: [HealthCheck("started", isOK: progress.phase >= .started, detail)],
             figures: [
                 Figure(name: "partitionsToRecover", value: Int64(progress.partitionCount)),
                 Figure(name: "partitionsRecovered", value: Int64(progress.recoveredCount)),
@@ -91,18 +86,12 @@ extension HealthReport {
         package var silentMilliseconds: Int64?
         /// How long it may be silent.
         package var limitMilliseconds: Int64
-
-        package init(_ name: String, silentMilliseconds: Int64?, limitMilliseconds: Int64) {
-            self.name = name
-            self.silentMilliseconds = silentMilliseconds
-            self.limitMilliseconds = limitMilliseconds
-        }
     }
 
     /// Whether every thread still runs. A thread that is only slow is alive: ending the process would not help.
     package static func liveness(_ pulses: [Pulse]) -> HealthReport {
         HealthReport(
-            pulses.map { pulse in
+            checks: pulses.map { pulse in
                 guard let silent = pulse.silentMilliseconds else {
                     return HealthCheck(pulse.name, isOK: true, "Answers.")
                 }
@@ -122,19 +111,9 @@ extension HealthReport {
         package var registration: Registration
         package var controller: ControllerStatus.Standing
         /// Which node leads the metadata quorum; −1 if none is known to.
-        package var leader: Int32
+        package var leader: Int32 = -1
         /// What others who must be ready say: coordinators, plug-ins.
         package var others: [HealthCheck] = []
-
-        package init(
-            phase: StartProgress.Phase, registration: Registration, controller: ControllerStatus.Standing,
-            leader: Int32 = -1
-        ) {
-            self.phase = phase
-            self.registration = registration
-            self.controller = controller
-            self.leader = leader
-        }
     }
 
     /// Whether clients should be sent to this broker.
@@ -165,6 +144,6 @@ extension HealthReport {
                     "The metadata log failed, nothing is decided any more. See the log, mend the disk, start again.")
             case .stopped: HealthCheck("controller", isOK: false, "Stopped.")
             }
-        return HealthReport([listeners, registration, controller] + standing.others)
+        return HealthReport(checks: [listeners, registration, controller] + standing.others)
     }
 }

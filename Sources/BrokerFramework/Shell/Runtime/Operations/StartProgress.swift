@@ -23,8 +23,6 @@ package final class StartProgress: Sendable {
         package var recoveredCount = 0
         /// The bytes in the logs that were recovered.
         package var recoveredByteCount: Int64 = 0
-
-        package init() {}
     }
 
     private let state = Mutex(Snapshot())

@@ -33,7 +33,7 @@ final class ThreadPulse: Sendable {
     var pulse: HealthReport.Pulse {
         let askedAt = askedAt.withLock { $0 }
         return HealthReport.Pulse(
-            name, silentMilliseconds: askedAt.map { world.monotonicMilliseconds - $0 },
+            name: name, silentMilliseconds: askedAt.map { world.monotonicMilliseconds - $0 },
             limitMilliseconds: limitMilliseconds)
     }
 }
