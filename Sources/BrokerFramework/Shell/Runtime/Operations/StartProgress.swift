@@ -2,7 +2,7 @@ internal import Synchronization
 
 /// How far a broker has come with starting. Told by the assembly, read by whoever asks.
 package final class StartProgress: Sendable {
-    package enum Phase: Int, Sendable, Comparable {
+    package enum Phase: Sendable, Comparable {
         /// Opening the log directory and the metadata log.
         case opening
         /// Reading what an unclean stop left, partition by partition.
@@ -11,8 +11,6 @@ package final class StartProgress: Sendable {
         case joining
         case started
         case stopping
-
-        package static func < (left: Phase, right: Phase) -> Bool { left.rawValue < right.rawValue }
     }
 
     /// The state at one moment.
