@@ -1,10 +1,11 @@
 import BrokerTestKit
 import BrokerMetadata
 import BrokerPluginAPI
-import BrokerRuntime
 import BrokerWire
 import Logging
 import Testing
+
+@testable import BrokerRuntime
 
 struct ClientQuotasTests {
     private func quotas(

@@ -4,13 +4,13 @@ import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
-import BrokerRuntime
 import BrokerWire
 import MemoryStorage
 import NIOCore
 import Testing
 
 @testable import BrokerCommitLog
+@testable import BrokerRuntime
 
 struct MetadataSnapshotsTests {
     private let storage = MemoryStorageBackend()

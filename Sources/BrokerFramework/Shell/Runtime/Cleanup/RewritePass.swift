@@ -37,8 +37,6 @@ package struct RewritePass {
         package var now: Timestamp
         /// Until when those stay that this pass is the first to find.
         package var horizon: Timestamp
-
-        package init(now: Timestamp, horizon: Timestamp) { (self.now, self.horizon) = (now, horizon) }
     }
 
     /// - Parameters:

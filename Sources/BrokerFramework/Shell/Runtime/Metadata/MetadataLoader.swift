@@ -27,9 +27,11 @@ package struct MetadataLoader: Sendable {
         if !batch.header.attributes.contains(.control) {
             var records = batch.records
             while let record = try next(&records) {
-                guard let value = record.value else { throw MetadataLoadError(record.offset, "it has no value") }
+                guard let value = record.value else {
+                    throw MetadataLoadError(offset: record.offset, reason: "it has no value")
+                }
                 do { try apply(MetadataRecord.decodeFramed(value).record, to: &delta) } catch {
-                    throw MetadataLoadError(record.offset, "\(error)")
+                    throw MetadataLoadError(offset: record.offset, reason: "\(error)")
                 }
             }
         }
@@ -44,7 +46,7 @@ package struct MetadataLoader: Sendable {
     }
 
     private func next(_ records: inout RecordSequence) throws(MetadataLoadError) -> Record? {
-        do { return try records.next() } catch { throw MetadataLoadError(-1, error.description) }
+        do { return try records.next() } catch { throw MetadataLoadError(offset: -1, reason: error.description) }
     }
 
     private mutating func apply(
@@ -67,11 +69,6 @@ package struct MetadataLoader: Sendable {
 package struct MetadataLoadError: Error, Sendable, CustomStringConvertible {
     package let offset: Offset
     package let reason: String
-
-    package init(_ offset: Offset, _ reason: String) {
-        self.offset = offset
-        self.reason = reason
-    }
 
     package var description: String { "the metadata record at offset \(offset) cannot be applied: \(reason)" }
 }

@@ -2,13 +2,8 @@ package import BrokerPluginAPI
 
 /// A broker's quota policy; where it fails, quotas are found in Kafka's order.
 package struct ContainedQuotaPolicy: QuotaPolicy {
-    private let policy: any QuotaPolicy
-    private let use: PluginUse
-
-    package init(policy: any QuotaPolicy, use: PluginUse) {
-        self.policy = policy
-        self.use = use
-    }
+    let policy: any QuotaPolicy
+    let use: PluginUse
 
     package var needsSetQuotas: Bool { policy.needsSetQuotas }
     package var followsKafkasOrder: Bool { use.monitor.isQuarantined || policy.followsKafkasOrder }

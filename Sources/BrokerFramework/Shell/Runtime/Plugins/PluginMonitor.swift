@@ -13,13 +13,6 @@ package final class PluginMonitor: Sendable {
         package var nanoseconds: UInt64 = 0
         /// Calls that the fallback took.
         package var fallbacks: UInt64 = 0
-
-        package init(calls: UInt64 = 0, errors: UInt64 = 0, nanoseconds: UInt64 = 0, fallbacks: UInt64 = 0) {
-            self.calls = calls
-            self.errors = errors
-            self.nanoseconds = nanoseconds
-            self.fallbacks = fallbacks
-        }
     }
 
     package let kind: PluginKind

@@ -8,13 +8,8 @@ package import NIOCore
 
 /// The snapshots of the metadata log: files of record batches between a header and a footer (KIP-630).
 package struct MetadataSnapshots: Sendable {
-    private let storage: any StorageBackend
-    private let directory: String
-
-    package init(storage: any StorageBackend, directory: String) {
-        self.storage = storage
-        self.directory = directory
-    }
+    let storage: any StorageBackend
+    let directory: String
 
     /// The complete snapshots, oldest first.
     package func list() throws(StorageError) -> [MetadataSnapshotName] {

@@ -323,15 +323,16 @@ package final class QuorumDriver {
             news.append(.leading(epoch))
         case .halted(.truncationBelowHighWatermark(let offset, _)): throw Self.contradiction(at: offset)
         case .halted(.secondLeader): throw Self.contradiction(at: endOffset)
-        case .halted(let fault): throw MetadataLoadError(endOffset, "the quorum halted: \(fault)")
+        case .halted(let fault): throw MetadataLoadError(offset: endOffset, reason: "the quorum halted: \(fault)")
         case .shutdownCompleted: isDone = true
         }
     }
 
     private static func contradiction(at offset: Offset) -> MetadataLoadError {
         MetadataLoadError(
-            offset,
-            "the quorum's leader lacks what was committed here. If voters have started without their directories, give those "
+            offset: offset,
+            reason:
+                "the quorum's leader lacks what was committed here. If voters have started without their directories, give those "
                 + "back. To go on without what was changed since, \(MetadataLog.wayBack), and on a "
                 + "node that does not vote delete the folder \(MetadataLog.directory); keep all else. \(MetadataLog.costOfGoingBack)"
         )
