@@ -26,7 +26,7 @@ public struct ClientQuotasImage: Sendable {
         quotas[record.key] = record.remove ? nil : record.value
         all[entity] = quotas.isEmpty ? nil : quotas
         let change = (quotas.isEmpty ? 0 : 1) - (old == nil ? 0 : 1)
-        if change != 0 { shapes[Shape(entity), default: 0] += change }
+        if change != 0 { shapes[Shape.of(entity), default: 0] += change }
     }
 
     package var records: [ClientQuotaRecord] {
@@ -69,14 +69,8 @@ extension ClientQuotasImage: SetQuotas {
         var user: Bool?
         var clientID: Bool?
 
-        init(user: Bool?, clientID: Bool?) {
-            self.user = user
-            self.clientID = clientID
-        }
-
-        init(_ entity: ClientQuotaEntity) {
-            user = entity.user.map { $0 != .anyOther }
-            clientID = entity.clientID.map { $0 != .anyOther }
+        static func of(_ entity: ClientQuotaEntity) -> Shape {
+            Shape(user: entity.user.map { $0 != .anyOther }, clientID: entity.clientID.map { $0 != .anyOther })
         }
 
         static let precedence = [
