@@ -65,12 +65,8 @@ package struct LatencyHistogram: Sendable {
         /// All durations together.
         package var nanoseconds: UInt64
 
-        package init(
-            counts: [UInt64] = Array(repeating: 0, count: LatencyHistogram.cellCount - 1), nanoseconds: UInt64 = 0
-        ) {
-            self.counts = counts
-            self.nanoseconds = nanoseconds
-        }
+        package static let zero = Snapshot(
+            counts: Array(repeating: 0, count: LatencyHistogram.cellCount - 1), nanoseconds: 0)
 
         package var total: UInt64 { counts.reduce(0, &+) }
 

@@ -44,7 +44,7 @@ extension MetricsPage {
             #""asDouble":"\#(["+Inf": "Infinity", "-Inf": "-Infinity"][number] ?? number)""#
         case .total(let sum, let count): #""count":"\#(count)","sum":\#(sum)"#
         case .durations(let durations):
-            #""count":"\#(durations.counts.reduce(0, &+))","sum":\#(Double(durations.nanoseconds) / 1e6),"#
+            #""count":"\#(durations.total)","sum":\#(Double(durations.nanoseconds) / 1e6),"#
                 + #""bucketCounts":[\#(durations.counts.map { "\"\($0)\"" }.joined(separator: ","))],"#
                 + #""explicitBounds":[\#(LatencyHistogram.milliseconds.joined(separator: ","))]"#
         }

@@ -44,7 +44,7 @@ package final class RequestMetrics: Sendable {
 
     /// The samples of this API; none while it was never asked.
     package func collect(into page: inout MetricsPage) {
-        var durations = LatencyHistogram.Snapshot()
+        var durations = LatencyHistogram.Snapshot.zero
         var counts = [UInt64](repeating: 0, count: Self.versionCount)
         for set in 0..<Int(Self.setCount) {
             let start = set * Self.stride
