@@ -8,36 +8,31 @@ package final class AtomicCells: Sendable {
     private static let lineByteCount = 128
 
     package let count: Int
-    private let storage: Storage
-
     /// Memory that lives as long as the row.
     // The pointer never changes, and what it points to is only touched by atomic instructions.
-    private struct Storage: @unchecked Sendable {
-        let cells: UnsafeMutablePointer<Atomic<UInt64>>
-    }
+    private nonisolated(unsafe) let cells: UnsafeMutablePointer<Atomic<UInt64>>
 
     /// Makes `count` counters, all 0.
     package init(count: Int) {
         self.count = max(1, count)
         let memory = UnsafeMutableRawPointer.allocate(
             byteCount: self.count * MemoryLayout<Atomic<UInt64>>.stride, alignment: Self.lineByteCount)
-        let cells = memory.bindMemory(to: Atomic<UInt64>.self, capacity: self.count)
+        cells = memory.bindMemory(to: Atomic<UInt64>.self, capacity: self.count)
         for index in 0..<self.count { (cells + index).initialize(to: Atomic(0)) }
-        storage = Storage(cells: cells)
     }
 
-    deinit { UnsafeMutableRawPointer(storage.cells).deallocate() }
+    deinit { UnsafeMutableRawPointer(cells).deallocate() }
 
     /// Adds to the counter at `index`, which must be below `count`.
     @inline(__always)
     package func add(_ amount: UInt64, at index: Int) {
         precondition(index >= 0 && index < count, "a counter beyond the row")
-        storage.cells[index].wrappingAdd(amount, ordering: .relaxed)
+        cells[index].wrappingAdd(amount, ordering: .relaxed)
     }
 
     /// What the counter at `index`, which must be below `count`, has come to.
     package subscript(index: Int) -> UInt64 {
         precondition(index >= 0 && index < count, "a counter beyond the row")
-        return storage.cells[index].load(ordering: .relaxed)
+        return cells[index].load(ordering: .relaxed)
     }
 }
