@@ -82,27 +82,22 @@ package struct MetadataSnapshotName: Hashable, Sendable, Comparable, CustomStrin
         self.epoch = epoch
     }
 
-    package enum Stage: Hashable, Sendable {
-        case complete
-        case part
-        case deleted
+    /// How the file's name ends.
+    package enum Stage: String, Sendable {
+        case complete = "checkpoint"
+        case part = "checkpoint.part"
+        case deleted = "checkpoint.deleted"
     }
 
     /// Reads a file's name; nil for another name.
     package static func parse(_ name: String) -> (id: MetadataSnapshotName, stage: Stage)? {
-        let parts = name.split(separator: ".", omittingEmptySubsequences: false)
-        guard parts.count == 2 || parts.count == 3, parts[1] == "checkpoint" else { return nil }
+        let parts = name.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
+        guard parts.count == 2, let stage = Stage(rawValue: String(parts[1])) else { return nil }
         let numbers = parts[0].split(separator: "-", omittingEmptySubsequences: false)
         guard numbers.count == 2, let offset = LogFileName.number(numbers[0], digits: 20),
             let epoch = LogFileName.number(numbers[1], digits: 10).flatMap({ Int32(exactly: $0) })
         else { return nil }
-        let id = MetadataSnapshotName(endOffset: offset, epoch: epoch)
-        if parts.count == 2 { return (id, .complete) }
-        switch parts[2] {
-        case "part": return (id, .part)
-        case "deleted": return (id, .deleted)
-        default: return nil
-        }
+        return (MetadataSnapshotName(endOffset: offset, epoch: epoch), stage)
     }
 
     package var description: String {
