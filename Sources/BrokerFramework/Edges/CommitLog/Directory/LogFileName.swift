@@ -158,7 +158,8 @@ package struct PartitionDirectoryName: Hashable, Sendable, CustomStringConvertib
     /// At most 255 characters: with a suffix, a long topic name is cut.
     package var description: String {
         guard let suffix else { return partition.description }
-        let tail = "-\(partition.partition).\(Self.hexadecimal(unique))-\(suffix.rawValue)"
+        let digits = unique.hyphenated.filter { $0 != "-" }
+        let tail = "-\(partition.partition).\(digits)-\(suffix.rawValue)"
         return String(decoding: partition.topic.utf8.prefix(255 - tail.utf8.count), as: UTF8.self) + tail
     }
 
@@ -167,12 +168,5 @@ package struct PartitionDirectoryName: Hashable, Sendable, CustomStringConvertib
             let low = UInt64(text.dropFirst(16), radix: 16)
         else { return nil }
         return KafkaUUID(high: high, low: low)
-    }
-
-    private static func hexadecimal(_ id: KafkaUUID) -> String {
-        [id.high, id.low].map { half in
-            let text = String(half, radix: 16)
-            return String(repeating: "0", count: 16 - text.count) + text
-        }.joined()
     }
 }
