@@ -131,17 +131,26 @@ struct SegmentFiles: Sendable {
     func writeIndexesIfThereIsRoom(
         of segment: Segment, durably: Bool = true, inPlace: Bool = false
     ) throws(StorageError) -> Bool {
-        do {
-            try writeIndexes(of: segment) { path, bytes throws(StorageError) in
-                guard inPlace else {
-                    // Whole or not at all: half an index looks like a whole one, and tells retention that records are older
-                    // than they are.
-                    return try storage.replaceWhole(path, with: bytes, durably: durably ? .content : .nothing)
-                }
-                let file = storage.file(path)
-                defer { file.close() }
-                try file.overwrite(with: bytes)
+        guard let offsets = segment.offsetIndex, let times = segment.timeIndex, let aborted = segment.aborted else {
+            return true
+        }
+        func write(_ bytes: ByteBuffer, to name: String) throws(StorageError) {
+            guard inPlace else {
+                // Whole or not at all: half an index looks like a whole one, and tells retention that records are older
+                // than they are.
+                return try storage.replaceWhole(name, with: bytes, durably: durably ? .content : .nothing)
             }
+            let file = storage.file(name)
+            defer { file.close() }
+            try file.overwrite(with: bytes)
+        }
+        do {
+            // This one first: where the others stand, its absence means that nothing was aborted.
+            if !aborted.isEmpty {
+                try write(TransactionIndex.encode(aborted), to: path(segment.baseOffset, .transactionIndex))
+            }
+            try write(offsets.encoded, to: path(segment.baseOffset, .offsetIndex))
+            try write(times.encoded, to: path(segment.baseOffset, .timeIndex))
             return true
         } catch {
             guard error.passes else { throw error }
@@ -149,20 +158,6 @@ struct SegmentFiles: Sendable {
             try removeIndexes(of: segment.baseOffset)
             return false
         }
-    }
-
-    private func writeIndexes(
-        of segment: Segment, _ write: (_ path: String, ByteBuffer) throws(StorageError) -> Void
-    ) throws(StorageError) {
-        guard let offsets = segment.offsetIndex, let times = segment.timeIndex, let aborted = segment.aborted else {
-            return
-        }
-        // This one first: where the others stand, its absence means that nothing was aborted.
-        if !aborted.isEmpty {
-            try write(path(segment.baseOffset, .transactionIndex), TransactionIndex.encode(aborted))
-        }
-        try write(path(segment.baseOffset, .offsetIndex), offsets.encoded)
-        try write(path(segment.baseOffset, .timeIndex), times.encoded)
     }
 
     /// Removes the indexes of a segment that no longer is what they describe.
