@@ -214,7 +214,8 @@ struct BrokerCollectors: Sendable {
             page.add(.logEndOffset, of: labels, partition.log.logEndOffset)
         }
         page.add(.omittedSeries, of: ["partitions"], known.count - told.count)
-        page.add(.offlineLogs, all.count { Self.isOffline($0.log) } + data.storages.lostPartitionCount)
+        let offlineCount = all.count { if case .offline? = $0.log.failure { true } else { false } }
+        page.add(.offlineLogs, offlineCount + data.storages.lostPartitionCount)
         page.add(.logFlushTime, data.flusher.durations.snapshot)
         let space = try? data.storages.main.space()
         page.add(.offlineDirectories, space == nil ? 1 : 0)
@@ -222,11 +223,6 @@ struct BrokerCollectors: Sendable {
             page.add(.directoryBytes, space.usable)
             page.add(.directoryTotalBytes, space.total)
         }
-    }
-
-    private static func isOffline(_ log: PartitionLog) -> Bool {
-        if case .offline? = log.failure { return true }
-        return false
     }
 }
 
