@@ -121,7 +121,7 @@ struct BrokerAssembly {
         }
         // Who waits for the port would be told that there are no brokers. But nobody is left without an answer for long.
         clients.server.setAccepting(false)
-        let bound = try await clients.listen(listeners, protection)
+        let bound = try await clients.server.listen(on: listeners.brokerListeners, protection)
         if isBroker {
             let impatience = threads.timers.schedule(afterMilliseconds: 2000) { clients.server.setAccepting(true) }
             defer { impatience.cancel() }

@@ -42,10 +42,6 @@ struct ClientNetwork: Sendable {
         requests = handlers.metrics
     }
 
-    func listen(_ plan: ListenerPlan, _ protection: Protection) async throws -> [Endpoint] {
-        try await server.listen(on: plan.brokerListeners, protection)
-    }
-
     /// Takes no more connections, answers every request under way, and closes the connections.
     func stop(_ data: BrokerData) async {
         await server.stopAccepting()
