@@ -7,11 +7,22 @@ struct DocumentationTests {
     private static let deploy = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent().appending(path: "Deploy")
 
+    /// The catalogue as a table in Markdown.
+    private var table: String {
+        var text = "| metric | kind | labels | meaning |\n|---|---|---|---|\n"
+        for metric in Metric.catalogue {
+            let labels = metric.labels.map { "`\($0)`" }.joined(separator: ", ")
+            let kind = metric.unit.map { "\(metric.kind.rawValue), \($0)" } ?? metric.kind.rawValue
+            text += "| `\(metric.name)` | \(kind) | \(labels) | \(metric.help) |\n"
+        }
+        return text
+    }
+
     @Test func `the table of metrics is the catalogue's`() throws {
         try check(
             "metrics.md",
             "# Metrics\n\nWhat `/metrics` tells. A sample without a label that stands here is over all of its values.\n\n"
-                + Metric.documentation)
+                + table)
     }
 
     @Test func `the dashboard shows the catalogue`() throws { try check("grafana.json", try Dashboard.text()) }

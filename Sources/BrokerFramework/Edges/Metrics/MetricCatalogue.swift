@@ -298,15 +298,4 @@ extension Metric {
         buildInfo, brokerInfo, residentMemory, virtualMemory, cpuSeconds, openDescriptors, maximumDescriptors,
         threadCount, startTime, diskReadBytes, diskWriteBytes,
     ]
-
-    /// The catalogue as a table in Markdown.
-    package static var documentation: String {
-        var text = "| metric | kind | labels | meaning |\n|---|---|---|---|\n"
-        for metric in catalogue {
-            let labels = metric.labels.isEmpty ? "" : metric.labels.map { "`\($0)`" }.joined(separator: ", ")
-            let kind = metric.unit.map { "\(metric.kind.rawValue), \($0)" } ?? metric.kind.rawValue
-            text += "| `\(metric.name)` | \(kind) | \(labels) | \(metric.help) |\n"
-        }
-        return text
-    }
 }
