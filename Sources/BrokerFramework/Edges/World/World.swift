@@ -27,10 +27,7 @@ public struct World: Sendable {
     public static let system = World(
         monotonicNanoseconds: { nanoseconds(of: CLOCK_MONOTONIC) },
         wallTime: { Timestamp(nanoseconds(of: CLOCK_REALTIME) / 1_000_000) },
-        random: {
-            var generator = SystemRandomNumberGenerator()
-            return generator.next()
-        },
+        random: { UInt64.random(in: .min ... .max) },
         pause: { nanoseconds in
             var time = timespec(
                 tv_sec: Int(nanoseconds / 1_000_000_000), tv_nsec: Int(nanoseconds % 1_000_000_000))
