@@ -23,8 +23,7 @@ struct ConnectionPause {
     }
 
     mutating func cancel() {
-        timer?.cancel()
-        timer = nil
+        timer.take()?.cancel()
         end = nil
     }
 }

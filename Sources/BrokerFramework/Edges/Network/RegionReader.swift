@@ -44,9 +44,7 @@ final class RegionReader: ChannelDuplexHandler {
     func handlerRemoved(context: ChannelHandlerContext) { giveUp() }
 
     private func giveUp() {
-        let promises = waiting.map(\.promise)
-        waiting = []
-        for promise in promises { promise?.fail(ChannelError.ioOnClosedChannel) }
+        for (_, promise) in exchange(&waiting, with: []) { promise?.fail(ChannelError.ioOnClosedChannel) }
     }
 
     /// Hands on what waits as long as the client takes it.

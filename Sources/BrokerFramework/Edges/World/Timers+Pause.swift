@@ -37,8 +37,7 @@ private final class Pause: Sendable {
     func end() {
         let (continuation, timer) = state.withLock { state in
             state.isOver = true
-            defer { (state.continuation, state.timer) = (nil, nil) }
-            return (state.continuation, state.timer)
+            return (state.continuation.take(), state.timer.take())
         }
         timer?.cancel()
         continuation?.resume()

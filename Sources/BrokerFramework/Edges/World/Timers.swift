@@ -91,8 +91,7 @@ public struct Timers: Sendable {
         func cancel() {
             let next = state.withLock { state in
                 state.isCancelled = true
-                defer { state.next = nil }
-                return state.next
+                return state.next.take()
             }
             next?.cancel()
         }

@@ -145,8 +145,7 @@ final class OutboundHandler: ChannelInboundHandler {
     func end(_ error: OutboundError) {
         guard failure == nil else { return }
         failure = error
-        timer?.task.cancel()
-        timer = nil
+        timer.take()?.task.cancel()
         for (request, _) in exchange(&pending, with: []) { request.complete(.failure(error)) }
         for send in exchange(&held, with: []) { send() }
         context?.close(promise: nil)
@@ -158,8 +157,7 @@ final class OutboundHandler: ChannelInboundHandler {
 
     /// One timer serves all requests: it is set to the first deadline, and set anew when it goes off.
     private func scheduleTimer(_ context: ChannelHandlerContext) {
-        timer?.task.cancel()
-        timer = nil
+        timer.take()?.task.cancel()
         guard let next = pending.lazy.map(\.deadline).min() else { return }
         let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
         timer = (timers.schedule(at: next) { bound.eventLoop.execute { bound.value.timerFired() } }, next)
