@@ -43,8 +43,10 @@ final class OutboundLink: Sendable {
             }
         }
         let loop = configuration.group.next()
+        // A year at most: an event loop cannot count all that 64 bits of milliseconds may say.
+        let timeout = min(max(0, configuration.connectTimeoutMilliseconds), 365 * 86_400_000)
         let bootstrap = ClientBootstrap(group: loop)
-            .connectTimeout(.limited(milliseconds: configuration.connectTimeoutMilliseconds))
+            .connectTimeout(.milliseconds(timeout))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.socketOption(.so_keepalive), value: 1)
             // Firewalls forget idle connections after minutes, and tell nobody.
@@ -209,12 +211,5 @@ final class OutboundLink: Sendable {
                 OutboundError(
                     .malformedResponse, "\(address) sent an answer that does not parse: \(error)", underlying: error))
         }
-    }
-}
-
-extension TimeAmount {
-    /// A year at most: an event loop cannot count all that 64 bits of milliseconds may say.
-    fileprivate static func limited(milliseconds: Int64) -> TimeAmount {
-        .milliseconds(min(max(0, milliseconds), 365 * 86_400_000))
     }
 }
