@@ -26,6 +26,18 @@ struct MemoryTests {
         #expect(bench.committed(bench.commit("new", 1)) == ErrorCode.none)
     }
 
+    @Test func `who has used up the room leaves a little to each other user`() throws {
+        let bench = GroupBench(room: 16 << 20)
+        func count(of owner: String) -> Int {
+            bench.shard.memory.owner = owner
+            return (0...).prefix { bench.committed(bench.commit("\(owner)\($0)", 1)) == ErrorCode.none }.count
+        }
+        #expect(count(of: "a") > 10_000)
+        #expect((5...8).contains(count(of: "b")))
+        try bench.crash()
+        #expect((5...8).contains(count(of: "c")))
+    }
+
     @Test func `open transactions cannot pile up offsets, and give their room back`() {
         let bench = GroupBench(room: 100_000)
         _ = bench.commit("g", 1)

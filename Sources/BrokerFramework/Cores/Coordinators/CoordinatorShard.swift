@@ -33,6 +33,8 @@ package protocol CoordinatorShard: Sendable {
     /// Topics were deleted. The names in `renewed` are those of others by now.
     mutating func removed(topics: [String], renewed: Set<String>, at now: CoordinatorTime)
 
+    /// What it keeps in memory. The driver tells it whose request comes.
+    var memory: MemoryShare { get set }
     /// On the monotonic clock, in milliseconds; nil if nothing is waited for.
     var nextDeadline: Int64? { get }
     /// What is to be done now, in order. Taken effects are forgotten.

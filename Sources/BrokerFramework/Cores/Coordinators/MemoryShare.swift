@@ -15,6 +15,10 @@ package struct MemoryShare: Sendable {
     static let smallByteCount = 16 << 10
 
     package private(set) var byteCount = 0
+    /// The user and host whose request is being decided.
+    package var owner = ""
+    /// What each has taken since there was last room for everything.
+    private var taken: [String: Int] = [:]
     private var isLoaded = false
     let limit: Int
     private let total: @Sendable (_ byteCount: Int, _ isLoaded: Bool) -> Int
@@ -24,8 +28,12 @@ package struct MemoryShare: Sendable {
         (self.limit, self.total) = (limit, total)
     }
 
+    /// Who has taken little gets in while there is less than half as much again: the room is not all theirs who came first.
     func hasRoom(for more: Int, _ purpose: Purpose) -> Bool {
-        more <= 0 || (total(byteCount, isLoaded) + more) / purpose.rawValue <= limit / 4
+        guard more > 0, case let sum = total(byteCount, isLoaded) + more, sum / purpose.rawValue > limit / 4 else {
+            return true
+        }
+        return taken[owner, default: 0] + more <= limit / 2048 && sum / 6 <= limit / 4
     }
 
     /// What is added from now on is what clients ask for.
@@ -34,6 +42,10 @@ package struct MemoryShare: Sendable {
     mutating func add(_ more: Int) {
         guard more != 0 else { return }
         byteCount += more
-        _ = total(byteCount, isLoaded)
+        if total(byteCount, isLoaded) / Purpose.large.rawValue < limit / 4 {
+            if !taken.isEmpty { taken = [:] }
+        } else if isLoaded {
+            taken[owner] = max(0, taken[owner, default: 0] + more)
+        }
     }
 }

@@ -23,7 +23,7 @@ package struct GroupShard: CoordinatorShard {
     var context: GroupContext
     /// How many of the offsets, undecided ones too, are each topic's: not every topic that is deleted has all groups looked at.
     var offsetCounts: [String: Int] = [:]
-    package internal(set) var memory: MemoryShare
+    package var memory: MemoryShare
     /// How much of it is each group's.
     var rooms: [String: Int] = [:]
 

@@ -52,7 +52,7 @@ package struct TransactionShard: CoordinatorShard {
     }
 
     package private(set) var transactions: [String: Transaction] = [:]
-    package private(set) var memory: MemoryShare
+    package var memory: MemoryShare
     /// The part of it that the partitions of transactions take.
     private(set) var openByteCount = 0
     let settings: Settings
