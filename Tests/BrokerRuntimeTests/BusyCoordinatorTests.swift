@@ -186,12 +186,28 @@ struct BusyCoordinatorTests {
         let (groups, door) = (broker.parts.data.groups, DispatchSemaphore(value: 0))
         let order = Mutex("")
         await holdShard(of: "g", broker, door)
-        for name in ["a", "a", "a", "b"] {
+        for name in [String](repeating: "a", count: 1000) + ["b"] {
             groups.inTurn(of: "g", for: Owner(owner: name)) { order.withLock { $0 += name } }
         }
         door.signal()
         await broker.settle()
-        #expect(order.withLock { $0 } == "abaa")
+        #expect(order.withLock { $0.count == 1001 && $0.hasSuffix("aaa") })
+        await broker.stop()
+    }
+
+    @Test func `who has steps for every shard is not before everybody`() async throws {
+        let (broker, _) = try await start(["offsets.topic.num.partitions": "50"])
+        let (groups, door) = (broker.parts.data.groups, DispatchSemaphore(value: 0))
+        let ids = Dictionary(grouping: (0..<500).map { "g\($0)" }) {
+            CoordinatorPartitioning.partition(of: $0, count: 50)
+        }
+        .sorted { $0.key < $1.key }.map { $0.value[0] }
+        for id in ids { groups.inTurn(of: id, for: Owner(owner: "a")) { door.wait() } }
+        await withCheckedContinuation { continuation in
+            groups.inTurn(of: ids[ids.count - 1], for: Owner(owner: "b")) { continuation.resume() }
+            for _ in 0..<4 { door.signal() }
+        }
+        for _ in ids { door.signal() }
         await broker.stop()
     }
 

@@ -103,7 +103,11 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
 
     private func inTurn(of slot: Slot, for payer: (any Payer)?, _ work: @escaping @Sendable () -> Void) {
         guard let payer else { return slot.lane.inTurn(work) }
-        slot.turns.hand({ payer.pay(for: work) }, of: payer.owner) { slot.lane.inTurn($0) }
+        slot.handedCount.add(1, ordering: .relaxed)
+        // An owner waits for a thread before it waits for the lane: with steps for every shard it would be before everybody.
+        slot.turns.hand({ slot.take(work, for: payer) }, of: payer.owner) { [threads] step in
+            threads.run(for: payer.owner) { slot.lane.inTurnHere(step) }
+        }
     }
 
     /// Where an owner's steps have piled up for the shard of `key`, the connection's next request waits until they are taken: so connections take

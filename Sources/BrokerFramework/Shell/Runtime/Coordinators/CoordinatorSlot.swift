@@ -53,6 +53,8 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     let lane: SideLane
     /// Clients' steps come into the lane by these, one of each owner at a time.
     let turns = TurnsByName()
+    /// How many of them are on their way there, or in it.
+    let handedCount = Atomic(0)
     /// A shard that knows nothing: what is here before loading and after the end.
     private let blank: Shard
     private let state: Mutex<State>
@@ -97,12 +99,19 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         }
     }
 
+    /// Takes a client's step, and counts the memory that it leaves behind as its owner's.
+    func take(_ step: () -> Void, for payer: any Payer) {
+        state.withLock { $0.shard.memory.owner = payer.owner }
+        payer.pay(for: step)
+        handedCount.subtract(1, ordering: .releasing)
+    }
+
     /// Nil if it would have to wait for a step, or overtake one.
     func askUnlessBusy<Question, Result>(
         _ question: Question, at now: CoordinatorTime, _ followUp: inout FollowUp,
         _ body: (inout Shard, Question, CoordinatorTime) -> Result?
     ) throws(KafkaError) -> Result? {
-        guard !lane.isInUse else { return nil }
+        guard !lane.isInUse, handedCount.load(ordering: .acquiring) == 0 else { return nil }
         var result: Result?
         try state.withLockIfAvailable { state throws(KafkaError) in
             try checkPhase()

@@ -192,7 +192,7 @@ package final class Dispatcher: FrameHandler {
         }
         // A heartbeat that waits behind thousands of clients gets its broker fenced. Who only claims to be a node waits as they do.
         if handler.isFromNode(request), mayBeNode(waiting) { return threads.runFirst(work) }
-        hand(work, of: waiting, Handler.Request.apiKey, as: "small") { threads.run($0) }
+        threads.run(for: "\(Handler.Request.apiKey.rawValue) \(waiting.peer.owner)", work)
     }
 
     /// Users, hosts and APIs take turns, however many connections each has.

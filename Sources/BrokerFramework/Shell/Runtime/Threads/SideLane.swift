@@ -69,12 +69,21 @@ package final class SideLane: Sendable {
     ///
     /// - Parameter owner: the client whose turn it takes on the threads.
     func inTurn(for owner: String? = nil, _ work: @escaping @Sendable () -> Void) {
-        let starts = state.withLock { state in
+        if add(work, of: owner) { handOn(for: owner) { self.runNext() } }
+    }
+
+    /// The same on one of the lane's threads, which does it at once if nothing is before it.
+    func inTurnHere(_ work: @escaping @Sendable () -> Void) {
+        if add(work, of: nil) { runNext() }
+    }
+
+    /// Answers whether it is the first.
+    private func add(_ work: @escaping @Sendable () -> Void, of owner: String?) -> Bool {
+        state.withLock { state in
             state.waiting.append((owner, work))
             inUse.store(true, ordering: .relaxed)
             return !exchange(&state.isRunning, with: true)
         }
-        if starts { handOn(for: owner) { self.runNext() } }
     }
 
     /// One at a time, so that lanes take turns on the threads.

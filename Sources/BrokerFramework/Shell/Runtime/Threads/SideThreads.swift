@@ -10,6 +10,8 @@ package final class SideThreads: WorkThreads {
         var threads: [NIOThreadPool] = []
         var idle: [NIOThreadPool] = []
         var queue: Deque<@Sendable () -> Void> = []
+        /// What clients want. Each owner in here has one place in the queue, or one runner that came from there.
+        var owned: [String: Deque<@Sendable () -> Void>] = [:]
         /// What other nodes ask for, and how many runners are busy with such.
         var firstQueue: Deque<@Sendable () -> Void> = []
         var firstCount = 0
@@ -29,7 +31,6 @@ package final class SideThreads: WorkThreads {
     /// Of those who work, so many do what takes long.
     private static let longLimit = 2
     private let state = UnfairMutex(State())
-    private let turns = TurnsByName()
 
     package init() {}
 
@@ -37,7 +38,26 @@ package final class SideThreads: WorkThreads {
     package func run(_ work: @escaping @Sendable () -> Void) { add(work, to: \.queue) }
 
     package func run(for owner: String, _ work: @escaping @Sendable () -> Void) {
-        turns.hand(work, of: owner) { self.run($0) }
+        let hasPlace = state.withLock { state -> Bool? in
+            guard !state.isStopped else { return nil }
+            let hasPlace = state.owned[owner] != nil
+            state.owned[owner, default: []].append(work)
+            if hasPlace { addRunnerIfThereIsRoom(&state) }
+            return hasPlace
+        }
+        if hasPlace == nil { run(work) } else if hasPlace == false { takeTurn(of: owner) }
+    }
+
+    /// The next turn is waited for when this one is over: whose work is costly gets more threads only while nobody else wants them.
+    private func takeTurn(of owner: String) {
+        run { [self] in
+            state.withLock { $0.owned[owner]?.popFirst() }?()
+            let hasMore = state.withLock { state in
+                if state.owned[owner]?.isEmpty == true { state.owned[owner] = nil }
+                return state.owned[owner] != nil
+            }
+            if hasMore { takeTurn(of: owner) }
+        }
     }
 
     package func runFirst(_ work: @escaping @Sendable () -> Void) {
@@ -74,7 +94,7 @@ package final class SideThreads: WorkThreads {
     package func setStuckCount(_ count: Int) {
         state.withLock { state in
             state.stuckCount = min(count, Self.stuckLimit)
-            let waitingCount = state.firstQueue.count + state.queue.count + state.longQueue.count
+            let waitingCount = state.firstQueue.count + state.queue.count + state.longQueue.count + state.owned.count
             for _ in 0..<waitingCount { addRunnerIfThereIsRoom(&state) }
         }
     }
@@ -121,6 +141,9 @@ package final class SideThreads: WorkThreads {
                 return (work, [])
             }
             if !isSpare, let work = state.queue.popFirst() { return (work, []) }
+            if !isSpare, let index = state.owned.firstIndex(where: { !$1.isEmpty }) {
+                return (state.owned.values[index].popFirst(), [])
+            }
             state.runnerCount -= 1
             state.idle.append(thread)
             return (nil, state.runnerCount == 0 ? exchange(&state.waiters, with: []) : [])

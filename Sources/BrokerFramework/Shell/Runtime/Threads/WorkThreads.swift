@@ -2,7 +2,7 @@
 package protocol WorkThreads: Sendable {
     func run(_ work: @escaping @Sendable () -> Void)
 
-    /// The same for a client's: it waits for one piece of each other owner, however many those have.
+    /// The same for a client's: owners take turns, however much each of them has.
     func run(for owner: String, _ work: @escaping @Sendable () -> Void)
 
     /// The same for what takes long because somebody has asked for much: it leaves some of the threads to the others.
