@@ -212,6 +212,28 @@ struct LimitTests {
         }
     }
 
+    @Test func `one host's requests leave room for another's`() async throws {
+        let handler = TestHandler()
+        try await withServer(handler, .test(inFlight: 64 * 40_000)) { _, port in
+            var connections: [RawConnection] = []
+            for (number, size) in ([900_000, 900_000] + [Int](repeating: 40_000, count: 40)).enumerated() {
+                connections.append(try await RawConnection.open(port: port))
+                try await connections[number].send(framed(String(repeating: "?", count: size)))
+                if number < 18 { _ = await handler.requests.first(1) }
+            }
+            let other = try await RawConnection.open(port: port, from: "127.0.0.2")
+            for _ in 0..<20 {
+                try await other.send(framed(String(repeating: "?", count: 39_000)))
+                for await request in handler.requests where request.frame.readableBytes == 39_000 {
+                    request.reply.send("served")
+                    break
+                }
+                #expect(await other.frame() == ByteBuffer(string: "served"))
+            }
+            for connection in connections { try await connection.close() }
+        }
+    }
+
     @Test func `one host gets so many connections, and one more when one has gone`() async throws {
         try await withServer(TestHandler.echo(), .test(perHost: 2)) { server, port in
             let kept = try await RawConnection.open(port: port)

@@ -44,6 +44,8 @@ final class ConnectionHandler: ChannelInboundHandler {
     var isClosing = false
     private var isDraining = false
     private var isWaitingForBudget = false
+    /// What the requests in hand have beyond the budget.
+    private var credit: InFlightBudget.Credit?
     /// The request whose answer the next one waits for.
     private var heldFor: UInt64?
     /// The next frame waits until others have had their turn.
@@ -128,8 +130,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         writer.owner = peer.owner
         accumulator.maximumFrameByteCount = limits.maximumFrameByteCount
         if login != nil { halfRead.move(to: halfReadBudget) }
-        arrivalCheck?.cancel()
-        arrivalCheck = nil
+        arrivalCheck.take()?.cancel()
         return true
     }
 
@@ -265,7 +266,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     private func isModest() -> Bool {
         guard replies.count == 0 else { return false }
         let halves = accumulator.nextKey.map(handler.hasRecords) == false ? 3 : 4
-        let most = budget.isUsed(halves: halves) ? Self.smallByteCount : 1 << 20
+        let most = budget.isUsed(halves: halves) && !budget.hasCredit(for: owner) ? Self.smallByteCount : 1 << 20
         if accumulator.nextByteCount <= min(most, budget.limit / 64) { return true }
         guard let peer, let key = accumulator.nextKey, accumulator.nextByteCount <= 2 << 20 else { return false }
         return handler.isAwaited(key, from: peer)
@@ -316,8 +317,17 @@ final class ConnectionHandler: ChannelInboundHandler {
     /// Counts a request as being in hand; answers its number.
     private func open(_ frame: ByteBuffer) -> UInt64 {
         let byteCount = frame.readableBytes > Self.lightByteCount ? weight(ofLarge: frame) : frame.readableBytes
+        if byteCount > Self.smallByteCount, credit == nil, budget.isUsed(halves: 3) {
+            credit = InFlightBudget.Credit(byteCount, of: owner, in: budget)
+        }
         budget.take(byteCount)
         return replies.open(byteCount: byteCount)
+    }
+
+    /// A request is in hand no more.
+    private func release(_ byteCount: Int) {
+        budget.release(byteCount)
+        if credit != nil, replies.openByteCount == 0 { credit = nil }
     }
 
     private static let lightByteCount = 32 << 10
@@ -368,7 +378,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         if isClosing { handleRest() } else { resume() }
     }
 
-    func releaseFrame(_ number: UInt64) { budget.release(replies.discard(number)) }
+    func releaseFrame(_ number: UInt64) { release(replies.discard(number)) }
 
     private func readIfAllowed() {
         guard wantsRead, let context else { return }
@@ -445,9 +455,9 @@ final class ConnectionHandler: ChannelInboundHandler {
             restLoop?.assumeIsolated().execute { self.handleRest() }
         }
         // What is still being worked on takes its memory, whether its client is there or not.
-        guard !isClosing else { return budget.release(replies.discard(number)) }
+        guard !isClosing else { return release(replies.discard(number)) }
         if let byteCount = replies.endNext(number) {
-            budget.release(byteCount)
+            release(byteCount)
             give(outcome)
             while !isClosing, let outcome = replies.next() { give(outcome) }
             closeIfDrained()
@@ -456,7 +466,7 @@ final class ConnectionHandler: ChannelInboundHandler {
             let fits = outcome.memoryByteCount <= UntakenAnswers.large || !replies.budget.isExhausted
             let outcome = fits ? outcome : .close
             guard let byteCount = replies.complete(number, with: outcome, size: outcome.memoryByteCount) else { return }
-            budget.release(byteCount)
+            release(byteCount)
         }
         pause(milliseconds: milliseconds)
         // Answers given while frames are handled are flushed together, after the last of them.
@@ -488,9 +498,3 @@ final class ConnectionHandler: ChannelInboundHandler {
         closeAfterFlush()
     }
 }
-
-/// Tells a connection to take no more requests and to close when the last answer is sent.
-struct DrainEvent: Sendable {}
-
-/// Tells a connection to take requests again, though its pause is not over.
-struct EndPauseEvent: Sendable {}

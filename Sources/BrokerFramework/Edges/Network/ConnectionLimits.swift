@@ -42,6 +42,7 @@ final class InFlightBudget: Sendable {
     let limit: Int
     private let taken = Atomic<Int>(0)
     private let overdrawn = Atomic(0)
+    private let credits = Mutex<[String: Int]>([:])
 
     init(limit: Int) { self.limit = limit }
 
@@ -59,6 +60,27 @@ final class InFlightBudget: Sendable {
         return false
     }
     func endOverdraft(_ byteCount: Int) { overdrawn.subtract(byteCount, ordering: .relaxed) }
+
+    /// Whether an owner may have more, though others have used up all room: each has an eighth of the limit, until all have three times the limit.
+    func hasCredit(for owner: String) -> Bool {
+        !isUsed(halves: 6) && credits.withLock { $0[owner, default: 0] } < limit / 8
+    }
+
+    /// Counts against an owner for as long as somebody holds it.
+    final class Credit {
+        private let budget: InFlightBudget
+        private let owner: String
+        private let byteCount: Int
+
+        init(_ byteCount: Int, of owner: String, in budget: InFlightBudget) {
+            (self.budget, self.owner, self.byteCount) = (budget, owner, byteCount)
+            budget.credits.withLock { $0[owner, default: 0] += byteCount }
+        }
+
+        deinit {
+            budget.credits.withLock { $0[owner] = $0[owner] == byteCount ? nil : $0[owner, default: 0] - byteCount }
+        }
+    }
 }
 
 /// How many connections are open, in all and by address.

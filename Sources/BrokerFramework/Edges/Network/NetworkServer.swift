@@ -260,3 +260,9 @@ package final class AcceptPause: ChannelInboundHandler, Sendable {
         }
     }
 }
+
+/// Tells a connection to take no more requests and to close when the last answer is sent.
+struct DrainEvent: Sendable {}
+
+/// Tells a connection to take requests again, though its pause is not over.
+struct EndPauseEvent: Sendable {}
