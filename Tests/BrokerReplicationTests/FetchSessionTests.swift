@@ -41,6 +41,30 @@ struct FetchSessionTests {
         #expect(session.requests == [request(5)])
     }
 
+    @Test func `a partition sleeps until it is woken or named, also when others are forgotten`() {
+        var session = FetchSession(usesTopicIDs: true, requests: (0..<5).map { request($0) })
+        for partition: PartitionIndex in 0..<4 { session.setAsleep(true, key(partition)) }
+        #expect(order(session) == [4])
+        session.update(adding: [request(2, offset: 1), request(5)], forgetting: [key(0)])
+        #expect(order(session) == [2, 4, 5])
+        let changes = [session.setAsleep(false, key(1)), session.setAsleep(false, key(1))]
+        session.begin(with: key(4))
+        #expect(changes == [true, false] && order(session) == [4, 5, 1, 2] && session.awakeCount == 4)
+    }
+
+    @Test(arguments: [1, 7, 400, 1000, 5000] as [Int64])
+    func `all that sleep are looked at within a period, and not all at once`(step: Int64) {
+        var session = FetchSession(usesTopicIDs: true, requests: (0..<1000).map { request($0) })
+        for partition: PartitionIndex in 1..<1000 { session.setAsleep(true, key(partition)) }
+        var seen: Set<PartitionIndex> = []
+        for now in stride(from: step, to: 1000 + step, by: Int(step)) {
+            let due = session.dueSleepers(at: now, period: 1000)
+            #expect(due.count <= step)
+            seen.formUnion(due.map(\.key.partition))
+        }
+        #expect(seen == Set(1..<1000))
+    }
+
     @Test func `what was told is not told again`() {
         var session = FetchSession(usesTopicIDs: false, requests: [request(0)])
         #expect(session.mustTell(answer(5), of: key(0)), "nothing was told yet")

@@ -71,6 +71,10 @@ package struct FetchSession: Sendable {
     private var index: [Key: Int] = [:]
     /// Where the next answer begins, so that partitions with much to tell do not starve those behind them.
     private var start = 0
+    /// The positions of those that are not asleep; nil while none ever was.
+    private var awake: Set<Int>?
+    /// How far the round over those that sleep has come, and when, in milliseconds.
+    private var round: (position: Int, at: Int64) = (0, 0)
 
     package init(usesTopicIDs: Bool, requests: [Request]) {
         self.usesTopicIDs = usesTopicIDs
@@ -88,26 +92,50 @@ package struct FetchSession: Sendable {
                 index[request.key] = cached.count
                 cached.append(Cached(request: request))
             }
+            if awake != nil { setAsleep(false, request.key) }
         }
         guard !keys.isEmpty else { return }
-        let forgotten = Set(keys)
+        let (forgotten, stayingAwake) = (Set(keys), awake?.map { cached[$0].request.key })
         // Anew: sessions are bounded by the partitions that they have, not by those that they had.
         cached = cached.filter { !forgotten.contains($0.request.key) }
         index = Dictionary(minimumCapacity: cached.count)
         for (position, partition) in cached.enumerated() { index[partition.request.key] = position }
         start = cached.isEmpty ? 0 : start % cached.count
+        awake = stayingAwake.map { Set($0.compactMap { index[$0] }) }
     }
 
     /// Moves to the next epoch; after 2³¹−1 comes 1.
     package mutating func advanceEpoch() { nextEpoch = nextEpoch == .max ? 1 : nextEpoch + 1 }
 
-    /// The partitions in the order in which the next answer looks at them.
+    /// The partitions that are awake, in the order in which the next answer looks at them.
     package var requests: [Request] {
+        if let awake { return awake.map { ($0 - start + count) % count }.sorted().map(request(behindStart:)) }
         var all: [Request] = []
         all.reserveCapacity(cached.count)
         for position in start..<cached.count { all.append(cached[position].request) }
         for position in 0..<start { all.append(cached[position].request) }
         return all
+    }
+
+    private func request(behindStart distance: Int) -> Request { cached[(start + distance) % count].request }
+
+    package var awakeCount: Int { awake?.count ?? count }
+
+    /// A partition that sleeps is not among the `requests`, until it is woken or its client names it. Answers whether that is a change.
+    @discardableResult
+    package mutating func setAsleep(_ isAsleep: Bool, _ key: Key) -> Bool {
+        guard let position = index[key] else { return false }
+        if isAsleep, awake == nil { awake = Set(cached.indices) }
+        return isAsleep ? awake?.remove(position) != nil : awake?.insert(position).inserted == true
+    }
+
+    /// Those that sleep and are to be looked at all the same: so many that each is, once in a `period` of milliseconds.
+    package mutating func dueSleepers(at now: Int64, period: Int64) -> [Request] {
+        guard let awake, count > 0 else { return [] }
+        let passed = min(max(0, now - round.at), period)
+        let due = round.position..<round.position + Int((Int64(count) * passed + period - 1) / period)
+        round = (due.upperBound % count, now)
+        return due.map { $0 % count }.filter { !awake.contains($0) }.map { cached[$0].request }
     }
 
     /// Whether an incremental answer would have to mention the partition.

@@ -18,7 +18,8 @@ struct ClientNetwork: Sendable {
     init(_ basis: BrokerBasis, _ listeners: ListenerPlan, _ data: BrokerData, _ quorum: BrokerQuorum) {
         let (config, threads, quotas, parked) = (basis.config, basis.threads, data.quotas, parked)
         let sessions = FetchSessions(
-            slots: config.int("max.incremental.fetch.session.cache.slots"), world: basis.world)
+            slots: config.int("max.incremental.fetch.session.cache.slots"),
+            maximumLag: config.long("replica.lag.time.max.ms"), world: basis.world)
         let handlers = HandlerList(
             basis: basis, data: data, quorum: quorum,
             endpoints: Endpoints(

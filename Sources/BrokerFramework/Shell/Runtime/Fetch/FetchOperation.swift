@@ -56,6 +56,16 @@ final class FetchOperation: Sendable {
             call.peer.loginEnd.load(ordering: .relaxed).multipliedCapped(by: 1_000_000))
     }
 
+    /// The same fetch, of the partitions of its session that are awake by now.
+    private init(after earlier: FetchOperation, in session: SharedFetchSession) {
+        (handler, call, replica) = (earlier.handler, earlier.call, earlier.replica)
+        (rack, isolation, deadline) = (earlier.rack, earlier.isolation, earlier.deadline)
+        (minBytes, maxBytes, askedBytes) = (earlier.minBytes, earlier.maxBytes, earlier.askedBytes)
+        var plan = earlier.plan
+        plan.requests = session.withSession { $0.requests }
+        self.plan = plan
+    }
+
     /// More partitions are not read on an event loop: that would take longer than a few milliseconds.
     private static let quickPartitionCount = 1_000
 
@@ -72,6 +82,9 @@ final class FetchOperation: Sendable {
     private var isHuge: Bool { requests.count > FetchSessions.maximumPartitionCount }
 
     private var isOfFollower: Bool { replica.id >= 0 && call.rights.allows(.cluster(.clusterAction)) }
+
+    /// Its session, if partitions may sleep in that.
+    private var followed: SharedFetchSession? { replica.id >= 0 && plan.isIncremental ? plan.session : nil }
 
     /// On the event loop, but for many partitions.
     func attempt() {
@@ -101,7 +114,9 @@ final class FetchOperation: Sendable {
         let isDue =
             results.byteCount >= minBytes || results.mustAnswer || deadline <= handler.timers.now()
             || results.byteCount > 0 && firstPassedOver(in: results.answers) != nil
-        if isDue || isHurried.load(ordering: .relaxed) || results.answers.isEmpty || handler.parked.isStopping {
+        let awake = followed.map { letSleep(results.answers, in: $0) }
+        let isPointless = results.answers.isEmpty && awake == nil
+        if isDue || isPointless || isHurried.load(ordering: .relaxed) || handler.parked.isStopping {
             respond(results)
         } else {
             // The few bytes of a marker set free all that lies behind an open transaction.
@@ -110,7 +125,23 @@ final class FetchOperation: Sendable {
                 && results.answers.contains { $0.partition?.lastStableOffset != $0.partition?.highWatermark }
             wait(
                 missing: isHeldBack ? 1 : minBytes - results.byteCount,
-                on: results.answers.compactMap { $0.partition.map { ($0.partition, $0.awaitedEnd) } })
+                on: awake ?? results.answers)
+        }
+    }
+
+    /// Lets the partitions sleep in which the follower is in sync, has everything, and knows it. Answers the others.
+    private func letSleep(_ answers: [Answer], in session: SharedFetchSession) -> [Answer] {
+        zip(requests, answers).compactMap { wanted, answer in
+            if let seen = answer.partition, wanted.fetchOffset == seen.awaitedEnd,
+                seen.highWatermark == seen.awaitedEnd,
+                !session.withSession({ $0.mustTell(answer.summary, of: answer.key) }),
+                seen.partition.isInSync(replica.id)
+            {
+                session.letSleep(answer.key, seen, in: handler.parked, on: call.eventLoop)
+                return nil
+            }
+            _ = session.withSession { $0.setAsleep(false, answer.key) }
+            return answer
         }
     }
 
@@ -289,7 +320,8 @@ final class FetchOperation: Sendable {
 
     // MARK: Waiting
 
-    private func wait(missing: Int, on partitions: [(partition: Partition, end: Offset)]) {
+    private func wait(missing: Int, on answers: [Answer]) {
+        let partitions = answers.compactMap { $0.partition.map { (partition: $0.partition, end: $0.awaitedEnd) } }
         let waiter = DelayedFetch(id: handler.parked.nextID(), missing: missing, eventLoop: call.eventLoop) {
             // One record may wake thousands.
             self.call.runUnlessCrowded { self.inTurn { self.woken() } }
@@ -298,10 +330,11 @@ final class FetchOperation: Sendable {
         waiting.withLock {
             $0 = Waiting(waiter: waiter, partitions: partitions.map(\.partition), timer: timer)
         }
-        handler.parked.add(waiter, of: call.peer)
+        handler.parked.add(waiter, of: call.peer, width: replica.id < 0 ? partitions.count : 0)
         if call.byteCount > FetchHandler.quickByteCount { call.releaseFrame() }
         let isFollower = replica.id >= 0
         for (partition, end) in partitions { partition.add(waiter, thatSaw: end, isFollower: isFollower) }
+        followed?.add(waiter, waitingOn: answers.count)
     }
 
     private func woken() {
@@ -310,8 +343,10 @@ final class FetchOperation: Sendable {
         waiting.timer.cancel()
         for partition in waiting.partitions { partition.remove(waiting.waiter) }
         handler.parked.remove(of: call.peer)
-        isHurried.store(waiting.waiter.isHurried, ordering: .relaxed)
-        if waiting.waiter.isAbandoned { call.respondNothing() } else { attempt() }
+        if waiting.waiter.isAbandoned { return call.respondNothing() }
+        let next = followed.map { FetchOperation(after: self, in: $0) } ?? self
+        next.isHurried.store(waiting.waiter.isHurried, ordering: .relaxed)
+        next.attempt()
     }
 
     // MARK: Answering

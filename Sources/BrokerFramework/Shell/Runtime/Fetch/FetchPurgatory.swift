@@ -4,7 +4,8 @@ internal import Synchronization
 /// The fetches that wait for bytes, one for a connection, so that they end with it, or with the broker.
 package final class FetchPurgatory: Sendable {
     private struct State {
-        var waiters: [UInt64: DelayedFetch] = [:]
+        var waiters: [UInt64: (fetch: DelayedFetch, width: Int)] = [:]
+        var width = 0
         var isStopping = false
     }
 
@@ -23,23 +24,29 @@ package final class FetchPurgatory: Sendable {
     /// How many fetches wait.
     package var count: Int { state.withLock { $0.waiters.count } }
 
-    package func add(_ waiter: DelayedFetch, of peer: Peer) {
-        let isStopping = state.withLock { state in
-            state.waiters[peer.id] = waiter
-            return state.isStopping
+    /// So many partitions may be waited for in all, at some hundred bytes each. Beyond that only narrow fetches wait.
+    private static let (maximumWidth, narrowWidth) = (2_000_000, 1000)
+
+    /// - Parameter width: for how many partitions a consumer waits.
+    package func add(_ waiter: DelayedFetch, of peer: Peer, width: Int) {
+        let mayWait = state.withLock { state in
+            state.width += width - (state.waiters.updateValue((waiter, width), forKey: peer.id)?.width ?? 0)
+            return !state.isStopping && (width <= Self.narrowWidth || state.width <= Self.maximumWidth)
         }
-        if isStopping { waiter.wakeNow() }
+        if !mayWait { waiter.hurry() }
     }
 
-    package func remove(of peer: Peer) { state.withLock { $0.waiters[peer.id] = nil } }
+    package func remove(of peer: Peer) {
+        state.withLock { $0.width -= $0.waiters.removeValue(forKey: peer.id)?.width ?? 0 }
+    }
 
-    package func disconnected(_ peer: Peer) { state.withLock { $0.waiters[peer.id] }?.abandon() }
+    package func disconnected(_ peer: Peer) { state.withLock { $0.waiters[peer.id]?.fetch }?.abandon() }
 
     /// Answers every waiting fetch with what there is, and from now on every fetch at once.
     package func stop() {
         let waiters = state.withLock { state in
             state.isStopping = true
-            return Array(state.waiters.values)
+            return state.waiters.values.map(\.fetch)
         }
         for waiter in waiters { waiter.wakeNow() }
     }

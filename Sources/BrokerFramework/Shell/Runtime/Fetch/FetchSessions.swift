@@ -6,35 +6,11 @@ internal import Synchronization
 
 /// The fetch sessions of this broker, and the rules by which a fetch continues, begins or ends one.
 package final class FetchSessions: Sendable {
-    /// A session that is in use by at most one connection at a time.
-    package final class Entry: Sendable {
-        private let state: Mutex<FetchSession>
-        /// The connection whose fetch has no answer yet. Another one may go on after that: each that waits holds all of the session.
-        private let user: Atomic<UInt64>
-        private static let nobody = UInt64.max
-
-        init(_ session: FetchSession, of peer: UInt64) {
-            state = Mutex(session)
-            user = Atomic(peer)
-        }
-
-        fileprivate func use(by peer: UInt64) -> Bool {
-            let (isFree, last) = user.compareExchange(expected: Self.nobody, desired: peer, ordering: .relaxed)
-            return isFree || last == peer
-        }
-
-        func answered() { user.store(Self.nobody, ordering: .relaxed) }
-
-        package func withSession<Result: Sendable>(_ body: (inout FetchSession) -> Result) -> Result {
-            state.withLock { body(&$0) }
-        }
-    }
-
     /// How a fetch is answered.
     package struct Plan: Sendable {
         /// 0 without a session.
         package var sessionID: Int32 = 0
-        var session: Entry?
+        var session: SharedFetchSession?
         package var requests: [FetchSession.Request]
         /// Whether only what has changed is told, and not every partition.
         package var isIncremental = false
@@ -49,7 +25,7 @@ package final class FetchSessions: Sendable {
     }
 
     private struct State {
-        var cache: FetchSessionCache<Entry>
+        var cache: FetchSessionCache<SharedFetchSession>
         /// The session that each connection has begun.
         var begun: [UInt64: Int32] = [:]
     }
@@ -59,8 +35,12 @@ package final class FetchSessions: Sendable {
 
     private let state: UnfairMutex<State>
     private let world: World
+    /// Within so many milliseconds each partition that sleeps is read: by that its leader knows that the follower keeps up.
+    private let longestSleep: Int64
 
-    package init(slots: Int, world: World) {
+    /// - Parameter maximumLag: `replica.lag.time.max.ms`.
+    package init(slots: Int, maximumLag: Int64 = .max, world: World) {
+        longestSleep = min(max(1, maximumLag / 8), 4000)
         state = UnfairMutex(State(cache: FetchSessionCache(slots: slots)))
         self.world = world
     }
@@ -91,29 +71,32 @@ package final class FetchSessions: Sendable {
         }
         let notFound = KafkaError(.fetchSessionIdNotFound)
         guard let entry = state.withLock({ $0.cache.use(sessionID, now: now) }) else { throw notFound }
-        let result: Result<(requests: [FetchSession.Request], growth: Int), KafkaError> =
+        let result: Result<(requests: [FetchSession.Request], before: Int, count: Int), KafkaError> =
             entry.withSession { session in
                 guard session.usesTopicIDs == usesTopicIDs else { return .failure(.init(.fetchSessionTopicIdError)) }
                 guard session.nextEpoch == epoch, entry.use(by: peer) else {
                     return .failure(.init(.invalidFetchSessionEpoch))
                 }
-                let count = session.count
+                let before = session.count
                 session.update(adding: requests, forgetting: forgotten)
                 session.advanceEpoch()
-                return .success((session.requests, session.count - count))
+                var read = session.requests
+                // Last: producers wait for what the follower says of the others.
+                if read.count < session.count { read += session.dueSleepers(at: now, period: longestSleep) }
+                return .success((read, before, session.count))
             }
-        let (all, growth) = try result.get()
-        if all.isEmpty {
+        let (read, before, count) = try result.get()
+        if count == 0 {
             // Nothing is left to fetch: the session has ended.
             end(sessionID)
             return Plan(requests: [])
         }
-        if all.count > Self.maximumPartitionCount && !isPrivileged || !mayBeKept {
+        if count > Self.maximumPartitionCount && !isPrivileged || !mayBeKept {
             end(sessionID)
             throw notFound
         }
-        if growth != 0, !state.withLock({ $0.cache.resize(sessionID, to: all.count) }) { throw notFound }
-        return Plan(sessionID: sessionID, session: entry, requests: all, isIncremental: true)
+        if count != before, !state.withLock({ $0.cache.resize(sessionID, to: count) }) { throw notFound }
+        return Plan(sessionID: sessionID, session: entry, requests: read, isIncremental: true)
     }
 
     /// The partitions of a session, as its client named them; none if there is no such session.
@@ -138,13 +121,13 @@ package final class FetchSessions: Sendable {
     ) -> Plan {
         guard requests.count <= Self.maximumPartitionCount || isPrivileged else { return Plan(requests: requests) }
         var generator = world.generator
-        var made: Entry?
+        var made: SharedFetchSession?
         let id = state.withLock { state in
             if let earlier = state.begun.removeValue(forKey: peer) { state.cache.remove(earlier) }
             let id = state.cache.admit(
                 size: requests.count, isPrivileged: isPrivileged, now: now, generator: &generator
             ) {
-                let entry = Entry(FetchSession(usesTopicIDs: usesTopicIDs, requests: requests), of: peer)
+                let entry = SharedFetchSession(FetchSession(usesTopicIDs: usesTopicIDs, requests: requests), of: peer)
                 made = entry
                 return entry
             }

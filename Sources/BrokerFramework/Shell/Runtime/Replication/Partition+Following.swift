@@ -36,6 +36,8 @@ extension Partition {
     /// Whether the controller counts this replica among those that have everything.
     var isInSync: Bool { state.withLock { $0.replica.partition.isr.contains($0.replica.id) } }
 
+    func isInSync(_ follower: NodeID) -> Bool { state.withLock { $0.replica.partition.isr.contains(follower) } }
+
     var lacksReplicas: Bool { state.withLock { $0.replica.partition.isr.count < $0.replica.partition.replicas.count } }
 
     /// Not counting replicas that are being added.
@@ -45,6 +47,11 @@ extension Partition {
 
     /// Whether consumers wait here for records that this replica has, but does not know to be committed yet.
     var isAwaited: Bool { state.withLock { !$0.waiters.isEmpty && $0.replica.highWatermark < $0.replica.logEnd } }
+
+    /// Whether anything may change here that a fetch depends on, though the leader says nothing more.
+    var isUnsettled: Bool {
+        state.withLock { $0.replica.highWatermark < $0.replica.logEnd || !$0.formerStarts.isEmpty }
+    }
 
     /// What the leader is to be told of this replica; nil if it follows nobody any more, or could take nothing.
     var followedEnd: FollowedEnd? {
@@ -92,9 +99,14 @@ extension Partition {
     }
 
     /// Whether to take this answer begins the log anew, which waits for the disk.
-    func restarts(taking records: ByteBuffer?, leaderStart: Offset, askedAt asked: FollowedEnd) -> Bool {
-        isUnproven(leaderStart: leaderStart, asked)
-            || records.flatMap { earlierStart(of: $0, leaderStart: leaderStart, asked) } != nil
+    func restarts(taking records: ByteBuffer, leaderStart: Offset, askedAt asked: FollowedEnd) -> Bool {
+        isUnproven(leaderStart: leaderStart, asked) || earlierStart(of: records, leaderStart: leaderStart, asked) != nil
+    }
+
+    /// Whether these records begin the log, or a segment.
+    func makesFiles(for records: ByteBuffer) -> Bool {
+        guard let first = try? RecordBatch(records).header else { return false }
+        return log.logEndOffset == 0 || log.rolls(before: first, now: world.wallTime())
     }
 
     /// Where the leader's log begins, no epoch shows whether this one was like it before. What it knows of producers may

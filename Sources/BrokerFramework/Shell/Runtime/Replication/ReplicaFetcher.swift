@@ -15,45 +15,6 @@ import Synchronization
 final class ReplicaFetcher: Sendable {
     typealias Key = ReplicaManager.Key
 
-    private struct State {
-        var partitions: [Key: Partition] = [:]
-        /// Those that are not to be asked for now, and until when, in the timers' nanoseconds.
-        var resting: [Key: Int64] = [:]
-        /// Those whose logs are being cut, or flushed with many others, and that are not asked for meanwhile.
-        var aside: Set<Key> = []
-        /// Of the records that wait for such cuts.
-        var cuttingByteCount = 0
-        /// For how many milliseconds those have rested last whose last answer was an error.
-        var backoffs: [Key: Int64] = [:]
-        /// Those that may have records which count only once they are on the disk.
-        var unflushed: Set<Key> = []
-        /// Throttled ones that had all that was committed. They do not rest: their leader, and its producers, wait for them.
-        var caughtUp: Set<Key> = []
-        /// By which request each got records last, where the leader keeps no session that lets them take turns (KIP-74).
-        var served: [Key: Int] = [:]
-        var connection: OutboundConnection?
-        /// Takes its place when it is closed.
-        var spare: OutboundConnection?
-        /// Whether something is under way that begins the next request.
-        var isBusy = false
-        var requestCount = 0
-        /// The request that the leader may hold back, by its number.
-        var unanswered: Int?
-        /// Whether a partition was added since the last request.
-        var hasNew = false
-        /// How many answers in a row had nothing new.
-        var emptyCount = 0
-        var isStopped = false
-        var session = Session()
-    }
-
-    /// What the leader knows already.
-    private struct Session {
-        var id: Int32 = 0
-        var epoch: Int32 = 0
-        var told: [Key: Partition.FollowedEnd] = [:]
-    }
-
     private let source: NodeID
     private let surroundings: ReplicaFetchers.Surroundings
     private let state = UnfairMutex(State())
@@ -74,6 +35,7 @@ final class ReplicaFetcher: Sendable {
 
     func add(_ partition: Partition, _ key: Key) {
         let waiting = state.withLock { state -> Int? in
+            state.stirred.insert(key)
             // Who is in sync changes all the time, and nothing that is asked with it.
             if state.partitions[key] === partition, state.session.told[key]?.leaderEpoch == partition.leaderEpoch {
                 return nil
@@ -106,6 +68,7 @@ final class ReplicaFetcher: Sendable {
     func remove(_ key: Key) -> Bool {
         state.withLock { state in
             state.partitions[key] = nil
+            state.stirred.insert(key)
             state.caughtUp.remove(key)
             state.served[key] = nil
             (state.resting[key], state.backoffs[key]) = (nil, nil)
@@ -168,7 +131,6 @@ final class ReplicaFetcher: Sendable {
     private func ask() {
         throttle()
         let (connection, isNeeded) = state.withLock { state in
-            state.partitions = state.partitions.filter { $0.value.followedEnd != nil }
             let now = surroundings.timers.now()
             let isNeeded = state.partitions.keys.contains {
                 state.resting[$0] ?? now <= now && !state.aside.contains($0)
@@ -186,11 +148,10 @@ final class ReplicaFetcher: Sendable {
             let version = try? connection.version(
                 of: FetchRequest.self, within: 13...FetchRequest.validVersions.upperBound)
         else { return rest() }
-        let (request, told) = request(version)
-        connection.submit(request, version: version) { [self] result in
+        connection.submit(request(version), version: version) { [self] result in
             state.withLock { $0.unanswered = nil }
             switch result {
-            case .success(let response): take(response, to: told)
+            case .success(let response): take(response)
             case .failure(let error):
                 state.withLock { $0.connection = nil }
                 // By this side, to ask for more.
@@ -234,7 +195,7 @@ final class ReplicaFetcher: Sendable {
         later(surroundings.backoffMilliseconds) { $0.next() }
     }
 
-    private func request(_ version: Int16) -> (FetchRequest, told: [Key: Partition.FollowedEnd]) {
+    private func request(_ version: Int16) -> FetchRequest {
         let limits = surroundings.limits
         let namesReplica = version >= 15
         var request = FetchRequest(
@@ -246,42 +207,45 @@ final class ReplicaFetcher: Sendable {
             state.requestCount += 1
             // One that has interrupted another is answered soon, and not interrupted: partitions may come faster than answers.
             state.unanswered = exchange(&state.hasNew, with: false) ? nil : state.requestCount
-            if state.unanswered == nil || !state.aside.isEmpty || state.partitions.values.contains(where: \.isAwaited) {
+            let now = surroundings.timers.now()
+            if state.session.epoch == 0 || (now - state.allStirredAt) / 1_000_000 > limits.quietWaitMilliseconds {
+                state.stirred.formUnion(state.partitions.keys)
+                state.allStirredAt = now
+            }
+            let stirred = exchange(&state.stirred, with: []).union(state.resting.keys).union(state.aside)
+            if state.unanswered == nil || !state.aside.isEmpty
+                || stirred.contains(where: { state.partitions[$0]?.isAwaited == true })
+            {
                 request.maxWaitMs = min(request.maxWaitMs, Self.shortWaitMilliseconds)
             } else if state.emptyCount >= Self.quietCount {
-                // New records end the wait, and each request is about all partitions.
+                // New records end the wait.
                 (request.maxWaitMs, request.minBytes) = (limits.quietWaitMilliseconds, 1)
             }
             // Producers may be waiting for one that rests.
             if let end = state.resting.values.min() {
-                let left = max(0, end - surroundings.timers.now()) / 1_000_000 + 1
-                request.maxWaitMs = min(request.maxWaitMs, Int32(clamping: left))
+                request.maxWaitMs = min(request.maxWaitMs, Int32(clamping: max(0, end - now) / 1_000_000 + 1))
             }
-            var told: [Key: Partition.FollowedEnd] = [:]
             var wanted: [Int: [TopicID: [FetchRequest.FetchPartition]]] = [:]
-            for (key, partition) in state.partitions where state.resting[key] == nil && !state.aside.contains(key) {
-                guard let end = partition.followedEnd else { continue }
-                // It was added just now, and is flushed before the next request.
-                if state.unflushed.contains(key), partition.unflushedEnd != nil {
-                    request.maxWaitMs = 0
+            var forgotten: [TopicID: [PartitionIndex]] = [:]
+            for key in stirred {
+                let end = state.end(of: key, maxWait: &request.maxWaitMs)
+                guard exchange(&state.session.told[key], with: end) != end else { continue }
+                guard let end else {
+                    forgotten[key.topic, default: []].append(key.partition)
                     continue
                 }
-                told[key] = end
-                if state.session.epoch > 0, state.session.told[key] == end { continue }
                 wanted[state.served[key] ?? 0, default: [:]][key.topic, default: []].append(
                     .init(
                         partition: key.partition, currentLeaderEpoch: end.leaderEpoch, fetchOffset: end.log.offset,
                         lastFetchedEpoch: end.log.epoch, logStartOffset: end.logStartOffset,
                         partitionMaxBytes: limits.maxPartitionBytes))
             }
-            let forgotten = Dictionary(grouping: state.session.told.keys.filter { told[$0] == nil }, by: \.topic)
-            state.session.told = told
             (request.sessionID, request.sessionEpoch) = (state.session.id, state.session.epoch)
             request.topics = wanted.sorted { $0.key < $1.key }.flatMap {
                 $0.value.map { .init(topicID: $0, partitions: $1) }
             }
-            request.forgottenTopicsData = forgotten.map { .init(topicID: $0, partitions: $1.map(\.partition)) }
-            return (request, told)
+            request.forgottenTopicsData = forgotten.map { .init(topicID: $0, partitions: $1) }
+            return request
         }
     }
 
@@ -293,8 +257,27 @@ final class ReplicaFetcher: Sendable {
 
     // MARK: Taking
 
-    private func take(_ response: FetchResponse, to told: [Key: Partition.FollowedEnd]) {
-        let partitions = state.withLock { state -> [Key: Partition] in
+    /// What the leader says of one partition.
+    private struct Answer {
+        var data: FetchResponse.PartitionData
+        let partition: Partition
+        let key: Key
+        let asked: Partition.FollowedEnd
+
+        var records: ByteBuffer { data.records?.buffer ?? ByteBuffer() }
+    }
+
+    private func take(_ response: FetchResponse) {
+        let answers = state.withLock { state in
+            var answers: [Answer] = []
+            for topic in response.responses {
+                for data in topic.partitions {
+                    let key = Key(topic: topic.topicID, partition: data.partitionIndex)
+                    guard let partition = state.partitions[key], let asked = state.session.told[key] else { continue }
+                    state.stirred.insert(key)
+                    answers.append(Answer(data: data, partition: partition, key: key, asked: asked))
+                }
+            }
             if response.errorCode != .none || response.sessionID == 0 {
                 // The leader keeps none: everything is named the next time.
                 state.session = Session()
@@ -303,97 +286,85 @@ final class ReplicaFetcher: Sendable {
                 state.session.epoch = state.session.epoch == .max ? 1 : state.session.epoch + 1
             }
             state.emptyCount = response.responses.isEmpty ? state.emptyCount + 1 : 0
-            return state.partitions
+            return answers
         }
         guard response.errorCode == .none else { return rest() }
         answeredAt.store(surroundings.timers.now(), ordering: .relaxed)
         // What takes its time is not done on the connection's thread.
-        let isInMainStorage = response.responses.allSatisfy { topic in
-            topic.partitions.allSatisfy { answer in
-                partitions[Key(topic: topic.topicID, partition: answer.partitionIndex)]?.logs.threads == nil
-            }
+        if response.isQuickToCopy, answers.allSatisfy({ $0.partition.logs.threads == nil }) {
+            for answer in answers { take(answer) }
+            return next()
         }
-        let work: @Sendable () -> Void = { [self] in
-            for topic in response.responses {
-                for answer in topic.partitions {
-                    let key = Key(topic: topic.topicID, partition: answer.partitionIndex)
-                    if let partition = partitions[key], let asked = told[key] {
-                        take(answer, for: partition, key, asked)
-                    }
-                }
+        surroundings.threads.run { [self] in
+            var fileMakerCount = 0
+            for answer in answers {
+                let makesFiles = answer.partition.makesFiles(for: answer.records)
+                if makesFiles { fileMakerCount += 1 }
+                if makesFiles, fileMakerCount > Self.awaitedFileMakerCount { appendAside(answer) } else { take(answer) }
             }
             next()
         }
-        if isInMainStorage, response.isQuickToCopy { work() } else { surroundings.threads.run(work) }
     }
 
-    private func take(
-        _ answer: FetchResponse.PartitionData, for partition: Partition, _ key: Key, _ asked: Partition.FollowedEnd
-    ) {
-        do throws(LogError) {
-            switch answer.errorCode {
-            case .none where answer.divergingEpoch != .init():
-                cutAside(partition, key) { [self] () throws(LogError) in
-                    let committed = partition.highWatermark
-                    let kept = partition.keepCommitted(beyond: answer.divergingEpoch, askedAt: asked)
-                    try partition.cut(
-                        epoch: answer.divergingEpoch.epoch, end: answer.divergingEpoch.endOffset, askedAt: asked)
-                    if case let end = partition.log.logEndOffset, end < committed {
-                        surroundings.logger.error(
-                            "records that were committed are cut off, since the leader does not have them",
-                            metadata: [
-                                "partition": "\(partition.topic)", "leader": "\(source)",
-                                "offsets": "\(end..<committed)", "keptAsStrayUpTo": "\(kept ?? end)",
-                            ])
-                    }
+    /// So many logs of one answer may begin or roll while the next request waits.
+    private static let awaitedFileMakerCount = 32
+
+    private func take(_ answer: Answer) {
+        let (partition, key, asked) = (answer.partition, answer.key, answer.asked)
+        switch answer.data.errorCode {
+        case .none where answer.data.divergingEpoch != .init():
+            cutAside(partition, key) { [self, diverging = answer.data.divergingEpoch] () throws(LogError) in
+                let committed = partition.highWatermark
+                let kept = partition.keepCommitted(beyond: diverging, askedAt: asked)
+                try partition.cut(epoch: diverging.epoch, end: diverging.endOffset, askedAt: asked)
+                if case let end = partition.log.logEndOffset, end < committed {
+                    surroundings.logger.error(
+                        "records that were committed are cut off, since the leader does not have them",
+                        metadata: [
+                            "partition": "\(partition.topic)", "leader": "\(source)",
+                            "offsets": "\(end..<committed)", "keptAsStrayUpTo": "\(kept ?? end)",
+                        ])
                 }
-            case .none
-            where partition.restarts(taking: answer.records?.buffer, leaderStart: answer.logStartOffset, askedAt: asked):
-                restart(partition, with: answer, key, asked)
-            case .none: try append(answer, to: partition, key, asked)
-            case .offsetOutOfRange where asked.log == .unknown:
-                cutAside(partition, key) { () throws(LogError) in try partition.mendGap(askedAt: asked) }
-            case .offsetOutOfRange: findStart(of: partition, key, asked)
-            default: backOff(key)
             }
-        } catch { failed(partition, key, error) }
+        case .none
+        where partition.restarts(taking: answer.records, leaderStart: answer.data.logStartOffset, askedAt: asked):
+            appendAside(answer)
+        case .none: do throws(LogError) { try append(answer) } catch { failed(partition, key, error) }
+        case .offsetOutOfRange where asked.log == .unknown:
+            cutAside(partition, key) { () throws(LogError) in try partition.mendGap(askedAt: asked) }
+        case .offsetOutOfRange: findStart(of: partition, key, asked)
+        default: backOff(key)
+        }
     }
 
-    private func append(
-        _ answer: FetchResponse.PartitionData, to partition: Partition, _ key: Key, _ asked: Partition.FollowedEnd
-    ) throws(LogError) {
+    private func append(_ answer: Answer) throws(LogError) {
+        let (partition, key) = (answer.partition, answer.key)
         let mustFlush = try partition.take(
-            answer.records?.buffer ?? ByteBuffer(), highWatermark: answer.highWatermark,
-            logStartOffset: answer.logStartOffset, askedAt: asked)
+            answer.records, highWatermark: answer.data.highWatermark, logStartOffset: answer.data.logStartOffset,
+            askedAt: answer.asked)
         state.withLock { state in
             state.backoffs[key] = nil
-            if state.session.id == 0, answer.records?.buffer?.readableBytes ?? 0 > 0 {
-                state.served[key] = state.requestCount
-            }
+            if state.session.id == 0, answer.records.readableBytes > 0 { state.served[key] = state.requestCount }
             if mustFlush { state.unflushed.insert(key) }
         }
         if isThrottled(partition) {
-            _ = surroundings.throttle.note(answer.records?.buffer?.readableBytes ?? 0)
-            let isBehind = partition.log.logEndOffset < answer.highWatermark
+            _ = surroundings.throttle.note(answer.records.readableBytes)
+            let isBehind = partition.log.logEndOffset < answer.data.highWatermark
             state.withLock { _ = isBehind ? $0.caughtUp.remove(key) : $0.caughtUp.update(with: key) }
         }
     }
 
-    /// The answer waits for the disk meanwhile; of thousands that are moved, some ask again later.
-    private func restart(
-        _ partition: Partition, with answer: FetchResponse.PartitionData, _ key: Key, _ asked: Partition.FollowedEnd
-    ) {
-        let records = answer.records?.buffer ?? ByteBuffer()
+    /// The answer waits for the disk meanwhile; of thousands, some ask again later.
+    private func appendAside(_ answer: Answer) {
+        let byteCount = answer.records.readableBytes
         guard state.withLock({ $0.cuttingByteCount < 32 << 20 }) else {
-            if isThrottled(partition) { _ = surroundings.throttle.note(records.readableBytes) }
-            return letRest([key], for: surroundings.backoffMilliseconds)
+            if isThrottled(answer.partition) { _ = surroundings.throttle.note(byteCount) }
+            return letRest([answer.key], for: surroundings.backoffMilliseconds)
         }
         var own = answer
         // A slice would keep the whole response.
-        own.records = .bytes(ByteBuffer(bytes: records.readableBytesView))
-        cutAside(partition, key, holding: records.readableBytes) { [self, own] () throws(LogError) in
-            try append(own, to: partition, key, asked)
-        }
+        own.data.records = .bytes(ByteBuffer(bytes: answer.records.readableBytesView))
+        cutAside(own.partition, own.key, holding: byteCount) { [self, own] () throws(LogError) in try append(own) }
     }
 
     /// Each cut waits for the disk, and an election brings hundreds: the other partitions are copied meanwhile.

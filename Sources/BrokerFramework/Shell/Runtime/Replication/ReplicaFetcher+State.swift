@@ -1,0 +1,61 @@
+import BrokerNetwork
+
+extension ReplicaFetcher {
+    /// What is known of the partitions, and of the connection over which they are asked for.
+    struct State {
+        var partitions: [Key: Partition] = [:]
+        /// Those that the next request looks at: of the others the leader's session has what is true.
+        var stirred: Set<Key> = []
+        /// When it was all, in the timers' nanoseconds. Nothing says when a log fails, or its own retention has been at work.
+        var allStirredAt: Int64 = 0
+        /// Those that are not to be asked for now, and until when, in the timers' nanoseconds.
+        var resting: [Key: Int64] = [:]
+        /// Those whose logs are being cut, or begun or flushed with many others, and that are not asked for meanwhile.
+        var aside: Set<Key> = []
+        /// Of the records that wait for such cuts.
+        var cuttingByteCount = 0
+        /// For how many milliseconds those have rested last whose last answer was an error.
+        var backoffs: [Key: Int64] = [:]
+        /// Those that may have records which count only once they are on the disk.
+        var unflushed: Set<Key> = []
+        /// Throttled ones that had all that was committed. They do not rest: their leader, and its producers, wait for them.
+        var caughtUp: Set<Key> = []
+        /// By which request each got records last, where the leader keeps no session that lets them take turns (KIP-74).
+        var served: [Key: Int] = [:]
+        var connection: OutboundConnection?
+        /// Takes its place when it is closed.
+        var spare: OutboundConnection?
+        /// Whether something is under way that begins the next request.
+        var isBusy = false
+        var requestCount = 0
+        /// The request that the leader may hold back, by its number.
+        var unanswered: Int?
+        /// Whether a partition was added since the last request.
+        var hasNew = false
+        /// How many answers in a row had nothing new.
+        var emptyCount = 0
+        var isStopped = false
+        var session = Session()
+
+        /// From where a request asks for a partition; nil if it does not. Notes whether the next one has to look again.
+        mutating func end(of key: Key, maxWait: inout Int32) -> Partition.FollowedEnd? {
+            guard let partition = partitions[key] else { return nil }
+            let isLeftOut = resting[key] != nil || aside.contains(key)
+            // It was added just now, and is flushed before the next request.
+            let isEarly = !isLeftOut && unflushed.contains(key) && partition.unflushedEnd != nil
+            if isEarly { maxWait = 0 }
+            if isLeftOut || isEarly || partition.isUnsettled { stirred.insert(key) }
+            if isLeftOut || isEarly { return nil }
+            let end = partition.followedEnd
+            if end == nil { partitions[key] = nil }
+            return end
+        }
+    }
+
+    /// What the leader knows already.
+    struct Session {
+        var id: Int32 = 0
+        var epoch: Int32 = 0
+        var told: [Key: Partition.FollowedEnd] = [:]
+    }
+}
