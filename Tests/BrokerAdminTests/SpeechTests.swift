@@ -61,10 +61,8 @@ import Testing
     }
 
     @Test func `a table is as wide as it must be, and nothing stands as a dash`() {
-        var table = TextTable(["A", "LONGER"])
-        table.append(["long cell", nil])
-        table.append(["x", "y"])
-        #expect(table.lines == ["A          LONGER", "long cell  -", "x          y"])
+        let lines = TextTable.lines(["A", "LONGER"], [["long cell", nil], ["x", "y"]])
+        #expect(lines == ["A          LONGER", "long cell  -", "x          y"])
     }
 }
 

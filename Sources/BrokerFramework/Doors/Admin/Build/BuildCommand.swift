@@ -102,11 +102,9 @@ struct BuildCommand: AsyncParsableCommand {
         case .text:
             answer.line("Wrote \(out). Beside the built-in plug-ins, or in their place, it has:")
             answer.line("")
-            var table = TextTable(["KIND", "NAME", "WHAT IT DOES"])
-            for plugin in plugins {
-                table.append([plugin["kind"]?.text, plugin["name"]?.text, plugin["summary"]?.text])
+            answer.table(plugins, ["KIND", "NAME", "WHAT IT DOES"], indent: 2) { plugin in
+                [plugin["kind"]?.text, plugin["name"]?.text, plugin["summary"]?.text]
             }
-            table.write(to: &answer, indent: 2)
             next.write(to: &answer)
         case .json: answer.line(["path": .string(out), "plugins": .array(plugins), "next": next.json])
         }

@@ -51,15 +51,14 @@ struct PlanCleanupCommand: AsyncParsableCommand {
             out.line("Nothing would be removed from \(isWhole ? "" : "what was read of ")'\(partitions.topic)' now.")
             out.line("'broker cleanup explain' tells what becomes of a record, and when.")
         } else {
-            var table = TextTable(["PARTITION", "POLICY", "SEGMENTS", "RECORDS", "SIZE", "OLDEST", "NEWEST"])
-            for (partition, forecast) in removing {
-                table.append([
+            out.table(removing, ["PARTITION", "POLICY", "SEGMENTS", "RECORDS", "SIZE", "OLDEST", "NEWEST"]) {
+                partition, forecast in
+                [
                     "\(partition)", forecast.policy, "\(forecast.segmentCount)", "\(forecast.recordCount)",
                     HumanUnits.size(forecast.byteCount), forecast.oldest.map(Timestamps.format),
                     forecast.newest.map(Timestamps.format),
-                ])
+                ]
             }
-            table.write(to: &out)
         }
         for (partition, forecast) in removing.prefix(5) {
             guard let sample = forecast.samples.first else { continue }

@@ -128,14 +128,12 @@ private struct ClusterReport {
         out.line("Cluster     \(cluster.clusterID)")
         out.line("Controller  \(controller.map { "node \($0)" } ?? "none")")
         out.line("Brokers     \(cluster.brokers.count)")
-        var brokers = TextTable(["ID", "ADDRESS", "RACK", "STATE"])
-        for broker in cluster.brokers {
-            brokers.append([
+        out.table(cluster.brokers, ["ID", "ADDRESS", "RACK", "STATE"], indent: 2) { broker in
+            [
                 "\(broker.id)", "\(broker.address)", broker.rack,
                 cluster.fencedBrokers.contains(broker.id) ? "fenced" : "active",
-            ])
+            ]
         }
-        brokers.write(to: &out, indent: 2)
         if let quorum { write(quorum, to: &out) }
         if isLeaderless {
             out.line("Quorum      no leader, so nothing can be changed: more than half of the controllers must be up")
@@ -143,12 +141,10 @@ private struct ClusterReport {
         replicas.write(to: &out)
         if let features, !features.isEmpty {
             out.line("Features")
-            var table = TextTable(["NAME", "LEVEL", "SUPPORTED"])
-            for feature in features {
+            out.table(features, ["NAME", "LEVEL", "SUPPORTED"], indent: 2) { feature in
                 let supported = feature.supportedLevels.map { "\($0.lowerBound) to \($0.upperBound)" }
-                table.append([feature.name, "\(feature.level)", supported])
+                return [feature.name, "\(feature.level)", supported]
             }
-            table.write(to: &out, indent: 2)
         }
         writeVersions(to: &out)
     }
@@ -156,29 +152,25 @@ private struct ClusterReport {
     private func write(_ quorum: QuorumDescription, to out: inout Output) {
         let leader = quorum.leader.map { "\($0)" } ?? "none"
         out.line("Quorum      leader \(leader), epoch \(quorum.leaderEpoch), committed up to \(quorum.highWatermark)")
-        var table = TextTable(["NODE", "ROLE", "END", "LAG", "CAUGHT UP"])
         let end = (quorum.voters + quorum.observers).map(\.logEndOffset).max() ?? 0
-        for (role, replicas) in [("voter", quorum.voters), ("observer", quorum.observers)] {
-            for replica in replicas {
-                table.append([
-                    "\(replica.id)", replica.id == quorum.leader ? "leader" : role, "\(replica.logEndOffset)",
-                    "\(end &- replica.logEndOffset)", replica.lastCaughtUpTimestamp.map(Timestamps.format),
-                ])
-            }
+        let nodes = quorum.voters.map { ("voter", $0) } + quorum.observers.map { ("observer", $0) }
+        out.table(nodes, ["NODE", "ROLE", "END", "LAG", "CAUGHT UP"], indent: 2) { role, replica in
+            [
+                "\(replica.id)", replica.id == quorum.leader ? "leader" : role, "\(replica.logEndOffset)",
+                "\(end &- replica.logEndOffset)", replica.lastCaughtUpTimestamp.map(Timestamps.format),
+            ]
         }
-        table.write(to: &out, indent: 2)
     }
 
     private func writeVersions(to out: inout Output) {
         guard !versions.isEmpty else { return }
         out.line("APIs, by broker")
-        var table = TextTable(["KEY", "API"] + versions.map { "\($0.broker)" })
-        for key in APIKey.allCases where versions.contains(where: { $0.versions[key] != nil }) {
-            table.append(
-                ["\(key.rawValue)", key.name]
-                    + versions.map { $0.versions[key].map { "\($0.lowerBound) to \($0.upperBound)" } })
+        let keys = APIKey.allCases.filter { key in versions.contains { $0.versions[key] != nil } }
+        let brokers = versions.map { "\($0.broker)" }
+        out.table(keys, ["KEY", "API"] + brokers, indent: 2) { key in
+            let ranges: [String?] = versions.map { $0.versions[key].map { "\($0.lowerBound) to \($0.upperBound)" } }
+            return ["\(key.rawValue)", key.name] + ranges
         }
-        table.write(to: &out, indent: 2)
     }
 
     var json: JSONValue {

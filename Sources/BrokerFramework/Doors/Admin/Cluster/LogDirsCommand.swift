@@ -68,26 +68,22 @@ struct LogDirsCommand: AsyncParsableCommand {
         out.line(line)
         guard !directory.replicas.isEmpty else { return }
         guard !partitions else { return writePartitions(directory.replicas, to: &out) }
-        var table = TextTable(["TOPIC", "PARTITIONS", "SIZE"])
-        for topic in bySize(directory) {
-            table.append([topic.name, "\(topic.replicas.count)", HumanUnits.size(topic.bytes)])
+        out.table(bySize(directory), ["TOPIC", "PARTITIONS", "SIZE"], indent: 2) { topic in
+            [topic.name, "\(topic.replicas.count)", HumanUnits.size(topic.bytes)]
         }
-        table.write(to: &out, indent: 2)
     }
 
     /// The largest first; of empty ones only their number, unless they are asked for.
     private func writePartitions(_ replicas: [LogDirectoryDescription.Replica], to out: inout Output) {
         let shown = Self.shown(replicas, all: all)
         if !shown.isEmpty {
-            var table = TextTable(["TOPIC", "PARTITION", "SIZE"])
-            for replica in shown {
-                table.append([
+            out.table(shown, ["TOPIC", "PARTITION", "SIZE"], indent: 2) { replica in
+                [
                     replica.partition.topic,
                     "\(replica.partition.partition)" + (replica.isFuture ? " (moving here)" : ""),
                     HumanUnits.size(replica.byteCount),
-                ])
+                ]
             }
-            table.write(to: &out, indent: 2)
         }
         let hidden = replicas.count - shown.count
         if hidden > 0 { out.line("  \(HumanUnits.count(hidden, "empty partition")) left out; see with --all.") }

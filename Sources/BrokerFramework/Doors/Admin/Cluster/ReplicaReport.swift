@@ -50,18 +50,17 @@ struct ReplicaReport {
     func write(to out: inout Output) {
         guard !isWhole else { return out.line("Partitions  \(partitionCount), all replicas in sync") }
         out.line("Partitions  \(partitionCount), \(lacking.count) of them lack replicas or a leader")
-        var table = TextTable(["TOPIC", "PARTITION", "LEADER", "IN SYNC", "NOT THERE", "CATCHING UP"])
+        let header = ["TOPIC", "PARTITION", "LEADER", "IN SYNC", "NOT THERE", "CATCHING UP"]
         let worstFirst = lacking.filter { $0.partition.leader == nil } + lacking.filter { $0.partition.leader != nil }
-        for (topic, partition) in worstFirst.prefix(Self.shownCount) {
+        out.table(worstFirst.prefix(Self.shownCount), header, indent: 2) { topic, partition in
             let late = lags(topic, partition).map { id, count in
                 "\(id)" + (count.map { " (\(HumanUnits.size($0)) behind)" } ?? "")
             }
-            table.append([
+            return [
                 topic, "\(partition.index)", partition.leader.map { "\($0)" } ?? "none", list(partition.inSyncReplicas),
                 list(partition.offlineReplicas), late.isEmpty ? nil : late.joined(separator: ", "),
-            ])
+            ]
         }
-        table.write(to: &out, indent: 2)
         if lacking.count > Self.shownCount { out.line("  … and \(lacking.count - Self.shownCount) more") }
         if lacking.contains(where: { $0.partition.leader == nil }) {
             out.line(

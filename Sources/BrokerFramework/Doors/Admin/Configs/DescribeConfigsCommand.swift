@@ -63,11 +63,9 @@ struct DescribeConfigsCommand: AsyncParsableCommand {
 
     private func writeTable(_ entries: [ConfigEntry], to out: inout Output) {
         out.line(target.title)
-        var table = TextTable(["KEY", "VALUE", "FROM", "DEFAULT"])
-        for entry in entries {
-            table.append([entry.name, text(entry), entry.source, standard(entry).map { text($0, entry.name) }])
+        out.table(entries, ["KEY", "VALUE", "FROM", "DEFAULT"], indent: 2) { entry in
+            [entry.name, text(entry), entry.source, standard(entry).map { text($0, entry.name) }]
         }
-        table.write(to: &out, indent: 2)
     }
 
     private func writeLong(_ entries: [ConfigEntry], to out: inout Output) {

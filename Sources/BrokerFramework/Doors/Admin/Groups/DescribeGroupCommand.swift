@@ -71,15 +71,14 @@ struct DescribeGroupCommand: AsyncParsableCommand {
         if let remark = Self.remark(group, lags) { out.line("  " + remark) }
         if !lags.isEmpty {
             let owners = owners(group)
-            var table = TextTable(["TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "MEMBER"])
-            for (partition, lag) in lags.sorted(by: { $0.key < $1.key }) {
-                table.append([
+            let sorted = lags.sorted { $0.key < $1.key }
+            out.table(sorted, ["TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "MEMBER"], indent: 2) {
+                partition, lag in
+                [
                     partition.topic, "\(partition.partition)", lag.committed?.offset.description,
-                    lag.endOffset?.description,
-                    lag.lag?.description, owners[partition]?.id,
-                ])
+                    lag.endOffset?.description, lag.lag?.description, owners[partition]?.id,
+                ]
             }
-            table.write(to: &out, indent: 2)
             out.line("  Lag in all: \(Self.total(lags))")
             for topic in Self.missingTopics(lags) {
                 out.line(
@@ -89,14 +88,9 @@ struct DescribeGroupCommand: AsyncParsableCommand {
         }
         guard !group.members.isEmpty else { return }
         out.line("Members")
-        var table = TextTable(["MEMBER", "INSTANCE", "CLIENT", "HOST", "PARTITIONS"])
-        for member in group.members {
-            table.append([
-                member.id, member.instanceID, member.clientID, member.host,
-                member.assignment.map { "\($0.count)" },
-            ])
+        out.table(group.members, ["MEMBER", "INSTANCE", "CLIENT", "HOST", "PARTITIONS"], indent: 2) { member in
+            [member.id, member.instanceID, member.clientID, member.host, member.assignment.map { "\($0.count)" }]
         }
-        table.write(to: &out, indent: 2)
     }
 
     /// What has to be known to read the rest; nil if it speaks for itself.

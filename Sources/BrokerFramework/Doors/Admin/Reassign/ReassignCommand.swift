@@ -148,9 +148,7 @@ struct ReassignmentStatusCommand: AsyncParsableCommand {
             case .json: for move in moves { out.line(move.json) }
             case .text where moves.isEmpty: out.line("No partition is on its way.")
             case .text:
-                var table = TextTable(["PARTITION", "REPLICAS", "ADDING", "REMOVING", "COPIED", "OF"])
-                for move in moves { table.append(move.row) }
-                table.write(to: &out)
+                out.table(moves, ["PARTITION", "REPLICAS", "ADDING", "REMOVING", "COPIED", "OF"]) { $0.row }
             }
         }
     }

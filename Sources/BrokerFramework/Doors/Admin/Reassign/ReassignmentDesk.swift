@@ -173,14 +173,9 @@ struct ReassignmentDesk {
             out.line(["changes": .array(changes), "bytesToCopy": .integer(plan.copiedByteCount)] as JSONValue)
         case .text where plan.changes.isEmpty: out.line("Everything is where it should be.")
         case .text:
-            var table = TextTable(["PARTITION", "NOW", "THEN", "TO COPY"])
-            for change in plan.changes {
-                table.append([
-                    "\(change.partition)", ids(change.before), ids(change.after),
-                    HumanUnits.size(change.copiedByteCount),
-                ])
+            out.table(plan.changes, ["PARTITION", "NOW", "THEN", "TO COPY"]) { change in
+                ["\(change.partition)", ids(change.before), ids(change.after), HumanUnits.size(change.copiedByteCount)]
             }
-            table.write(to: &out)
             out.line(
                 "\(HumanUnits.count(plan.changes.count, "partition")) to change; "
                     + "\(HumanUnits.size(plan.copiedByteCount)) to copy.")

@@ -33,9 +33,7 @@ extension OutputFormat {
         var out = Output()
         if self == .json { return items.forEach { out.line(json($0)) } }
         if items.isEmpty, let none { return Output.note(none) }
-        var table = TextTable(header)
-        for item in items { table.append(row(item)) }
-        table.write(to: &out)
+        out.table(items, header, row: row)
     }
 }
 

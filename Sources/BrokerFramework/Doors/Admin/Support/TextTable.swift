@@ -1,12 +1,5 @@
 /// Columns of text, as wide as they must be.
-struct TextTable {
-    private var rows: [[String]]
-
-    init(_ header: [String]) { rows = [header] }
-
-    /// Nil stands as a dash.
-    mutating func append(_ row: [String?]) { rows.append(row.map { Self.escaped($0 ?? "-") }) }
-
+enum TextTable {
     /// Names are anybody's choice, and must not speak to the terminal.
     static func escaped(_ name: String) -> String {
         name.unicodeScalars.map {
@@ -14,15 +7,10 @@ struct TextTable {
         }.joined()
     }
 
-    /// The table on standard output, each line behind `indent` blanks.
-    func write(to out: inout Output, indent: Int = 0) {
-        for (index, line) in lines.enumerated() {
-            out.line(String(repeating: " ", count: indent) + (index == 0 ? Style.heading(line) : line))
-        }
-    }
-
-    /// The rows, one per line, without blanks at the end.
-    var lines: [String] {
+    /// The rows, one per line, without blanks at the end. Nil stands as a dash.
+    static func lines(_ header: [String], _ body: [[String?]]) -> [String] {
+        let cells: [[String]] = body.map { row in row.map { escaped($0 ?? "-") } }
+        let rows = [header] + cells
         let columns = rows.map(\.count).max() ?? 0
         let widths = (0..<columns).map { column in rows.map { column < $0.count ? $0[column].count : 0 }.max() ?? 0 }
         return rows.map { row in
@@ -34,6 +22,17 @@ struct TextTable {
                 }
             }
             return line
+        }
+    }
+}
+
+extension Output {
+    /// A table with a row for each item, each line behind `indent` blanks.
+    mutating func table<Item>(
+        _ items: some Sequence<Item>, _ header: [String], indent: Int = 0, row: (Item) -> [String?]
+    ) {
+        for (index, text) in TextTable.lines(header, items.map(row)).enumerated() {
+            line(String(repeating: " ", count: indent) + (index == 0 ? Style.heading(text) : text))
         }
     }
 }

@@ -64,25 +64,23 @@ struct DescribeTopicCommand: AsyncParsableCommand {
         _ topic: TopicMetadata, _ starts: Offsets, _ ends: Offsets, _ entries: [ConfigEntry], to out: inout Output
     ) {
         out.line("Topic '\(topic.name)', id \(topic.id), \(topic.partitions.count) partitions")
-        var table = TextTable(["PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END", "RECORDS"])
-        for partition in topic.partitions {
+        out.table(
+            topic.partitions, ["PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END", "RECORDS"], indent: 2
+        ) { partition in
             let key = TopicPartition(topic: topic.name, partition: partition.index)
             let start = starts[key]?.offset
             let end = ends[key]?.offset
             let count = start.flatMap { start in end.map { "\($0 &- start)" } }
-            table.append([
+            return [
                 "\(partition.index)", partition.leader.map { "\($0)" } ?? "none", list(partition.replicas),
                 list(partition.inSyncReplicas), start.map { "\($0)" }, end.map { "\($0)" }, count,
-            ])
+            ]
         }
-        table.write(to: &out, indent: 2)
         guard !entries.isEmpty else { return }
         out.line(configs ? "Configuration" : "Configuration set on the topic")
-        var values = TextTable(["KEY", "VALUE", "FROM"])
-        for entry in entries {
-            values.append([entry.name, entry.value ?? (entry.isSensitive ? "(secret)" : "(none)"), entry.source])
+        out.table(entries, ["KEY", "VALUE", "FROM"], indent: 2) { entry in
+            [entry.name, entry.value ?? (entry.isSensitive ? "(secret)" : "(none)"), entry.source]
         }
-        values.write(to: &out, indent: 2)
     }
 
     private func list(_ nodes: [NodeID]) -> String { nodes.map { "\($0)" }.joined(separator: ",") }
