@@ -26,7 +26,7 @@ struct APIVersionsTests {
     }
 
     @Test func `the newest release has everything that is served`() async throws {
-        let newest = try #require(KafkaRelease.all.last?.name)
+        let newest = try #require(KafkaRelease.all.last?.key)
         #expect(newest == "4.3")
         let all = try await withTestBroker { try await connect($0).versions }
         let released = try await withTestBroker(apiVersions: .kafka(newest)) { try await connect($0).versions }
@@ -44,8 +44,8 @@ struct APIVersionsTests {
     @Test func `no release takes a version back`() {
         var before: [APIKey: Int16] = [:]
         for release in KafkaRelease.all {
-            for (api, version) in KafkaRelease.versions(of: release.name) ?? [:] {
-                #expect(version >= before[api] ?? 0, "\(api.name) in \(release.name)")
+            for (api, version) in KafkaRelease.versions(of: release.key) ?? [:] {
+                #expect(version >= before[api] ?? 0, "\(api.name) in \(release.key)")
                 before[api] = version
             }
         }

@@ -39,7 +39,7 @@ public struct APIVersions: Sendable, Hashable {
                 guard let known = KafkaRelease.versions(of: release) else {
                     throw TestBrokerError(
                         "'\(release)' is no known release of Kafka; known are "
-                            + KafkaRelease.all.map(\.name).joined(separator: ", ") + ".")
+                            + KafkaRelease.all.map(\.key).joined(separator: ", ") + ".")
                 }
                 released = known
             }
