@@ -9,6 +9,12 @@ struct RecordFormat: Sendable, Hashable {
         case topic, partition, offset, key, value, keyLength, valueLength, valueLengthBinary, timestamp, time, headers
     }
 
+    /// What stands behind the `%`.
+    private static let letters: [Character: Part] = [
+        "t": .topic, "p": .partition, "o": .offset, "k": .key, "s": .value, "K": .keyLength, "S": .valueLength,
+        "R": .valueLengthBinary, "T": .timestamp, "D": .time, "h": .headers,
+    ]
+
     /// An unknown sequence.
     struct Unknown: Error, Hashable {
         var sequence: String
@@ -32,23 +38,12 @@ struct RecordFormat: Sendable, Hashable {
                 continue
             }
             let sequence = rest.popFirst()
-            let part: Part
-            switch sequence {
-            case "%"?:
+            if sequence == "%" {
                 text.append("%")
                 continue
-            case "t"?: part = .topic
-            case "p"?: part = .partition
-            case "o"?: part = .offset
-            case "k"?: part = .key
-            case "s"?: part = .value
-            case "K"?: part = .keyLength
-            case "S"?: part = .valueLength
-            case "R"?: part = .valueLengthBinary
-            case "T"?: part = .timestamp
-            case "D"?: part = .time
-            case "h"?: part = .headers
-            default: throw Unknown(sequence: "%" + (sequence.map(String.init) ?? ""))
+            }
+            guard let letter = sequence, let part = Self.letters[letter] else {
+                throw Unknown(sequence: "%" + (sequence.map(String.init) ?? ""))
             }
             flush()
             parts.append(part)
