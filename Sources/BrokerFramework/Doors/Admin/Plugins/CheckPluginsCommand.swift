@@ -27,21 +27,10 @@ struct CheckPluginsCommand: AsyncParsableCommand {
         case detectsCorruption = "detects-corruption"
         case nothing
 
-        var ofPartitioner: PartitionerExam.Claims? {
-            switch self {
-            case .keysStay: .keysStay
-            case .spreads: .spreads
-            case .detectsTruncation, .detectsCorruption, .nothing: nil
-            }
-        }
-
-        var ofCodec: CodecExam.Claims? {
-            switch self {
-            case .detectsTruncation: .detectsTruncation
-            case .detectsCorruption: .detectsCorruption
-            case .keysStay, .spreads, .nothing: nil
-            }
-        }
+        static let ofPartitioners: [Claim: PartitionerExam.Claims] = [.keysStay: .keysStay, .spreads: .spreads]
+        static let ofCodecs: [Claim: CodecExam.Claims] = [
+            .detectsTruncation: .detectsTruncation, .detectsCorruption: .detectsCorruption,
+        ]
     }
 
     @Argument(
@@ -111,13 +100,13 @@ struct CheckPluginsCommand: AsyncParsableCommand {
     private func result(of plugin: PluginRegistration, _ values: [String: String]) async -> ExamResult {
         if name == nil, let problem = plugin.problem({ values[$0] }) { return ExamResult(omission: problem) }
         return await PluginExamination(
-            registration: plugin, claims: claims(\.ofPartitioner), codecClaims: claims(\.ofCodec)
+            registration: plugin, claims: claims(Claim.ofPartitioners), codecClaims: claims(Claim.ofCodecs)
         ) { values[$0] }.result
     }
 
     /// Those of one kind; nil where nothing is said about the kind.
-    private func claims<Claims: OptionSet>(_ ofKind: (Claim) -> Claims?) -> Claims? {
-        let claimed = claim.compactMap(ofKind)
+    private func claims<Claims: OptionSet>(_ ofKind: [Claim: Claims]) -> Claims? {
+        let claimed: [Claims] = claim.compactMap { ofKind[$0] }
         guard !claimed.isEmpty || claim.contains(.nothing) else { return nil }
         return claimed.reduce(into: Claims()) { $0.formUnion($1) }
     }
