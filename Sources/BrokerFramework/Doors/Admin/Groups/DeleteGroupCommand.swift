@@ -24,7 +24,6 @@ struct DeleteGroupCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await connection.withAdmin { admin in
-            let errors = GroupErrors(admin: admin, servers: connection.servers)
             let results = await admin.deleteGroups(names)
             var report = ChangeReport("deleted", output, connection)
             for (name, result) in zip(names, results) {
@@ -33,7 +32,7 @@ struct DeleteGroupCommand: AsyncParsableCommand {
                 case .failure(let error) where ifExists && error.server == .groupIdNotFound:
                     report.add(["group": .string(name)], isDone: false, "Group '\(name)' is not there.")
                 case .failure(let error):
-                    report.add(["group": .string(name)], failed: await errors.failure(error, of: name))
+                    report.add(["group": .string(name)], failed: await admin.failure(error, ofGroup: name, connection))
                 }
             }
             try report.finish()

@@ -37,10 +37,9 @@ struct DeleteOffsetsCommand: AsyncParsableCommand {
                         && ($0.partitions.isEmpty || $0.partitions.contains(partition.partition))
                 }
             }.sorted()
-            let errors = GroupErrors(admin: admin, servers: connection.servers)
             guard !partitions.isEmpty else {
                 if committed.isEmpty, case .failure(let error)? = await admin.describeGroups([group]).first {
-                    throw await errors.failure(error, of: group)
+                    throw await admin.failure(error, ofGroup: group, connection)
                 }
                 throw CommandFailure(
                     "Group '\(group)' has committed nothing there.", kind: .notFound,
@@ -57,8 +56,8 @@ struct DeleteOffsetsCommand: AsyncParsableCommand {
                 if case .failure(let error)? = results[partition] {
                     let isNews =
                         error.server != .groupSubscribedToTopic || refusedTopics.insert(partition.topic).inserted
-                    report.add(
-                        names, failed: await errors.failure(error, of: group, topic: partition.topic), isTold: isNews)
+                    let failure = await admin.failure(error, ofGroup: group, topic: partition.topic, connection)
+                    report.add(names, failed: failure, isTold: isNews)
                 } else {
                     report.add(names, isDone: true, "Forgot the offset of \(partition).")
                 }

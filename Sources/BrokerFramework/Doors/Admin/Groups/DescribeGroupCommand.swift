@@ -35,12 +35,11 @@ struct DescribeGroupCommand: AsyncParsableCommand {
         try await connection.withAdmin { admin in
             let groups = all ? try await admin.listGroups().map(\.id) : names
             var out = Output()
-            let errors = GroupErrors(admin: admin, servers: connection.servers)
             for (index, result) in await admin.describeGroups(groups).enumerated() {
                 let group: GroupDescription
                 do throws(ClientError) { group = try result.get() } catch {
                     out.flush()
-                    throw await errors.failure(error, of: groups[index])
+                    throw await admin.failure(error, ofGroup: groups[index], connection)
                 }
                 let held = group.members.flatMap { $0.assignment ?? [] }
                 let progress = try await admin.groupLag(group.id, others: held)

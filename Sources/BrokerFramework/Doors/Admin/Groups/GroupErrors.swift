@@ -3,18 +3,16 @@ internal import BrokerPluginAPI
 internal import BrokerPrimitives
 
 /// Errors about groups in words that name the group, and the one that was probably meant.
-struct GroupErrors {
-    let admin: AdminClient
-    /// As the user gave them.
-    let servers: String
-
+extension AdminClient {
     /// - Parameter topic: the one the request was about, if it was about one.
-    func failure(_ error: ClientError, of group: String, topic: String? = nil) async -> CommandFailure {
-        var failure = CommandFailure(error, servers: servers)
+    func failure(
+        _ error: ClientError, ofGroup group: String, topic: String? = nil, _ connection: ConnectionOptions
+    ) async -> CommandFailure {
+        var failure = CommandFailure(error, servers: connection.servers)
         switch error.server {
         case .groupIdNotFound?:
             failure.message = "There is no group '\(group)'."
-            if let near = await near(group) {
+            if let near = await nearestGroup(to: group) {
                 failure.advice = "Did you mean '\(near)'? " + (failure.advice ?? "")
             }
         case .nonEmptyGroup?: failure.message = "Group '\(group)' has members."
@@ -27,8 +25,8 @@ struct GroupErrors {
     }
 
     /// The group whose name is like this one; nil if there is none.
-    func near(_ group: String) async -> String? {
-        guard let known = try? await admin.listGroups().map(\.id) else { return nil }
+    func nearestGroup(to group: String) async -> String? {
+        guard let known = try? await listGroups().map(\.id) else { return nil }
         return EditDistance.nearest(to: group, among: known.filter { $0 != group })
     }
 }

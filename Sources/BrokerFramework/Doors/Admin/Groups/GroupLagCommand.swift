@@ -60,10 +60,11 @@ struct GroupLagCommand: AsyncParsableCommand {
     private func look(
         at groups: [String], _ known: inout [String: Progress], _ admin: AdminClient
     ) async throws {
-        let errors = GroupErrors(admin: admin, servers: connection.servers)
         for (id, result) in zip(groups, await admin.describeGroups(groups)) {
             let group: GroupDescription
-            do throws(ClientError) { group = try result.get() } catch { throw await errors.failure(error, of: id) }
+            do throws(ClientError) { group = try result.get() } catch {
+                throw await admin.failure(error, ofGroup: id, connection)
+            }
             let lags = try await admin.groupLag(id, others: group.members.flatMap { $0.assignment ?? [] })
             let now = admin.cluster.configuration.world.monotonicMilliseconds
             var progress = known[id] ?? Progress()

@@ -137,7 +137,7 @@ struct ResetOffsetsCommand: AsyncParsableCommand {
     }
 
     private func notThere(_ admin: AdminClient) async -> CommandFailure {
-        let near = await GroupErrors(admin: admin, servers: connection.servers).near(group)
+        let near = await admin.nearestGroup(to: group)
         return CommandFailure(
             "There is no group '\(group)'.", kind: .notFound,
             advice: (near.map { "Did you mean '\($0)'? " } ?? "") + "For a new one name topics with --topic.",
@@ -145,7 +145,7 @@ struct ResetOffsetsCommand: AsyncParsableCommand {
     }
 
     private func tellOfNewGroup(_ admin: AdminClient) async {
-        let near = await GroupErrors(admin: admin, servers: connection.servers).near(group)
+        let near = await admin.nearestGroup(to: group)
         Output.note(
             "Group '\(group)' \(execute ? "is new: it was made for this" : "is not there yet; --execute would make it")."
                 + (near.map { " Did you mean '\($0)'?" } ?? ""))
