@@ -26,6 +26,7 @@ public final class Faults: Sendable {
         /// By numbers that grow.
         var held: [Int: Held] = [:]
         var struck: [Int: Int] = [:]
+        weak var broker: TestBroker?
 
         mutating func takeHeld(where isWanted: (Held) -> Bool) -> [Held] {
             let taken = held.filter { isWanted($0.value) }.sorted { $0.key < $1.key }
@@ -41,13 +42,8 @@ public final class Faults: Sendable {
     }
 
     private let state = Mutex(State())
-    private let broker = Mutex(WeakBroker())
 
-    private struct WeakBroker {
-        weak var broker: TestBroker?
-    }
-
-    func attach(_ broker: TestBroker) { self.broker.withLock { $0.broker = broker } }
+    func attach(_ broker: TestBroker) { state.withLock { $0.broker = broker } }
 
     // MARK: Answers
 
@@ -150,7 +146,7 @@ public final class Faults: Sendable {
     }
 
     private func running() throws -> Broker {
-        guard let broker = broker.withLock({ $0.broker }) else { throw TestBrokerError("The broker is gone.") }
+        guard let broker = state.withLock({ $0.broker }) else { throw TestBrokerError("The broker is gone.") }
         return try broker.running()
     }
 
