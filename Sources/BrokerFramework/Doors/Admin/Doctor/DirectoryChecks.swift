@@ -63,19 +63,14 @@ enum DirectoryChecks {
     private static func fileSystem(_ facts: DirectoryFacts) -> Finding? {
         guard let name = facts.fileSystem else { return nil }
         let summary = "\(facts.path) is on \(name)."
+        let advice: String
         switch name.hasPrefix("fuse") ? "fuse" : name {
-        case "tmpfs", "ramfs":
-            return .warn(
-                "directory.filesystem", summary, advice: "It is gone when the machine restarts; use a disk for data.")
-        case "overlay":
-            return .warn(
-                "directory.filesystem", summary,
-                advice: "This is a container's own layer and goes with it; mount a volume there.")
+        case "tmpfs", "ramfs": advice = "It is gone when the machine restarts; use a disk for data."
+        case "overlay": advice = "This is a container's own layer and goes with it; mount a volume there."
         case "nfs", "nfs4", "cifs", "smb3", "fuse", "9p":
-            return .warn(
-                "directory.filesystem", summary,
-                advice: "Locks and flushes may not hold there as on a disk; use a local file system.")
+            advice = "Locks and flushes may not hold there as on a disk; use a local file system."
         default: return .ok("directory.filesystem", summary)
         }
+        return .warn("directory.filesystem", summary, advice: advice)
     }
 }
