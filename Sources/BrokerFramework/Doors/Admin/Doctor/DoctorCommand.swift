@@ -95,7 +95,8 @@ struct DoctorCommand: AsyncParsableCommand {
         case .json: for finding in findings { out.line("\(finding.json)") }
         case .text:
             for finding in findings {
-                out.line("\(finding.verdict.rawValue.padded(to: 4))  \(finding.summary)")
+                let verdict = finding.verdict == .ok ? "ok  " : finding.verdict.rawValue
+                out.line("\(verdict)  \(finding.summary)")
                 if let advice = finding.advice { out.line("      → \(advice)") }
             }
             let (failed, warned) = (findings.count { $0.verdict == .fail }, findings.count { $0.verdict == .warn })
@@ -177,11 +178,5 @@ struct DoctorCommand: AsyncParsableCommand {
         else { return [] }
         return HealthChecks.findings(
             at: endpoint.address, metrics: metrics.body, readiness: readiness, clusterID: clusterID)
-    }
-}
-
-extension String {
-    fileprivate func padded(to count: Int) -> String {
-        self + String(repeating: " ", count: Swift.max(0, count - self.count))
     }
 }

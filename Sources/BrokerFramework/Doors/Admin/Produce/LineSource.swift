@@ -24,7 +24,7 @@ struct LineSource {
                     "Line \(lineCount + 1) is longer than \(splitter.limit) bytes.", kind: .badInput,
                     advice: "Does the input have other ends of lines? -D says what ends a record.")
             }
-            guard let chunk = try await NIOThreadPool.singleton.runIfActive(Self.read) else { return nil }
+            guard let chunk = try await NIOThreadPool.singleton.runIfActive(Self.readChunk) else { return nil }
             if chunk.readableBytes == 0 {
                 isAtEnd = true
                 return splitter.rest().map { [$0] }
@@ -37,7 +37,7 @@ struct LineSource {
     }
 
     /// What has come, nothing at the end; nil if the command is interrupted meanwhile.
-    @Sendable private static func read() throws -> ByteBuffer? {
+    @Sendable private static func readChunk() throws -> ByteBuffer? {
         while true {
             if Interruption.isRequested { return nil }
             var input = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
@@ -48,7 +48,7 @@ struct LineSource {
         var buffer = ByteBufferAllocator().buffer(capacity: 1 << 18)
         try buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: 1 << 18) { room in
             while true {
-                let count = readInput(room)
+                let count = read(STDIN_FILENO, room.baseAddress, room.count)
                 if count >= 0 { return count }
                 if errno != EINTR { throw failure() }
             }
@@ -59,10 +59,6 @@ struct LineSource {
     private static func failure() -> CommandFailure {
         CommandFailure("Cannot read standard input: error \(errno) of the system.", kind: .inputOutput)
     }
-}
-
-private func readInput(_ room: UnsafeMutableRawBufferPointer) -> Int {
-    read(STDIN_FILENO, room.baseAddress, room.count)
 }
 
 /// Cuts chunks of bytes into lines. Each byte is copied and looked at a bounded number of times, however long lines are.

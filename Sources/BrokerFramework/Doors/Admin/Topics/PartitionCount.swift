@@ -13,7 +13,8 @@ enum PartitionCount {
     ///   - throughput: in bytes a second.
     ///   - consumers: how many are to read at the same time, in one group.
     static func needed(throughput: Int64?, consumers: Int32?) -> (count: Int32, reason: String) {
-        let (forBytes, readers) = ((throughput ?? 0).ceilingDivided(by: bytesPerSecond), Int64(consumers ?? 0))
+        let (whole, rest) = (throughput ?? 0).quotientAndRemainder(dividingBy: bytesPerSecond)
+        let (forBytes, readers) = (rest > 0 ? whole + 1 : whole, Int64(consumers ?? 0))
         let count = Int32(clamping: max(forBytes, readers, 1))
         let reason =
             forBytes > readers
@@ -47,8 +48,4 @@ enum PartitionCount {
         }
         return ((0..<1000).count { !stays("\($0)") } / 10, known.filter(stays))
     }
-}
-
-extension Int64 {
-    fileprivate func ceilingDivided(by divisor: Int64) -> Int64 { self / divisor + (self % divisor > 0 ? 1 : 0) }
 }
