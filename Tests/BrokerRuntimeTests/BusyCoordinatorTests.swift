@@ -211,6 +211,26 @@ struct BusyCoordinatorTests {
         await broker.stop()
     }
 
+    @Test func `an offset of a topic that is made anew outlasts the news that the old one is gone`() async throws {
+        let (broker, client) = try await start()
+        let (groups, door) = (broker.parts.data.groups, DispatchSemaphore(value: 0))
+        for _ in 0..<2 { groups.inTurn(of: "g", for: Owner(owner: "a")) { door.wait() } }
+        for _ in 0..<1000 { groups.inTurn(of: "g", for: Owner(owner: "a")) {} }
+        _ = try await client.call(DeleteTopicsRequest(topicNames: ["t"], timeoutMs: 60_000), version: 5)
+        try await client.create("t")
+        var commit = OffsetCommitRequest()
+        (commit.groupID, commit.generationIDOrMemberEpoch) = ("g", -1)
+        commit.topics = [.init(name: "t", partitions: [.init(partitionIndex: 0, committedOffset: 7)])]
+        let id = try await client.send(commit, version: 8)
+        // The one event loop has looked at what came before this.
+        _ = try await TestClient(broker).call(FindCoordinatorRequest(key: "g"), version: 3)
+        for _ in 0..<2 { door.signal() }
+        _ = try await client.receive(OffsetCommitResponse.self, version: 8, id: id)
+        await broker.settle()
+        #expect(try groups.ask("g") { shard, _ in shard.committed("g", "t", 0)?.offset } == 7)
+        await broker.stop()
+    }
+
     @Test func `what must overtake nothing waits for all of every name`() {
         let queue = Mutex<[TurnsByName.Work]>([])
         let order = Mutex("")

@@ -276,10 +276,13 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         }
         let removed = delta.removedTopics.map(\.name)
         guard !removed.isEmpty else { return }
-        let renewed = Set(removed.filter { image.topics[$0] != nil })
         for slot in slots {
-            step(slot, isLast: true) {
-                try slot.ask(at: $0) { shard, now in shard.removed(topics: removed, renewed: renewed, at: now) }.1
+            step(slot, isLast: true) { [partitions] in
+                try slot.ask(at: $0) { shard, now in
+                    // As of this step: commits for a new topic of the name may have overtaken it.
+                    let renewed = Set(removed.filter { partitions.metadata.image.topics[$0] != nil })
+                    shard.removed(topics: removed, renewed: renewed, at: now)
+                }.1
             }
         }
     }
