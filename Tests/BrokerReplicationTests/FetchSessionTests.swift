@@ -65,6 +65,16 @@ struct FetchSessionTests {
         #expect(seen == Set(1..<1000))
     }
 
+    @Test func `what was told is told again in another epoch`() {
+        var (session, next) = (FetchSession(usesTopicIDs: true, requests: [request(0)]), request(0, offset: 5))
+        session.told(answer(5), of: key(0))
+        session.update(adding: [next], forgetting: [])
+        #expect(!session.mustTell(answer(5), of: key(0)))
+        next.currentLeaderEpoch = 1
+        session.update(adding: [next], forgetting: [])
+        #expect(session.mustTell(answer(5), of: key(0)))
+    }
+
     @Test func `what was told is not told again`() {
         var session = FetchSession(usesTopicIDs: false, requests: [request(0)])
         #expect(session.mustTell(answer(5), of: key(0)), "nothing was told yet")

@@ -87,6 +87,10 @@ package struct FetchSession: Sendable {
     package mutating func update(adding requests: [Request], forgetting keys: [Key]) {
         for request in requests {
             if let position = index[request.key] {
+                // A follower drops an answer that is of another epoch than it knows by then.
+                if request.currentLeaderEpoch != cached[position].request.currentLeaderEpoch {
+                    cached[position].toldHighWatermark = -1
+                }
                 cached[position].request = request
             } else {
                 index[request.key] = cached.count
