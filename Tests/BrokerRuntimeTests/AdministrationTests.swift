@@ -133,15 +133,18 @@ struct AdministrationTests {
     @Test func `clients leave a quarter of the connections to the listener of brokers`() throws {
         let listeners = "SSL://:9092,PLAINTEXT://:9094,CONTROLLER://:9093"
         let config = try BrokerConfig(layers: [["listeners": listeners, "inter.broker.listener.name": "PLAINTEXT"]])
-        #expect(ConnectionMaximum(config, openFileLimit: 1024).total == 336)
+        #expect(ConnectionMaximum(config, openFileLimit: 1024).total == 210)
         let silent = try BrokerConfig(layers: [["listeners": "PLAINTEXT://:9094,SSL://:9092,CONTROLLER://:9093"]])
-        #expect(ConnectionMaximum(silent, openFileLimit: 1024).total == 336)
+        #expect(ConnectionMaximum(silent, openFileLimit: 1024).total == 210)
     }
 
     @Test func `connections leave half of the files that may be open to the logs`() throws {
         let config = try BrokerConfig(layers: [[:]])
-        #expect(ConnectionMaximum(config, openFileLimit: 1024).total == 448)
-        #expect(ConnectionMaximum(config, openFileLimit: 64).total == 16)
+        #expect(ConnectionMaximum(config, openFileLimit: 1024).total == 320)
+        let both = try BrokerConfig(layers: [["listeners": "PLAINTEXT://:9092,CONTROLLER://:9093"]])
+        let shares = [false, true].map { ConnectionMaximum(both, isOfControllers: $0, openFileLimit: 1024).total }
+        #expect(shares == [280, 40])
+        #expect(ConnectionMaximum(config, openFileLimit: 64).total == 32)
         #expect(ConnectionMaximum(config, openFileLimit: .max).total == Int(Int32.max))
         #expect(ConnectionMaximum(try BrokerConfig(layers: [["max.connections": "5"]]), openFileLimit: 1024).total == 5)
     }

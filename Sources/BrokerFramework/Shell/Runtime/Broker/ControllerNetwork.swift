@@ -21,6 +21,7 @@ struct ControllerNetwork: Sendable {
             Self.table(basis, data, quorum, authorizer), authorizer, data.quotas,
             on: basis.config.isBroker ? basis.threads.controlPlane : basis.threads.network,
             aside: basis.threads.controlSide, interceptor: quorum.formerLogins)
+        server.limitConnections(to: ConnectionMaximum(basis.config, isOfControllers: true))
     }
 
     private static func table(

@@ -25,9 +25,15 @@ extension NetworkConfig {
 }
 
 extension ConnectionMaximum {
-    /// Connections leave half of the files that may be open to the logs, which count on that, and some to the rest.
-    package init(_ config: BrokerConfig, openFileLimit: Int = Machine.openFileLimit) {
-        let room = openFileLimit == 0 ? Int.max : max(16, openFileLimit / 2 - 64)
+    /// Connections leave half of the files that may be open to the logs, which count on that, and some to HTTP and the rest.
+    ///
+    /// - Parameter isOfControllers: whether it is for the controller's listeners, which have an eighth where there are others.
+    package init(_ config: BrokerConfig, isOfControllers: Bool = false, openFileLimit: Int = Machine.openFileLimit) {
+        let names = config.listenerNames.filter { !config.controllerListeners.contains($0) }
+        var room = openFileLimit == 0 ? Int.max : max(32, openFileLimit / 2 - 192)
+        if !names.isEmpty, names.count < config.listenerNames.count {
+            room = isOfControllers ? max(16, room / 8) : room - room / 8
+        }
         let overrides = config.list("max.connections.per.ip.overrides").compactMap(ConfigDefinition.count)
         let byHost = Dictionary(overrides.flatMap { host in Self.addresses(of: host.name).map { ($0, host.count) } }) {
             $1
@@ -36,8 +42,7 @@ extension ConnectionMaximum {
             total: min(config.int("max.connections"), room), perHost: config.int("max.connections.per.ip"),
             byHost: byHost)
         // As in Kafka, clients do not keep followers out.
-        let names = config.listenerNames.filter { !config.controllerListeners.contains($0) }
-        guard names.count > 1 else { return }
+        guard names.count > 1, !isOfControllers else { return }
         let usesDefault = names.contains("PLAINTEXT") && (try? config.securityProtocol(of: names[0])) == .plaintext
         if let listener = config.interBrokerListener ?? (usesDefault ? "PLAINTEXT" : nil) {
             total = min(total, room - room / 4)
