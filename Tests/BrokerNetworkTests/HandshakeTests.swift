@@ -46,6 +46,27 @@ private final class SlowHandshakes: TLSEndpoint {
 
 @Suite(.timeLimit(.minutes(2)))
 struct HandshakeTests {
+    @Test func `strangers who have all connections give one up for another host, and nobody else does`() async throws {
+        var (config, security) = (NetworkConfig.test(), ListenerSecurity())
+        config.maximumConnections.total = 4
+        security.securityProtocol = .ssl
+        security.encryption = { SlowHandshakes() }
+        try await withServer(TestHandler.echo(), config) { server, open in
+            let guarded = try await server.listen(name: "SSL", host: "127.0.0.1", port: 0, security: security)
+            var connections: [RawConnection] = []
+            for _ in 0..<4 { connections.append(try await RawConnection.open(port: guarded)) }
+            while server.connectionCount < 4 { await Task.yield() }
+            #expect(try await RawConnection.open(port: guarded).ends())
+            for _ in 0..<4 {
+                let other = try await RawConnection.open(port: open, from: "127.0.0.2", sending: framed("x"))
+                #expect(await other.frame() == ByteBuffer(string: "x"))
+                connections.append(other)
+            }
+            for stranger in connections.prefix(4) { #expect(await stranger.ends()) }
+            #expect(try await RawConnection.open(port: open, from: "127.0.0.3").ends())
+        }
+    }
+
     @Test func `who is served does not wait for the handshakes of all who come`() async throws {
         let (group, endpoint) = (MultiThreadedEventLoopGroup(numberOfThreads: 1), SlowHandshakes())
         // How many handshakes there were before each request.

@@ -1,3 +1,4 @@
+internal import NIOCore
 internal import Synchronization
 
 /// What one connection may take.
@@ -89,6 +90,22 @@ final class ConnectionCounts: Sendable {
         var maximum: ConnectionMaximum
         var all = 0
         var byHost: [String: Int] = [:]
+        /// Those that have not shown yet who they are, by host.
+        var strangers: [String: [ObjectIdentifier: any Channel]] = [:]
+
+        mutating func removeStranger(_ key: ObjectIdentifier, from host: String) {
+            strangers[host]?[key] = nil
+            if strangers[host]?.isEmpty == true { strangers[host] = nil }
+        }
+
+        /// Takes out a stranger of the host that has most, if that has more than this one.
+        mutating func evict(for host: String) -> (any Channel)? {
+            guard let (count, most) = strangers.lazy.map({ ($1.count, $0) }).max(by: <),
+                count > strangers[host]?.count ?? 0, let channel = strangers[most]?.values.first
+            else { return nil }
+            removeStranger(ObjectIdentifier(channel), from: most)
+            return channel
+        }
     }
 
     private let counts: Mutex<Counts>
@@ -98,22 +115,32 @@ final class ConnectionCounts: Sendable {
     /// From now on holds for connections to come; those that are open stay.
     func limit(to maximum: ConnectionMaximum) { counts.withLock { $0.maximum = maximum } }
 
-    /// Counts a connection, unless it is one too many.
-    func open(from host: String, on listener: String) -> Bool {
-        counts.withLock { counts in
+    /// Counts a connection, unless it is one too many. Where there is no room, it takes that of another host's stranger.
+    func open(_ channel: any Channel, from host: String, on listener: String) -> Bool {
+        var evicted: (any Channel)?
+        defer { evicted?.close(promise: nil) }
+        return counts.withLock { counts in
             let total =
                 counts.maximum.reserved.flatMap { $0.listener == listener ? $0.total : nil } ?? counts.maximum.total
-            guard counts.all < total, counts.byHost[host, default: 0] < counts.maximum.of(host) else {
-                return false
+            guard counts.byHost[host, default: 0] < counts.maximum.of(host) else { return false }
+            if counts.all >= total {
+                // Those that were evicted count until they are closed.
+                if counts.all - total < 32 { evicted = counts.evict(for: host) }
+                if evicted == nil { return false }
             }
             counts.all += 1
             counts.byHost[host, default: 0] += 1
+            counts.strangers[host, default: [:]][ObjectIdentifier(channel)] = channel
             return true
         }
     }
 
-    func close(from host: String) {
+    /// Its client has shown who it is.
+    func keep(_ key: ObjectIdentifier, from host: String) { counts.withLock { $0.removeStranger(key, from: host) } }
+
+    func close(_ key: ObjectIdentifier, from host: String) {
         counts.withLock { counts in
+            counts.removeStranger(key, from: host)
             counts.all -= 1
             counts.byHost[host, default: 1] -= 1
             if counts.byHost[host] == 0 { counts.byHost[host] = nil }

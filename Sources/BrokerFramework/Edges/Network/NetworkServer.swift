@@ -139,7 +139,7 @@ package final class NetworkServer: Sendable {
         let facts = AuthenticationContext(
             listener: listener, host: host, localHost: Self.address(of: channel.localAddress),
             localPort: channel.localAddress?.port ?? 0, securityProtocol: security.securityProtocol)
-        guard counts.open(from: host, on: listener) else {
+        guard counts.open(channel, from: host, on: listener) else {
             security.turnedAway(
                 "there are as many connections as max.connections, max.connections.per.ip or ulimit -n allow", facts)
             return channel.close()
@@ -148,7 +148,7 @@ package final class NetworkServer: Sendable {
         open.withLock { $0[key] = channel }
         // Not when the handler sees the connection end: one that fails before it is active is never seen.
         channel.closeFuture.whenComplete { [self] _ in
-            counts.close(from: host)
+            counts.close(key, from: host)
             open.withLock { $0[key] = nil }
         }
         if let delay = refusal(host) { return refuse(channel, after: delay) }
@@ -175,8 +175,11 @@ package final class NetworkServer: Sendable {
                     id: id, session: Session(facts), security: security, encryption: encryption,
                     writer: ReplyWriter(
                         socket: encryption == nil && config.opened == nil ? PlainSocket(channel) : nil,
-                        untakenBudget: untakenBudget, largeReaders: largeReaders, timers: timers), identify: identify,
-                    handler: handler, limits: config.limits,
+                        untakenBudget: untakenBudget, largeReaders: largeReaders, timers: timers),
+                    identify: { [counts, identify] facts in
+                        counts.keep(key, from: host)
+                        return identify(facts)
+                    }, handler: handler, limits: config.limits,
                     budget: budget, heldBudget: heldBudget,
                     halfReadBudget: halfReadBudget, strangerBudget: strangerBudget,
                     turns: turns, timers: timers))
