@@ -91,12 +91,23 @@ struct SideThreadsTests {
         let doneCount = Atomic(0)
         @Sendable func block() { gate.wait() }
         for _ in 0..<200 {
-            asynchronously(on: threads) {
+            threads.run(for: "a") {
                 block()
                 doneCount.add(1, ordering: .relaxed)
             }
         }
         asynchronously { for _ in 0..<200 { gate.signal() } }
         while doneCount.load(ordering: .relaxed) < 200 { await Task.yield() }
+    }
+
+    @Test func `owners take turns to begin their tasks`() async {
+        let (threads, gate) = (TaskThreads(count: 1), DispatchSemaphore(value: 0))
+        @Sendable func block() { gate.wait() }
+        for _ in 0..<200 { threads.run(for: "a") { block() } }
+        await withCheckedContinuation { continuation in
+            threads.run(for: "b") { continuation.resume() }
+            for _ in 0..<2 { gate.signal() }
+        }
+        for _ in 0..<200 { gate.signal() }
     }
 }

@@ -3,15 +3,39 @@ internal import NIOCore
 internal import Synchronization
 
 /// Runs `work` beside its caller, which cannot wait: what asks plug-ins that may take their time begins here.
-package func asynchronously(on threads: TaskThreads? = nil, _ work: @escaping @Sendable () async -> Void) {
-    Task(executorPreference: threads) { await work() }
+package func asynchronously(_ work: @escaping @Sendable () async -> Void) {
+    Task { await work() }
 }
 
 /// Threads for tasks that must not keep others waiting, however many they are. They are there while there is work.
 package final class TaskThreads: TaskExecutor {
     private let state: Mutex<(jobs: CircularBuffer<UnownedJob>, unusedCount: Int)>
 
+    /// What is not begun yet. Each owner in here has one task on its way.
+    private let waiting = Mutex<[String: CircularBuffer<@Sendable () async -> Void>]>([:])
+
     package init(count: Int) { state = Mutex(([], count)) }
+
+    /// Runs `work` as a task on these threads. Owners take turns to begin theirs.
+    package func run(for owner: String, _ work: @escaping @Sendable () async -> Void) {
+        let isFirst = waiting.withLock { waiting in
+            defer { waiting[owner, default: []].append(work) }
+            return waiting[owner] == nil
+        }
+        if isFirst { beginNext(of: owner) }
+    }
+
+    private func beginNext(of owner: String) {
+        Task(executorPreference: self) { [self] in
+            let (work, hasMore) = waiting.withLock { waiting in
+                let work = waiting[owner]?.popFirst()
+                if waiting[owner]?.isEmpty == true { waiting[owner] = nil }
+                return (work, waiting[owner] != nil)
+            }
+            if hasMore { beginNext(of: owner) }
+            await work?()
+        }
+    }
 
     package func enqueue(_ job: consuming ExecutorJob) {
         let job = UnownedJob(job)
