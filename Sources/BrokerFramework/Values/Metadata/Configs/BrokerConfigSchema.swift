@@ -3,12 +3,7 @@ public import BrokerPluginAPI
 extension ConfigSchema {
     /// Kafka 4.3's broker configs, the defaults of topic and group configs among them. Those that change nothing
     /// here have `hasEffect` false.
-    public static let broker = ConfigSchema(
-        BrokerKeys.identity + BrokerKeys.network + BrokerKeys.logs + BrokerKeys.cleaner + BrokerKeys.topics
-            + BrokerKeys.replication + BrokerKeys.quorum + BrokerKeys.metadataLog + BrokerKeys.groups
-            + BrokerKeys.consumerGroups + BrokerKeys.shareGroups + BrokerKeys.streamsGroups + BrokerKeys.transactions
-            + BrokerKeys.quotas + BrokerKeys.security + BrokerKeys.tls + BrokerKeys.sasl + BrokerKeys.oauth
-            + BrokerKeys.remoteStorage + BrokerKeys.metrics + BrokerKeys.operations + topicTwins)
+    public static let broker = ConfigSchema(BrokerKeys.all + topicTwins)
 
     /// The broker keys that topic configs take their defaults from.
     private static let topicTwins: [ConfigDefinition] = topic.definitions.flatMap { definition in
@@ -47,6 +42,14 @@ extension ConfigSchema {
 
 /// The broker configs by subject: one file for each.
 enum BrokerKeys {
+    static let all: [ConfigDefinition] = subjects.flatMap { $0 }
+
+    private static let subjects: [[ConfigDefinition]] = [
+        identity, network, logs, cleaner, topics, replication, quorum, metadataLog, groups, times(of: "consumer"),
+        consumerGroups, times(of: "share"), shareGroups, times(of: "streams"), streamsGroups, transactions, quotas,
+        security, tls, sasl, oauth, remoteStorage, metrics, operations,
+    ]
+
     /// A key that this broker acts on.
     static func key(
         _ name: String, _ type: ConfigType, _ standard: String?, _ documentation: String, _ rule: ConfigRule = .any,

@@ -59,36 +59,37 @@ extension BrokerKeys {
             .positive),
     ]
 
+    /// The times of a kind of group, each with the least and the most that a group may set for itself.
+    static func times(of kind: String) -> [ConfigDefinition] {
+        let isServed = kind == "consumer"
+        func time(
+            _ name: String, _ standard: String, from least: String, to most: String, _ documentation: String,
+            _ rule: ConfigRule = .positive, changes: ConfigUpdateMode = .readOnly
+        ) -> [ConfigDefinition] {
+            var keys = [
+                key("group.\(kind).\(name)", .int, standard, documentation, rule, changes: changes),
+                key("group.\(kind).min.\(name)", .int, least, "The shortest such time a group may set.", rule),
+                key("group.\(kind).max.\(name)", .int, most, "The longest such time a group may set.", rule),
+            ]
+            for index in keys.indices { keys[index].hasEffect = isServed }
+            return keys
+        }
+        let large = isServed ? " of over 100 members or 2,000 partitions" : ""
+        let session = time(
+            "session.timeout.ms", "45000", from: "45000", to: "60000",
+            "How long a member of a \(kind) group may be silent before it is removed.")
+        let heartbeat = time(
+            "heartbeat.interval.ms", "5000", from: "5000", to: "15000",
+            "How often a member of a \(kind) group reports.")
+        let assignment = time(
+            "assignment.interval.ms", "1000", from: "0", to: "15000",
+            "How long lies at least between two assignments of a \(kind) group\(large).", .notNegative,
+            changes: isServed ? .readOnly : .clusterWide)
+        return session + heartbeat + assignment
+    }
+
     /// Consumer groups of KIP-848.
     static let consumerGroups: [ConfigDefinition] = [
-        key(
-            "group.consumer.session.timeout.ms", .int, "45000",
-            "How long a member of a consumer group may be silent before it is removed.", .positive),
-        key(
-            "group.consumer.min.session.timeout.ms", .int, "45000", "The shortest such time a group may set.", .positive
-        ),
-        key(
-            "group.consumer.max.session.timeout.ms", .int, "60000", "The longest such time a group may set.", .positive),
-        key(
-            "group.consumer.heartbeat.interval.ms", .int, "5000", "How often a member of a consumer group reports.",
-            .positive),
-        key(
-            "group.consumer.min.heartbeat.interval.ms", .int, "5000", "The shortest such time a group may set.",
-            .positive),
-        key(
-            "group.consumer.max.heartbeat.interval.ms", .int, "15000", "The longest such time a group may set.",
-            .positive),
-        key(
-            "group.consumer.assignment.interval.ms", .int, "1000",
-            "How long lies at least between two assignments of a consumer group of over 100 members or 2,000 partitions.",
-            .notNegative
-        ),
-        key(
-            "group.consumer.min.assignment.interval.ms", .int, "0", "The shortest such time a group may set.",
-            .notNegative),
-        key(
-            "group.consumer.max.assignment.interval.ms", .int, "15000", "The longest such time a group may set.",
-            .notNegative),
         key("group.consumer.max.size", .int, "2147483647", "How many members a consumer group may have.", .positive),
         key(
             "coordinator.memory.max.bytes", .long, "536870912",
@@ -110,31 +111,6 @@ extension BrokerKeys {
 
     /// Streams groups of KIP-1071.
     static let streamsGroups: [ConfigDefinition] = [
-        inert(
-            "group.streams.session.timeout.ms", .int, "45000",
-            "How long a member of a streams group may be silent before it is removed.", .positive),
-        inert(
-            "group.streams.min.session.timeout.ms", .int, "45000", "The shortest such time a group may set.", .positive),
-        inert(
-            "group.streams.max.session.timeout.ms", .int, "60000", "The longest such time a group may set.", .positive),
-        inert(
-            "group.streams.heartbeat.interval.ms", .int, "5000", "How often a member of a streams group reports.",
-            .positive),
-        inert(
-            "group.streams.min.heartbeat.interval.ms", .int, "5000", "The shortest such time a group may set.",
-            .positive),
-        inert(
-            "group.streams.max.heartbeat.interval.ms", .int, "15000", "The longest such time a group may set.",
-            .positive),
-        inert(
-            "group.streams.assignment.interval.ms", .int, "1000",
-            "How long lies at least between two assignments of a streams group.", .notNegative, changes: .clusterWide),
-        inert(
-            "group.streams.min.assignment.interval.ms", .int, "0", "The shortest such time a group may set.",
-            .notNegative),
-        inert(
-            "group.streams.max.assignment.interval.ms", .int, "15000", "The longest such time a group may set.",
-            .notNegative),
         inert("group.streams.max.size", .int, "2147483647", "How many members a streams group may have.", .positive),
         inert(
             "group.streams.num.standby.replicas", .int, "0", "How many standby copies of each state store are kept.",

@@ -3,28 +3,6 @@ import BrokerPluginAPI
 extension BrokerKeys {
     /// Share groups of KIP-932 and their coordinator.
     static let shareGroups: [ConfigDefinition] = [
-        inert(
-            "group.share.session.timeout.ms", .int, "45000",
-            "How long a member of a share group may be silent before it is removed.", .positive),
-        inert(
-            "group.share.min.session.timeout.ms", .int, "45000", "The shortest such time a group may set.", .positive),
-        inert("group.share.max.session.timeout.ms", .int, "60000", "The longest such time a group may set.", .positive),
-        inert(
-            "group.share.heartbeat.interval.ms", .int, "5000", "How often a member of a share group reports.", .positive
-        ),
-        inert(
-            "group.share.min.heartbeat.interval.ms", .int, "5000", "The shortest such time a group may set.", .positive),
-        inert(
-            "group.share.max.heartbeat.interval.ms", .int, "15000", "The longest such time a group may set.", .positive),
-        inert(
-            "group.share.assignment.interval.ms", .int, "1000",
-            "How long lies at least between two assignments of a share group.", .notNegative, changes: .clusterWide),
-        inert(
-            "group.share.min.assignment.interval.ms", .int, "0", "The shortest such time a group may set.", .notNegative
-        ),
-        inert(
-            "group.share.max.assignment.interval.ms", .int, "15000", "The longest such time a group may set.",
-            .notNegative),
         inert("group.share.assignors", .list, "simple", "The assignor of share groups."),
         inert("group.share.max.size", .int, "200", "How many members a share group may have.", .range(1...1000)),
         inert(
