@@ -3,31 +3,15 @@ public import BrokerPluginAPI
 extension ConfigSchema {
     /// Kafka 4.3's group configs. Each kind of group heeds those that begin with its name.
     public static let group = ConfigSchema([
-        inherited(
-            "consumer.session.timeout.ms", "45000", .positive,
-            "How long a member of a consumer group may be silent before it is removed."),
-        inherited(
-            "consumer.heartbeat.interval.ms", "5000", .positive, "How often a member of a consumer group reports."),
-        inherited(
-            "consumer.assignment.interval.ms", "1000", .notNegative,
-            "How long lies at least between two assignments of a consumer group of over 100 members or 2,000 partitions."
-        ),
-        inherited(
-            "share.session.timeout.ms", "45000", .positive,
-            "How long a member of a share group may be silent before it is removed."),
-        inherited("share.heartbeat.interval.ms", "5000", .positive, "How often a member of a share group reports."),
-        inherited(
-            "share.assignment.interval.ms", "1000", .notNegative,
-            "How long lies at least between two assignments of a share group."),
-        inherited(
-            "share.record.lock.duration.ms", "30000", .range(1000...Int64(Int32.max)),
-            "How long a delivered record is one consumer's alone."),
-        inherited(
-            "share.delivery.count.limit", "5", .range(2...Int64(Int32.max)),
-            "How often a record is delivered before it is given up."),
-        inherited(
-            "share.partition.max.record.locks", "2000", .range(100...Int64(Int32.max)),
-            "How many records of a partition may be delivered and not yet acknowledged."),
+        inherited("consumer.session.timeout.ms"),
+        inherited("consumer.heartbeat.interval.ms"),
+        inherited("consumer.assignment.interval.ms"),
+        inherited("share.session.timeout.ms"),
+        inherited("share.heartbeat.interval.ms"),
+        inherited("share.assignment.interval.ms"),
+        inherited("share.record.lock.duration.ms", .range(1000...Int64(Int32.max))),
+        inherited("share.delivery.count.limit", .range(2...Int64(Int32.max))),
+        inherited("share.partition.max.record.locks", .range(100...Int64(Int32.max))),
         ConfigDefinition(
             "share.auto.offset.reset", .string, "latest", hasEffect: false,
             documentation: "Where a share group begins: earliest, latest, or by_duration: and an ISO 8601 duration."),
@@ -38,18 +22,11 @@ extension ConfigSchema {
         ConfigDefinition(
             "share.renew.acknowledge.enable", .boolean, "true", hasEffect: false,
             documentation: "Whether consumers of a share group may renew the lock on a record."),
-        inherited(
-            "streams.session.timeout.ms", "45000", .positive,
-            "How long a member of a streams group may be silent before it is removed."),
-        inherited("streams.heartbeat.interval.ms", "5000", .positive, "How often a member of a streams group reports."),
-        inherited(
-            "streams.assignment.interval.ms", "1000", .notNegative,
-            "How long lies at least between two assignments of a streams group."),
-        inherited(
-            "streams.num.standby.replicas", "0", .notNegative, "How many standby copies of each state store are kept."),
-        inherited(
-            "streams.initial.rebalance.delay.ms", "3000", .notNegative,
-            "How long a new streams group waits for more members before its first assignment."),
+        inherited("streams.session.timeout.ms"),
+        inherited("streams.heartbeat.interval.ms"),
+        inherited("streams.assignment.interval.ms"),
+        inherited("streams.num.standby.replicas"),
+        inherited("streams.initial.rebalance.delay.ms"),
     ])
 
     /// The configs of a client metrics subscription (KIP-714).
@@ -65,14 +42,13 @@ extension ConfigSchema {
             documentation: "Which clients are meant, as property=pattern; empty for all clients."),
     ])
 
-    /// A group config whose default is the broker key of the same name behind `group.`.
-    private static func inherited(
-        _ name: String, _ standard: String, _ rule: ConfigRule, _ documentation: String
-    ) -> ConfigDefinition {
-        ConfigDefinition(
-            name, .int, standard, rule, synonyms: [ConfigSynonym("group.\(name)")],
-            hasEffect: name.hasPrefix("consumer."),
-            documentation: documentation)
+    /// A group config whose default is the broker key of the same name behind `group.`. It is like that key, unless it has
+    /// a rule of its own.
+    private static func inherited(_ name: String, _ rule: ConfigRule? = nil) -> ConfigDefinition {
+        guard let key = broker["group.\(name)"] else { preconditionFailure("The broker has no group.\(name).") }
+        return ConfigDefinition(
+            name, key.type, key.standard, rule ?? key.rule, synonyms: [ConfigSynonym(key.name)],
+            hasEffect: key.hasEffect, documentation: key.documentation)
     }
 }
 
