@@ -33,13 +33,4 @@ struct CodeWriter {
         body(&self)
         depth -= 1
     }
-
-    /// `head {` … `} else {` … `}`.
-    mutating func choice(_ head: String, _ body: (inout CodeWriter) -> Void, otherwise: (inout CodeWriter) -> Void) {
-        line(head + " {")
-        indented(body)
-        line("} else {")
-        indented(otherwise)
-        line("}")
-    }
 }

@@ -138,9 +138,9 @@ struct FieldCode {
         }
         let nullableWrite = "try writer.\(nullableMethod)(\(value), \(arguments(flexible)))"
         guard let condition = condition(nullable, inside: field.versions) else { return code.line(nullableWrite) }
-        code.choice("if \(condition)") {
-            $0.line(nullableWrite)
-        } otherwise: {
+        code.line("if \(condition) {")
+        code.indented { $0.line(nullableWrite) }
+        code.block("} else") {
             $0.line("try writer.\(method)(WireWriter.required(\(value), \(label)), \(arguments(flexible)))")
         }
     }
