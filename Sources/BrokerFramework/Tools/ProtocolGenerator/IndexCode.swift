@@ -148,20 +148,18 @@ struct IndexCode {
     }
 
     func throttledResponses(to code: inout CodeWriter) {
-        let throttled = schemas.flatMap(\.messages).filter { message in
-            message.role == .response && message.fields.contains { $0.name == "ThrottleTimeMs" }
-        }
-        for message in throttled { code.line("extension \(message.name): ThrottledResponse {}") }
+        for name in responses(with: "ThrottleTimeMs") { code.line("extension \(name): ThrottledResponse {}") }
     }
 
     func topLevelErrorResponses(to code: inout CodeWriter) {
-        let failing = schemas.flatMap(\.messages).filter { message in
-            message.role == .response && message.fields.contains { $0.name == "ErrorCode" }
-        }
-        for message in failing {
-            code.block("extension \(message.name): TopLevelErrorResponse") {
+        for name in responses(with: "ErrorCode") {
+            code.block("extension \(name): TopLevelErrorResponse") {
                 $0.line("public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }")
             }
         }
+    }
+
+    private func responses(with field: String) -> [String] {
+        schemas.flatMap(\.messages).filter { $0.role == .response && $0.fields.map(\.name).contains(field) }.map(\.name)
     }
 }
