@@ -15,6 +15,9 @@ package struct JSONError: Error, Hashable, CustomStringConvertible {
 /// Reads JSON as RFC 8259 has it; nothing more is accepted.
 package struct JSONParser {
     private static let depthLimit = 64
+    private static let escapes: [Unicode.Scalar: Unicode.Scalar] = [
+        "\"": "\"", "\\": "\\", "/": "/", "b": "\u{8}", "f": "\u{C}", "n": "\n", "r": "\r", "t": "\t",
+    ]
     private let bytes: [UInt8]
     private var position = 0
     private var depth = 0
@@ -150,18 +153,8 @@ package struct JSONParser {
     private mutating func escape() throws(JSONError) -> Unicode.Scalar {
         guard let byte = next else { throw error("a string does not end") }
         position += 1
-        switch byte {
-        case UInt8(ascii: "\""): return "\""
-        case UInt8(ascii: "\\"): return "\\"
-        case UInt8(ascii: "/"): return "/"
-        case UInt8(ascii: "b"): return "\u{8}"
-        case UInt8(ascii: "f"): return "\u{C}"
-        case UInt8(ascii: "n"): return "\n"
-        case UInt8(ascii: "r"): return "\r"
-        case UInt8(ascii: "t"): return "\t"
-        case UInt8(ascii: "u"): break
-        default: throw error("there is no such escape")
-        }
+        if let scalar = Self.escapes[Unicode.Scalar(byte)] { return scalar }
+        guard byte == UInt8(ascii: "u") else { throw error("there is no such escape") }
         let first = try hex()
         if let scalar = Unicode.Scalar(first) { return scalar }
         // Characters beyond 16 bits are written as two surrogates.
