@@ -11,9 +11,7 @@ extension WireMetadataRecord {
     ///
     /// Source: Kafka's metadata log.
     public func encodeFramed(version: Int16) throws(WireError) -> ByteBuffer {
-        guard Self.validVersions.contains(version) else {
-            throw WireError(.unsupportedVersion, message: Self.messageName, version: version)
-        }
+        try Self.checkVersion(version)
         var writer = WireWriter(splicing: .never)
         writer.unsignedVarint(MetadataRecord.frameVersion)
         writer.unsignedVarint(Self.recordType)
