@@ -15,9 +15,9 @@ internal import Synchronization
 /// Safe on any thread.
 public final class TestBroker: Sendable {
     /// What to let go wrong.
-    public let faults: Faults
+    public let faults = Faults()
     /// What clients asked, and what they were answered.
-    public let requests: RequestLog
+    public let requests = RequestLog()
     /// 1 for a broker that is alone, and for the first of a cluster.
     public let nodeID: Int
 
@@ -71,8 +71,6 @@ public final class TestBroker: Sendable {
         self.world = world
         self.authorizer = authorizer
         storage = MemoryStorageBackend(now: world.wallTime)
-        faults = Faults()
-        requests = RequestLog()
         faults.attach(self)
         virtualClock?.attach { [weak self] in await self?.settle() }
     }
@@ -186,8 +184,7 @@ public final class TestBroker: Sendable {
         }
         let cluster = state.withLock { state in
             state.isShutDown = true
-            defer { state.cluster = nil }
-            return state.cluster
+            return state.cluster.take()
         }
         faults.removeAll()
         await cluster?.close()
