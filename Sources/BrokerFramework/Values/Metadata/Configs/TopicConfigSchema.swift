@@ -6,11 +6,10 @@ extension ConfigSchema {
         inherited(
             "cleanup.policy", .list, "delete", .listOf(["delete", "compact"]), from: "log.cleanup.policy",
             "What happens to old records: 'delete' drops old segments, 'compact' keeps the latest record of each key."),
-        ConfigDefinition(
+        inherited(
             "compression.type", .string, "producer",
-            .oneOf(["uncompressed", "gzip", "snappy", "lz4", "zstd", "producer"]),
-            synonyms: [ConfigSynonym("compression.type")],
-            documentation: "The codec that batches are stored with; 'producer' keeps what the producer chose."),
+            .oneOf(["uncompressed", "gzip", "snappy", "lz4", "zstd", "producer"]), from: "compression.type",
+            "The codec that batches are stored with; 'producer' keeps what the producer chose."),
         inherited(
             "compression.gzip.level", .int, "-1", .rangeOrDefault(1...9), from: "compression.gzip.level",
             "The level used where the broker itself compresses with gzip."),
