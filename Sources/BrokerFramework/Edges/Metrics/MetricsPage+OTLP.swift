@@ -7,11 +7,10 @@ extension MetricsPage {
     ///   - resource: whose metrics they are, such as `service.name`.
     ///   - start: since when is counted, and `time`, as of when; both in milliseconds since 1970.
     package func openTelemetry(
-        of resource: [(name: String, value: String)], since start: Int64, at time: Int64,
-        catalogue: [Metric] = Metric.catalogue
+        of resource: [(name: String, value: String)], since start: Int64, at time: Int64
     ) -> [UInt8] {
         let times = #""startTimeUnixNano":"\#(start)000000","timeUnixNano":"\#(time)000000""#
-        let metrics = all(in: catalogue).map { metric, samples in
+        let metrics = all(in: Metric.catalogue).map { metric, samples in
             let points = samples.map { sample in
                 "{\(times),\(Self.attributes(zip(metric.labels, sample.labels))),\(Self.members(of: sample.value))}"
             }
