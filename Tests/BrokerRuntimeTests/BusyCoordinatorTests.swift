@@ -205,7 +205,6 @@ struct BusyCoordinatorTests {
         for id in ids { groups.inTurn(of: id, for: Owner(owner: "a")) { door.wait() } }
         await withCheckedContinuation { continuation in
             groups.inTurn(of: ids[ids.count - 1], for: Owner(owner: "b")) { continuation.resume() }
-            for _ in 0..<4 { door.signal() }
         }
         for _ in ids { door.signal() }
         await broker.stop()

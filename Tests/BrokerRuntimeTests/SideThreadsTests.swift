@@ -25,7 +25,7 @@ struct SideThreadsTests {
         await threads.stop()
     }
 
-    @Test func `who holds all threads has the next free one again only when the others are done`() async {
+    @Test func `an owner has several threads, and leaves one to the others`() async {
         let (threads, gate, begun) = (SideThreads(), DispatchSemaphore(value: 0), AsyncStream<String>.makeStream())
         var owners = begun.stream.makeAsyncIterator()
         for _ in 0..<20 {
@@ -34,13 +34,10 @@ struct SideThreadsTests {
                 gate.wait()
             }
         }
-        for _ in 0..<4 { _ = await owners.next() }
+        for _ in 0..<3 { #expect(await owners.next() == "a") }
         for _ in 0..<10 { threads.run(for: "b") { begun.continuation.yield("b") } }
-        // One of these may be the thread that it has as its share.
-        for _ in 0..<3 { gate.signal() }
-        var count = 0
-        while count < 10 { if await owners.next() == "b" { count += 1 } }
-        for _ in 0..<17 { gate.signal() }
+        for _ in 0..<10 { #expect(await owners.next() == "b") }
+        for _ in 0..<20 { gate.signal() }
         await threads.idle()
         await threads.stop()
     }

@@ -145,7 +145,9 @@ package final class PluginContainment: Sendable {
         }
         // Other plug-ins run on a storage's threads, too: for its topics.
         let stuck = monitors.reduce(0) { $0 + ($1.kind == .storage ? 0 : $1.stuckCount) }
-        for threads in [threads, codecThreads, routerThreads] { threads.setStuckCount(stuck) }
+        for threads in [threads, routerThreads] { threads.setStuckCount(stuck) }
+        // What stands there is as a rule a high level of compression: each thread more takes a processor, and tens of megabytes.
+        codecThreads.setStuckCount(min(stuck, 4))
         for (name, threads) in state.withLock({ $0.storageThreads }) {
             threads.setStuckCount(stuck + monitor(.storage, name).stuckCount)
         }

@@ -141,7 +141,9 @@ package final class SideThreads: WorkThreads {
                 return (work, [])
             }
             if !isSpare, let work = state.queue.popFirst() { return (work, []) }
-            if !isSpare, let index = state.owned.firstIndex(where: { !$1.isEmpty }) {
+            // The last is kept for those who have none: what is begun cannot be interrupted.
+            let isLast = state.runnerCount - state.firstCount >= Self.runnerLimit + state.stuckCount
+            if !isLast, let index = state.owned.firstIndex(where: { !$1.isEmpty }) {
                 return (state.owned.values[index].popFirst(), [])
             }
             state.runnerCount -= 1
