@@ -154,7 +154,7 @@ package final class ControllerChannel: Sendable {
                 (try? envelope.response(to: Command.self, version: context.version))
                     ?? command.response(to: failure, version: context.version))
         }
-        let name = "\(connection.address) \(Command.apiKey.rawValue) \(client.host) \(client.principal)"
+        let name = "\(connection.address) \(Command.apiKey.rawValue) \(client.owner)"
         _ = turns.wait(for: name, mostWaiting: .max) { [configuration] turn in
             configuration.group.next().execute {
                 if context.isAbandoned() { return then(nil) }

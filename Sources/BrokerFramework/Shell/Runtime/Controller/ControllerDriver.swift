@@ -20,8 +20,8 @@ package final class ControllerDriver: Sendable {
     private let status: ControllerStatus
     /// No change is taken that came earlier: its sender may have logged in by a password that was revoked. In monotonic nanoseconds.
     let trustsLoginsSince = Atomic<Int64>(.min)
-    /// Changes that were given up on, and still wait somewhere.
-    private let overdueCount = Atomic(0)
+    /// Changes that were given up on, and still wait somewhere, by their owners.
+    private let overdueCounts = Mutex<[String: Int]>([:])
     private let turns = TurnsByName()
     private let channel: ControllerChannel?
     let timers: Timers
@@ -93,20 +93,29 @@ package final class ControllerDriver: Sendable {
         _ command: Command, for context: ControllerRequestContext = .broker, givingUpAfter milliseconds: Int64,
         then: @escaping @Sendable (Result<Command.Response, KafkaError>) -> Void
     ) {
-        let first = Once()
+        let (first, owner) = (Once(), context.client?.owner ?? "")
         let patience = timers.schedule(afterMilliseconds: milliseconds) {
             guard first.claim() else { return }
-            self.overdueCount.add(1, ordering: .relaxed)
+            self.countOverdue(1, of: owner)
             then(.failure(Self.noController))
         }
         submit(command, for: context, within: milliseconds) { result in
             patience.cancel()
-            if first.claim() { then(result) } else { self.overdueCount.subtract(1, ordering: .relaxed) }
+            if first.claim() { then(result) } else { self.countOverdue(-1, of: owner) }
+        }
+    }
+
+    private func countOverdue(_ more: Int, of owner: String) {
+        overdueCounts.withLock { counts in
+            let count = counts[owner, default: 0] + more
+            counts[owner] = count == 0 ? nil : count
         }
     }
 
     /// Whether who gives up and asks again had better not ask: nothing else bounds what such leave behind.
-    var isBacklogged: Bool { overdueCount.load(ordering: .relaxed) >= 16 }
+    func isBacklogged(by client: RequestContext) -> Bool {
+        overdueCounts.withLock { $0[client.owner, default: 0] } >= 16
+    }
 
     /// The same for callers that can wait.
     package func submit<Command: ControllerCommand>(
@@ -133,8 +142,10 @@ package final class ControllerDriver: Sendable {
     }
 
     /// Decides a change here, if this node's controller is the active one.
+    ///
+    /// - Parameter line: the connection over which another node has forwarded it. Others' wait there, so it has a place of its own.
     package func decide<Command: ControllerCommand>(
-        _ command: Command, for context: ControllerRequestContext,
+        _ command: Command, for context: ControllerRequestContext, over line: UInt64 = 0,
         then: @escaping @Sendable (Result<Command.Response, KafkaError>) -> Void
     ) {
         let work: TurnsByName.Work = { [controller] in
@@ -143,7 +154,7 @@ package final class ControllerDriver: Sendable {
         }
         guard let client = context.client else { return eventLoop.execute(work) }
         eventLoop.execute { [controller, turns] in
-            turns.hand(work, of: "\(Command.apiKey.rawValue) \(client.host) \(client.principal)") {
+            turns.hand(work, of: "\(Command.apiKey.rawValue) \(line) \(client.owner)") {
                 controller.value.inTurn($0)
             }
         }
@@ -237,4 +248,9 @@ package final class ControllerDriver: Sendable {
             eventLoop.execute { [controller] in controller.value.stop { continuation.resume() } }
         }
     }
+}
+
+extension RequestContext {
+    /// Whose it is, where users and hosts take turns.
+    var owner: String { "\(principal) \(host)" }
 }

@@ -51,7 +51,8 @@ struct MetadataHandler: APIHandler {
     }
 
     func handle(_ request: MetadataRequest, _ call: Call<MetadataRequest>) {
-        let missing = controller.isBacklogged ? [] : creations.begin(namesToCreate(request, call))
+        let names = namesToCreate(request, call)
+        let missing = names.isEmpty || controller.isBacklogged(by: call.context) ? [] : creations.begin(names)
         guard !missing.isEmpty else {
             return respond(request, call, by: timers.deadline(afterMilliseconds: Self.longestElection))
         }

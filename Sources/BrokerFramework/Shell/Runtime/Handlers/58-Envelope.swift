@@ -33,7 +33,7 @@ struct EnvelopeHandler: APIHandler {
             let context = ControllerRequestContext(version: version, client: client, rights: rights) {
                 quota?.charge($0)
             }
-            controller.decide(request, for: context) { result in
+            controller.decide(request, for: context, over: call.peer.id) { result in
                 let response: Inner.Response
                 switch result {
                 case .success(let answer): response = answer
