@@ -8,6 +8,18 @@ import Testing
         bench.shard.transactions[id]?.state
     }
 
+    @Test func `transactions that are over together are aborted a few at a time`() throws {
+        let bench = TransactionBench()
+        for id in (0..<30).map({ "t\($0)" }) {
+            bench.add(Array(0..<100), try #require(bench.producer(bench.begin(id, timeout: 1000))), to: id)
+        }
+        bench.now.monotonic += 10_000
+        bench.shard.passed(to: bench.now)
+        #expect(bench.shard.nextDeadline ?? .max <= bench.now.monotonic)
+        bench.advance(1)
+        #expect(bench.markers.count == 30)
+    }
+
     @Test func `a transaction is decided, its partitions get their markers, and the next one has another epoch`() throws
     {
         let bench = TransactionBench()

@@ -109,9 +109,13 @@ package struct TransactionShard: CoordinatorShard {
 
     package mutating func passed(to now: CoordinatorTime) {
         self.now = now
-        while let timer = timers.popDue(now.monotonic) {
+        // Thousands may be over at once: the rest stay due, and others have their turns between.
+        var markerCount = 0
+        while markerCount < Self.mostMarkersOfStep, let timer = timers.popDue(now.monotonic) {
             switch timer {
-            case .timeout(let id): timedOut(id)
+            case .timeout(let id):
+                markerCount += transactions[id]?.partitions.count ?? 0
+                timedOut(id)
             case .completion(let id):
                 if let transaction = transactions[id], transaction.isDecided { complete(id, transaction) }
             case .patience(let id): refuseWaiting(for: id, .concurrentTransactions)
@@ -121,6 +125,8 @@ package struct TransactionShard: CoordinatorShard {
             }
         }
     }
+
+    private static let mostMarkersOfStep = 250
 
     private mutating func timedOut(_ id: String) {
         guard let transaction = transactions[id], transaction.state == .ongoing else { return }
