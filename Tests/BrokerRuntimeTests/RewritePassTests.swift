@@ -91,7 +91,7 @@ private struct Chosen: RecordFilter {
         markers: RewritePass.Markers? = nil
     ) -> RewritePass {
         RewritePass(
-            filter, aborted: aborted, codecs: codecs, producers: producers, markers: markers, level: { _, _ in nil })
+            filter, aborted: aborted, codecs: codecs, producers: producers, markers: markers)
     }
 
     /// A producer that the log remembers, whose last batch was this.
@@ -156,7 +156,7 @@ private struct Chosen: RecordFilter {
     @Test func `the last batch of a log stays, though empty, until another follows`() throws {
         for (logEnd, stays) in [(Offset(2), true), (3, false)] {
             var pass = RewritePass(
-                Chosen(kept: []), aborted: [], codecs: codecs, logEnd: logEnd, level: { _, _ in nil })
+                Chosen(kept: []), aborted: [], codecs: codecs, logEnd: logEnd)
             let last = try batch(0, 2)
             _ = pass.observe(last)
             let left = pass.left(of: last)
@@ -164,7 +164,7 @@ private struct Chosen: RecordFilter {
             guard let left else { continue }
             let empty = try RecordBatch(left)
             #expect(empty.header.recordCount == 0 && empty.header.nextOffset == 2)
-            var later = RewritePass(Chosen(kept: []), aborted: [], codecs: codecs, logEnd: 5, level: { _, _ in nil })
+            var later = RewritePass(Chosen(kept: []), aborted: [], codecs: codecs, logEnd: 5)
             _ = later.observe(empty)
             let nothing = later.left(of: empty)
             #expect(nothing == nil)

@@ -134,8 +134,7 @@ package struct Cleaner: Sendable {
             codecs: settings.plugins.codecs, producers: partition.log.activeProducers,
             markers: first.baseOffset == view.segments.first?.baseOffset
                 ? .init(now: view.now, horizon: view.now + settings.config.deleteRetentionMilliseconds) : nil,
-            logEnd: partition.log.lastStableOffset(highWatermark: partition.highWatermark),
-            level: settings.config.level(of:for:))
+            logEnd: partition.log.lastStableOffset(highWatermark: partition.highWatermark))
         pass.keepsTombstones = partition.lacksReplicas
         try partition.log.visitBatches(ofSegments: chosen.map(\.baseOffset)) { batch in
             pace.passed(batch.header.totalByteCount) { partition.log.failure == nil }

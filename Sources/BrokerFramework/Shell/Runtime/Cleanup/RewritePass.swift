@@ -12,7 +12,6 @@ package struct RewritePass {
     private var filter: any RecordFilter
     private let use: PluginUse?
     private let codecs: TopicCodecs
-    private let level: (CompressionType, _ byteCount: Int) -> Int?
     /// By producer, in the order of the log.
     private let aborted: [ProducerID: [ClosedRange<Offset>]]
     /// The offset after the last record that all may read. Its batch stays, empty if need be: readers learn by it that there is no more.
@@ -42,11 +41,9 @@ package struct RewritePass {
     /// - Parameters:
     ///   - use: what the filter's calls are counted for, a batch at a time.
     ///   - aborted: the transactions in the pass that were aborted: their records go.
-    ///   - level: the level to compress with, where a batch is compressed anew.
     package init(
         _ filter: any RecordFilter, use: PluginUse? = nil, aborted: [AbortedTransaction], codecs: TopicCodecs,
-        producers: [ProducerState] = [], markers: Markers? = nil, logEnd: Offset = .max,
-        level: @escaping (CompressionType, _ byteCount: Int) -> Int?
+        producers: [ProducerState] = [], markers: Markers? = nil, logEnd: Offset = .max
     ) {
         self.filter = filter
         self.logEnd = logEnd
@@ -54,7 +51,6 @@ package struct RewritePass {
         self.markers = markers
         self.use = use
         self.codecs = codecs
-        self.level = level
         self.aborted = aborted.sorted { $0.lastOffset < $1.lastOffset }.reduce(into: [:]) { ranges, transaction in
             guard transaction.firstOffset <= transaction.lastOffset else { return }
             ranges[transaction.producerID, default: []].append(transaction.firstOffset...transaction.lastOffset)
@@ -214,10 +210,11 @@ package struct RewritePass {
         let compression = old.attributes.compression
         if compression != .none {
             var compressed = ByteBuffer()
-            guard let codec = codecs[compression],
-                (try? codec.compress(payload, level: level(compression, payload.readableBytes), into: &compressed))
-                    != nil
-            else { return nil }
+            // Not the topic's level, as in Kafka: others wait for their turn, and the highest take a second for a small batch.
+            let level = compression == .gzip && payload.readableBytes > 16 << 20 ? 1 : nil
+            guard (try? codecs[compression]?.compress(payload, level: level, into: &compressed)) != nil else {
+                return nil
+            }
             payload = compressed
         }
         return RecordBatchBuilder.assemble(header: header, payload: payload)
