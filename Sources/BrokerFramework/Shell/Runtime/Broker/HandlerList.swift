@@ -58,7 +58,7 @@ struct HandlerList {
         table.add(ListConfigResourcesHandler(metadata: metadata))
         addAdministration(to: &table)
         addCleanup(to: &table)
-        table.add(SearchRecordsHandler(partitions: partitions, lane: SideLane(threads.side)))
+        table.add(SearchRecordsHandler(partitions: partitions, lane: SharedLane(threads.side)))
         table.add(PlaceRecordsHandler(partitions: partitions))
         table.add(DescribeClientQuotasHandler(metadata: metadata))
         table.add(DescribeClusterHandler(cluster: cluster, metadata: metadata, endpoints: endpoints))

@@ -11,7 +11,7 @@ import NIOCore
 struct SearchRecordsHandler: APIHandler {
     let partitions: ReplicaManager
     /// One step of one search at a time: however many people look, they take one core, and the memory of one.
-    let lane: SideLane
+    let lane: SharedLane
 
     /// So much is looked through, and for so long, before the asker may say whether to go on.
     private static let maximumByteCount = 64 << 20
@@ -38,7 +38,8 @@ struct SearchRecordsHandler: APIHandler {
                             refuse(error)
                         }
                     }
-                    if let threads = partition.logs.threads { threads.runLong(step) } else { lane.inTurn(step) }
+                    if let threads = partition.logs.threads { return threads.runLong(step) }
+                    lane.inTurn(for: call.owner) { call.pay(for: step) }
                 } catch { refuse(error) }
             }
         } catch { refuse(error) }

@@ -14,8 +14,7 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
     private let config: BrokerConfig
     private let isServed: Bool
     /// Searches take turns on one thread, and those that turn out costly on another: nobody else waits for them.
-    private let searches: (usual: SideLane, costly: SideLane)
-    private let searching = TurnsByName()
+    private let searches: (usual: SharedLane, costly: SharedLane)
     /// What one heartbeat finds for its group's patterns serves all that wait behind it.
     private let refreshing = TurnsByName()
     private let world: World
@@ -27,7 +26,7 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
         self.metadata = metadata
         self.config = config
         isServed = config.list("group.coordinator.rebalance.protocols").contains("consumer")
-        searches = (SideLane(threads), SideLane(threads))
+        searches = (SharedLane(threads), SharedLane(threads))
         self.world = world
     }
 
@@ -123,12 +122,11 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
 
     /// - Parameter isKept: whether it is done even if the client has left.
     private func inTurn(
-        of lane: SideLane, for call: Call<ConsumerGroupHeartbeatRequest>, isKept: Bool,
+        of lane: SharedLane, for call: Call<ConsumerGroupHeartbeatRequest>, isKept: Bool,
         _ work: @escaping @Sendable () -> Void
     ) {
         let paid: @Sendable () -> Void = { call.pay(for: work) }
-        let name = "\(lane === searches.usual) \(call.owner)"
-        searching.hand(isKept ? paid : call.unlessAbandoned(paid), of: name) { lane.inTurn($0) }
+        lane.inTurn(for: call.owner, isKept ? paid : call.unlessAbandoned(paid))
     }
 
     /// Behind whoever waits by now.

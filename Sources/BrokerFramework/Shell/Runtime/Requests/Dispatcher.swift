@@ -31,8 +31,8 @@ package final class Dispatcher: FrameHandler {
     private let side: any WorkThreads
     private let inquiries: any WorkThreads
     /// Small requests that may take seconds get one thread: large ones, which must be decoded, do not wait for them.
-    private let longRequests: SideLane
-    private let turns = TurnsByName()
+    private let longRequests: SharedLane
+    private let largeRequests = TurnsByName()
     /// The connections over which another node has sent a large request: its next ones are told without being decoded.
     private let nodes = Mutex<Set<UInt64>>([])
 
@@ -57,7 +57,7 @@ package final class Dispatcher: FrameHandler {
         self.whenDisconnected = whenDisconnected
         self.interceptor = interceptor
         side = threads
-        longRequests = SideLane(threads)
+        longRequests = SharedLane(threads)
         self.inquiries = inquiries
     }
 
@@ -187,23 +187,15 @@ package final class Dispatcher: FrameHandler {
         let waiting = consume arrival
         let work = later(request, handler, waiting, metrics)
         let threads = Handler.waitsForShards ? inquiries : side
-        if handler.isLong(request) {
-            return hand(work, of: waiting, Handler.Request.apiKey, as: "long") { self.longRequests.inTurn($0) }
-        }
+        let owner = owner(of: waiting, Handler.Request.apiKey)
+        if handler.isLong(request) { return longRequests.inTurn(for: owner, work) }
         // A heartbeat that waits behind thousands of clients gets its broker fenced. Who only claims to be a node waits as they do.
         if handler.isFromNode(request), mayBeNode(waiting) { return threads.runFirst(work) }
-        threads.run(for: "\(Handler.Request.apiKey.rawValue) \(waiting.peer.owner)", work)
+        threads.run(for: owner, work)
     }
 
     /// Users, hosts and APIs take turns, however many connections each has.
-    ///
-    /// - Parameter kind: tells the queues apart.
-    private func hand(
-        _ work: @escaping TurnsByName.Work, of arrival: Arrival, _ key: APIKey, as kind: String,
-        to queue: @escaping @Sendable (@escaping TurnsByName.Work) -> Void
-    ) {
-        turns.hand(work, of: "\(kind) \(key.rawValue) \(arrival.peer.owner)", to: queue)
-    }
+    private func owner(of arrival: Arrival, _ key: APIKey) -> String { "\(key.rawValue) \(arrival.peer.owner)" }
 
     private func setAside(_ arrival: Arrival, _ key: APIKey) {
         arrival.reply.holdNext()
@@ -237,6 +229,7 @@ package final class Dispatcher: FrameHandler {
         // Much is asked for, as a rule.
         setAside(arrival, Handler.Request.apiKey)
         let isKnown = nodes.withLock { $0.contains(arrival.peer.id) }
+        let owner = owner(of: arrival, Handler.Request.apiKey)
         let work: @Sendable () -> Void = { [self] in
             if isAbandoned(arrival, Handler.Request.apiKey) { return arrival.reply.sendNothing() }
             do throws(WireError) {
@@ -247,14 +240,13 @@ package final class Dispatcher: FrameHandler {
                     nodes.withLock { _ = $0.insert(arrival.peer.id) }
                 }
                 guard handler.isLong(request) else { return carryOut(request, handler, arrival, metrics) }
-                let work = later(request, handler, arrival, metrics)
-                hand(work, of: arrival, Handler.Request.apiKey, as: "long") { self.longRequests.inTurn($0) }
+                longRequests.inTurn(for: owner, later(request, handler, arrival, metrics))
             } catch { refuse(error, arrival.peer, arrival.reply) }
         }
         let threads = Handler.waitsForShards ? inquiries : side
         // A follower of some hundred busy partitions must not wait behind clients. What is huge would hold up heartbeats.
         if isKnown, arrival.byteCount <= 1 << 20 { return threads.runFirst(work) }
-        hand(work, of: arrival, Handler.Request.apiKey, as: "large", to: threads.runLong)
+        largeRequests.hand(work, of: owner, to: threads.runLong)
     }
 
     /// What carries a request out when its turn has come, unless its client has left.
