@@ -24,7 +24,8 @@ struct HandlerList {
     func table() -> HandlerTable {
         var table = HandlerTable(now: world.monotonicNanoseconds, limit: basis.hooks.versions)
         let gate = TransactionGate(
-            config, coordinator: data.transactions, metadata: metadata, channels: data.channels, timers: threads.timers)
+            config, coordinator: data.transactions, metadata: metadata, channels: data.channels,
+            threads: threads.transactions, timers: threads.timers)
         table.add(
             ProduceHandler(
                 partitions: partitions, metadata: metadata, endpoints: endpoints, gate: gate, threads: threads.side))

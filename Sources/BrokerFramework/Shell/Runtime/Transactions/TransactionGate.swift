@@ -15,18 +15,23 @@ package final class TransactionGate: Sendable {
     private let metadata: MetadataCache
     private let nodeID: NodeID
     private let channels: BrokerChannels
+    private let threads: any WorkThreads
     private let timers: Timers
+    /// An owner has so many questions under way to a broker: there they are all this one's, and take no turns.
+    private static let mostQuestions = 32
+    private let turns = TurnsByName()
     /// How long a coordinator gets to end the producer's last transaction, and how long to wait between two questions.
     private let patience: (longest: Int64, pause: Int64)
 
     package init(
         _ config: BrokerConfig, coordinator: TransactionCoordinator, metadata: MetadataCache, channels: BrokerChannels,
-        timers: Timers
+        threads: any WorkThreads, timers: Timers
     ) {
         self.coordinator = coordinator
         self.metadata = metadata
         nodeID = config.nodeID
         self.channels = channels
+        self.threads = threads
         self.timers = timers
         patience = (
             config.long("add.partitions.to.txn.retry.backoff.max.ms"),
@@ -45,10 +50,16 @@ package final class TransactionGate: Sendable {
         guard let leader = topics.partition(place)?.leader, leader >= 0 else {
             return then { _ in .coordinatorNotAvailable }
         }
-        if leader == nodeID {
-            coordinator.decide(change, adds: adds, for: payer, then: then)
-        } else {
-            ask(change, adds: adds, broker: leader, until: timers.deadline(afterMilliseconds: patience.longest), then)
+        if leader == nodeID { return coordinator.decide(change, adds: adds, for: payer, then: then) }
+        let line = CoordinatorPartitioning.partition(of: change.transactionalID, count: Self.mostQuestions)
+        _ = turns.wait(for: "\(leader) \(line) \(payer.owner)", mostWaiting: .max) { [self] turn in
+            threads.run { [self] in
+                if payer.isAbandoned { return then { _ in .coordinatorNotAvailable } }
+                let deadline = timers.deadline(afterMilliseconds: patience.longest)
+                ask(change, adds: adds, broker: leader, until: deadline) { verdict in
+                    withExtendedLifetime(turn) { then(verdict) }
+                }
+            }
         }
     }
 
