@@ -76,7 +76,3 @@ package final class Flusher: Sendable {
         if durable != nil { try? partition.log.removeOldSnapshots() }
     }
 }
-
-extension SideLane {
-    fileprivate var load: Int { waitingCount + (isRunning ? 1 : 0) }
-}

@@ -40,8 +40,8 @@ package final class SideLane: Sendable {
     /// Whether anything has its turn, or waits for it.
     var isRunning: Bool { state.withLock { $0.isRunning } }
 
-    /// How much waits for its turn.
-    var waitingCount: Int { state.withLock { $0.waiting.count } }
+    /// How much has its turn, or waits for it.
+    var load: Int { state.withLock { $0.waiting.count + ($0.isRunning ? 1 : 0) } }
 
     /// Whether plug-ins look at records from now on. What is on its way is still appended here.
     func setWanted(_ isWanted: Bool) {
