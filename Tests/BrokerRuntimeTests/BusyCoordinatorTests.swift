@@ -215,16 +215,21 @@ struct BusyCoordinatorTests {
         let (groups, door) = (broker.parts.data.groups, DispatchSemaphore(value: 0))
         for _ in 0..<2 { groups.inTurn(of: "g", for: Owner(owner: "a")) { door.wait() } }
         for _ in 0..<1000 { groups.inTurn(of: "g", for: Owner(owner: "a")) {} }
-        _ = try await client.call(DeleteTopicsRequest(topicNames: ["t"], timeoutMs: 60_000), version: 5)
-        try await client.create("t")
         var commit = OffsetCommitRequest()
         (commit.groupID, commit.generationIDOrMemberEpoch) = ("g", -1)
         commit.topics = [.init(name: "t", partitions: [.init(partitionIndex: 0, committedOffset: 7)])]
+        let early = try await TestClient(broker)
+        let outdated = try await early.send(commit, version: 8)
+        _ = try await TestClient(broker).call(FindCoordinatorRequest(key: "g"), version: 3)
+        _ = try await client.call(DeleteTopicsRequest(topicNames: ["t"], timeoutMs: 60_000), version: 5)
+        try await client.create("t")
         let id = try await client.send(commit, version: 8)
         // The one event loop has looked at what came before this.
         _ = try await TestClient(broker).call(FindCoordinatorRequest(key: "g"), version: 3)
         for _ in 0..<2 { door.signal() }
         _ = try await client.receive(OffsetCommitResponse.self, version: 8, id: id)
+        let refused = try await early.receive(OffsetCommitResponse.self, version: 8, id: outdated)
+        #expect(refused.topics.first?.partitions.first?.errorCode == .unknownTopicOrPartition)
         await broker.settle()
         #expect(try groups.ask("g") { shard, _ in shard.committed("g", "t", 0)?.offset } == 7)
         await broker.stop()

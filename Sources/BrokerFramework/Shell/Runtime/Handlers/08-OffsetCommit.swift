@@ -46,7 +46,7 @@ struct OffsetCommitHandler: APIHandler {
             if once.claim() { call.respond(response) }
         }
         groups.submit(request.groupID, for: call) { shard, token, now in
-            shard.commit(request, version: call.version, topics: topics, token, at: now)
+            shard.commit(request, version: call.version, topics: topics.current(in: metadata.image), token, at: now)
         } answer: { reply in
             if case .offsetCommit(let response) = reply { answer(response) }
         } refusal: {

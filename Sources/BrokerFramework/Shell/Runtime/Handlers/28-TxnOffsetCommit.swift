@@ -55,7 +55,9 @@ struct TxnOffsetCommitHandler: APIHandler {
         let writer = TransactionalWriter(
             producerID: request.producerID, epoch: request.producerEpoch, verification: verification)
         groups.submit(request.groupID, for: call) { shard, token, now in
-            shard.commit(request.offsets, version: call.version, in: writer, topics: topics, token, at: now)
+            shard.commit(
+                request.offsets, version: call.version, in: writer, topics: topics.current(in: metadata.image), token,
+                at: now)
         } answer: { reply in
             if case .offsetCommit(let response) = reply { call.respond(TxnOffsetCommitResponse(response)) }
         } refusal: {
@@ -119,5 +121,16 @@ extension GroupShard.CommitTopic {
             name: name, id: known?.id ?? .zero, partitionCount: known?.partitions.count ?? 0,
             refusal: !rights.allows(.topic(.read, name))
                 ? .topicAuthorizationFailed : known == nil ? .unknownTopicOrPartition : nil)
+    }
+}
+
+extension [GroupShard.CommitTopic] {
+    /// A commit that has waited for its turn must not take the place of one for a topic that has been made anew meanwhile.
+    func current(in image: MetadataImage) -> Self {
+        var topics = self
+        for index in indices where self[index].refusal == nil && image.topics[self[index].id] == nil {
+            topics[index].refusal = .unknownTopicOrPartition
+        }
+        return topics
     }
 }
