@@ -19,7 +19,8 @@ struct WritesUnderWayTests {
     private func expectTheLogToSayTheSame(_ bench: GroupBench) throws {
         let other = try bench.reloaded()
         #expect(other.offsets == bench.shard.offsets)
-        #expect(isSame(other.list(states: []), bench.shard.list(states: [])))
+        let lists = [other, bench.shard].map { $0.list(states: []).sorted { $0.groupID < $1.groupID } }
+        #expect(isSame(lists[0], lists[1]))
     }
 
     @Test func `a member that has given up on an answer is told its partitions again`() {

@@ -4,13 +4,12 @@ internal import NIOCore
 internal import OrderedCollections
 
 extension GroupShard {
-    /// All groups in one of `states`, or in any if there are none; their names are in small letters.
+    /// All groups in one of `states`, or in any if there are none, in no order; their names are in small letters.
     package func list(states: Set<String>) -> [ListGroupsResponse.ListedGroup] {
-        var all: [ListGroupsResponse.ListedGroup] = consumerGroups.values.sorted { $0.id.precedesByBytes($1.id) }.map {
+        var all: [ListGroupsResponse.ListedGroup] = consumerGroups.values.map {
             .init(groupID: $0.id, protocolType: "consumer", groupState: $0.state.rawValue, groupType: "consumer")
         }
-        for id in groups.keys.sorted(by: { $0.precedesByBytes($1) }) {
-            guard let group = groups[id], !group.isTrivial || offsets[id] != nil else { continue }
+        for (id, group) in groups where !group.isTrivial || offsets[id] != nil {
             let type = group.protocolType ?? ""
             all.append(.init(groupID: id, protocolType: type, groupState: group.state.rawValue, groupType: "classic"))
         }

@@ -19,6 +19,8 @@ struct ListGroupsHandler: APIHandler {
                 let rights = call.rights { response.groups.map { .group(.describe, $0.groupID) } }
                 response.groups.removeAll { !rights.allows(.group(.describe, $0.groupID)) }
             }
+            // Not while a shard waits, nor what is not told: long names that are alike take seconds.
+            response.groups.sort { $0.groupID.precedesByBytes($1.groupID) }
         } catch { response.errorCode = error.code }
         call.respond(response)
     }

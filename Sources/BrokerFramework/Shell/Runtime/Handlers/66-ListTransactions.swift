@@ -21,6 +21,7 @@ struct ListTransactionsHandler: APIHandler {
             let rights = call.rights { found.map(toDescribe) }
             // In this order: what a pattern costs tells of the names that it is held against.
             let visible = found.filter { rights.allows(toDescribe($0)) }
+                .sorted { $0.transactionalID.precedesByBytes($1.transactionalID) }
             response.transactionStates = try Self.matching(request.transactionalIDPattern ?? "", among: visible)
         } catch { response.errorCode = error.code }
         call.respond(response)
@@ -31,8 +32,7 @@ struct ListTransactionsHandler: APIHandler {
     ) throws(KafkaError) -> [ListTransactionsResponse.TransactionState] {
         let (states, producers) = (Set(request.stateFilters), Set(request.producerIDFilters))
         let found = try coordinator.askAll { shard, now in
-            shard.transactions.sorted { $0.key.precedesByBytes($1.key) }.compactMap {
-                id, transaction -> ListTransactionsResponse.TransactionState? in
+            shard.transactions.compactMap { id, transaction -> ListTransactionsResponse.TransactionState? in
                 guard states.isEmpty || states.contains(transaction.state.name),
                     producers.isEmpty || producers.contains(transaction.producerID)
                 else { return nil }
