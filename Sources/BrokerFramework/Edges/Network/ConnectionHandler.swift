@@ -147,11 +147,12 @@ final class ConnectionHandler: ChannelInboundHandler {
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
+        // One read may bring all of a login, so that none is ever held back.
+        if peer == nil, halfRead.isFarBeyondBudget { return context.close(promise: nil) }
         writer.flush()
         let now = timers.now()
         halfRead.stamp(now)
-        turns.note(now &- firstRead, hasPolled: true)
-        firstRead = .max
+        turns.note(now &- exchange(&firstRead, with: .max), hasPolled: true)
         watchHalfReadFrame()
         wantsRead = true
         readIfAllowed()
@@ -293,8 +294,7 @@ final class ConnectionHandler: ChannelInboundHandler {
                 return
             case .badLength:
                 isClosing = true
-                context.close(promise: nil)
-                return
+                return context.close(promise: nil)
             case .frame(let frame):
                 halfRead.completed()
                 if login != nil, takeLogin(frame, context, bound) { continue }

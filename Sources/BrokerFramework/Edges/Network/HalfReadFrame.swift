@@ -79,6 +79,9 @@ struct HalfReadFrame {
         return !isHeldBack
     }
 
+    /// Whether it is a burden, and all together have twice what they may.
+    var isFarBeyondBudget: Bool { held > Self.small && budget.isUsed(halves: 4) }
+
     /// Whether the frame has become large enough to be looked at in a while.
     mutating func beginsWatch() -> Bool {
         guard !isWatched, held > Self.small else { return false }
