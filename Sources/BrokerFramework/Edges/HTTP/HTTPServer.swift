@@ -43,6 +43,14 @@ package final class HTTPServer: Sendable {
             channels[ObjectIdentifier(channel)] = (channel, next)
             next += 1
         }
+
+        /// Takes out the one that has been silent for longest, of the hosts that have most.
+        mutating func evict() -> (any Channel)? {
+            let crowds = Dictionary(grouping: channels.values) { $0.channel.remoteAddress?.ipAddress }.values
+            let most = crowds.map(\.count).max()
+            let silent = crowds.filter { $0.count == most }.joined().min { $0.heard < $1.heard }
+            return silent.flatMap { channels.removeValue(forKey: ObjectIdentifier($0.channel))?.channel }
+        }
     }
 
     /// - Parameters:
@@ -81,12 +89,9 @@ package final class HTTPServer: Sendable {
     private func initialize(_ channel: any Channel) -> EventLoopFuture<Void> {
         let key = ObjectIdentifier(channel)
         let silent = open.withLock { open -> (any Channel)? in
-            // Whoever has been silent for longest makes room: a supervisor must get its answer while strangers hold on.
-            let isFull = open.channels.count >= limits.maximumConnections
-            let silent = isFull ? open.channels.min { $0.value.heard < $1.value.heard } : nil
-            if let silent { open.channels[silent.key] = nil }
-            open.heard(channel)
-            return silent?.value.channel
+            defer { open.heard(channel) }
+            // A supervisor must get its answer while strangers hold on.
+            return open.channels.count >= limits.maximumConnections ? open.evict() : nil
         }
         // Past TLS, whose farewell would keep the descriptor for seconds. All are on this thread.
         silent?._channelCore.close0(error: ChannelError.ioOnClosedChannel, mode: .all, promise: nil)
