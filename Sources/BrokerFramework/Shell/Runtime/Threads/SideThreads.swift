@@ -60,21 +60,9 @@ package final class SideThreads: WorkThreads {
         }
     }
 
-    package func runFirst(_ work: @escaping @Sendable () -> Void) {
-        add(
-            { [self] in
-                work()
-                state.withLock { $0.firstCount -= 1 }
-            }, to: \.firstQueue)
-    }
+    package func runFirst(_ work: @escaping @Sendable () -> Void) { add(work, to: \.firstQueue) }
 
-    package func runLong(_ work: @escaping @Sendable () -> Void) {
-        add(
-            { [self] in
-                work()
-                state.withLock { $0.longCount -= 1 }
-            }, to: \.longQueue)
-    }
+    package func runLong(_ work: @escaping @Sendable () -> Void) { add(work, to: \.longQueue) }
 
     private func add(
         _ work: @escaping @Sendable () -> Void, to queue: WritableKeyPath<State, Deque<@Sendable () -> Void>>
@@ -120,38 +108,45 @@ package final class SideThreads: WorkThreads {
     }
 
     private func work(on thread: NIOThreadPool) {
-        while let work = next(for: thread) { work() }
+        var kind = Kind.usual
+        while let work = next(for: thread, &kind) { work() }
     }
 
-    private func next(for thread: NIOThreadPool) -> (@Sendable () -> Void)? {
-        let (work, waiters) = state.withLock { state -> ((@Sendable () -> Void)?, [CheckedContinuation<Void, Never>]) in
+    private enum Kind { case usual, first, long }
+
+    /// - Parameter kind: of what the runner has done, and then of what it gets.
+    private func next(for thread: NIOThreadPool, _ kind: inout Kind) -> (@Sendable () -> Void)? {
+        var waiters: [CheckedContinuation<Void, Never>] = []
+        defer { for waiter in waiters { waiter.resume() } }
+        return state.withLock { state in
+            if kind == .first { state.firstCount -= 1 } else if kind == .long { state.longCount -= 1 }
             // The last runner is for other nodes, unless one is at their work already.
-            let isSpare = state.runnerCount - state.firstCount > Self.runnerLimit + state.stuckCount
+            let room = Self.runnerLimit + state.stuckCount - (state.runnerCount - state.firstCount)
+            let isSpare = room < 0
             // One is always at what takes long, or small requests could keep it from ever being done.
             let mayTakeLong = !isSpare && (state.longCount == 0 || state.queue.isEmpty && state.firstQueue.isEmpty)
             if mayTakeLong, state.longCount < Self.longLimit + state.stuckCount, let work = state.longQueue.popFirst() {
-                state.longCount += 1
-                return (work, [])
+                (state.longCount, kind) = (state.longCount + 1, .long)
+                return work
             }
             // Clients can make other nodes ask for much, so those do not get all threads either.
             if isSpare || state.firstCount < Self.runnerLimit - 1 || state.queue.isEmpty,
                 let work = state.firstQueue.popFirst()
             {
-                state.firstCount += 1
-                return (work, [])
+                (state.firstCount, kind) = (state.firstCount + 1, .first)
+                return work
             }
-            if !isSpare, let work = state.queue.popFirst() { return (work, []) }
-            // The last is kept for those who have none: what is begun cannot be interrupted.
-            let isLast = state.runnerCount - state.firstCount >= Self.runnerLimit + state.stuckCount
-            if !isLast, let index = state.owned.firstIndex(where: { !$1.isEmpty }) {
-                return (state.owned.values[index].popFirst(), [])
+            kind = .usual
+            if !isSpare, let work = state.queue.popFirst() { return work }
+            // One is kept for owners who have none: what is begun cannot be interrupted.
+            if room > 0, let index = state.owned.firstIndex(where: { !$1.isEmpty }) {
+                return state.owned.values[index].popFirst()
             }
             state.runnerCount -= 1
             state.idle.append(thread)
-            return (nil, state.runnerCount == 0 ? exchange(&state.waiters, with: []) : [])
+            if state.runnerCount == 0 { swap(&waiters, &state.waiters) }
+            return nil
         }
-        for waiter in waiters { waiter.resume() }
-        return work
     }
 
     /// How much work was ever begun.
