@@ -28,7 +28,7 @@ protocol Scram: ScramMechanism {
 
 extension Scram {
     public func server(for context: SASLContext) -> any SASLServer {
-        ScramServer(hash: hash, tokens: tokens, context)
+        ScramServer(hash: hash, tokens: tokens, context: context)
     }
 
     public func client(_ options: [String: String]) throws(PluginError) -> any SASLClient {

@@ -2,25 +2,18 @@ import BrokerPluginAPI
 
 /// The client's side of SCRAM.
 struct ScramClient: SASLClient {
-    private enum Stage {
+    enum Stage {
         case first
         case challenged(nonce: String, spoken: String)
         case proven(signature: String)
     }
 
-    private let hash: ScramFunctions
-    private let user: String
-    private let password: String
-    private let isToken: Bool
-    private var stage = Stage.first
-
-    /// - Parameter isToken: whether the user is a delegation token's id, and the password the token's.
-    init(hash: ScramFunctions, user: String, password: String, isToken: Bool) {
-        self.isToken = isToken
-        self.hash = hash
-        self.user = user
-        self.password = password
-    }
+    let hash: ScramFunctions
+    let user: String
+    let password: String
+    /// Whether the user is a delegation token's id, and the password the token's.
+    let isToken: Bool
+    var stage = Stage.first
 
     /// Fewer would let a false server guess the password cheaply (RFC 7677), more keep this side busy.
     private static let iterations = 4096...1_000_000

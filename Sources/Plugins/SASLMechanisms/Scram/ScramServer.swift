@@ -3,7 +3,7 @@ import Crypto
 
 /// The broker's side of SCRAM (RFC 5802, section 5).
 struct ScramServer: SASLServer {
-    private enum Stage {
+    enum Stage {
         case first
         /// - Parameters:
         ///   - nonces: what the client may repeat.
@@ -13,23 +13,17 @@ struct ScramServer: SASLServer {
     }
 
     /// Whom a client can turn out to be.
-    private struct Login {
+    struct Login {
         var user: String
         var credential: ScramCredential
         /// Of a delegation token.
         var expiry: Timestamp?
     }
 
-    private let hash: ScramFunctions
-    private let tokens: TokenCredentials
-    private let context: SASLContext
-    private var stage = Stage.first
-
-    init(hash: ScramFunctions, tokens: TokenCredentials, _ context: SASLContext) {
-        self.hash = hash
-        self.tokens = tokens
-        self.context = context
-    }
+    let hash: ScramFunctions
+    let tokens: TokenCredentials
+    let context: SASLContext
+    var stage = Stage.first
 
     /// Names and nonces are shorter. To read much is work that strangers would give, above all if it is not ASCII: a name of 512 bytes
     /// may be said twice.
