@@ -71,21 +71,17 @@ package final class FetchSessions: Sendable {
         }
         let notFound = KafkaError(.fetchSessionIdNotFound)
         guard let entry = state.withLock({ $0.cache.use(sessionID, now: now) }) else { throw notFound }
-        let result: Result<(requests: [FetchSession.Request], before: Int, count: Int), KafkaError> =
-            entry.withSession { session in
-                guard session.usesTopicIDs == usesTopicIDs else { return .failure(.init(.fetchSessionTopicIdError)) }
-                guard session.nextEpoch == epoch, entry.use(by: peer) else {
-                    return .failure(.init(.invalidFetchSessionEpoch))
-                }
-                let before = session.count
-                session.update(adding: requests, forgetting: forgotten)
-                session.advanceEpoch()
-                var read = session.requests
-                // Last: producers wait for what the follower says of the others.
-                if read.count < session.count { read += session.dueSleepers(at: now, period: longestSleep) }
-                return .success((read, before, session.count))
-            }
-        let (read, before, count) = try result.get()
+        let (read, before, count) = try entry.withSession { session throws(KafkaError) in
+            guard session.usesTopicIDs == usesTopicIDs else { throw KafkaError(.fetchSessionTopicIdError) }
+            guard session.nextEpoch == epoch, entry.use(by: peer) else { throw KafkaError(.invalidFetchSessionEpoch) }
+            let before = session.count
+            session.update(adding: requests, forgetting: forgotten)
+            session.advanceEpoch()
+            var read = session.requests
+            // Last: producers wait for what the follower says of the others.
+            if read.count < session.count { read += session.dueSleepers(at: now, period: longestSleep) }
+            return (read, before, session.count)
+        }
         if count == 0 {
             // Nothing is left to fetch: the session has ended.
             end(sessionID)

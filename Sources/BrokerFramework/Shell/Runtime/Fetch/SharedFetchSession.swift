@@ -41,8 +41,10 @@ final class SharedFetchSession: Sendable {
 
     func answered() { user.store(Self.nobody, ordering: .relaxed) }
 
-    func withSession<Result: Sendable>(_ body: (inout FetchSession) -> Result) -> Result {
-        state.withLock { body(&$0.session) }
+    func withSession<Result: Sendable, Failure>(_ body: (inout FetchSession) throws(Failure) -> Result) throws(Failure)
+        -> Result
+    {
+        try state.withLock { state throws(Failure) in try body(&state.session) }
     }
 
     /// Lets a partition sleep until something happens there that would end the wait of a follower's fetch.

@@ -191,9 +191,7 @@ final class ReplicaFetcher: Sendable {
     }
 
     /// Goes on after a while.
-    private func rest() {
-        later(surroundings.backoffMilliseconds) { $0.next() }
-    }
+    private func rest() { later(surroundings.backoffMilliseconds) { $0.next() } }
 
     private func request(_ version: Int16) -> FetchRequest {
         let limits = surroundings.limits

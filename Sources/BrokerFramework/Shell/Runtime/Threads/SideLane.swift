@@ -73,9 +73,7 @@ package final class SideLane: Sendable {
     }
 
     /// The same on one of the lane's threads, which does it at once if nothing is before it.
-    func inTurnHere(_ work: @escaping @Sendable () -> Void) {
-        if add(work, of: nil) { runNext() }
-    }
+    func inTurnHere(_ work: @escaping @Sendable () -> Void) { if add(work, of: nil) { runNext() } }
 
     /// Answers whether it is the first.
     private func add(_ work: @escaping @Sendable () -> Void, of owner: String?) -> Bool {
