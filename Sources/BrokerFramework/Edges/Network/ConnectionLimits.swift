@@ -84,11 +84,11 @@ final class InFlightBudget: Sendable {
     }
 }
 
-/// How many connections are open, in all and by address.
+/// The connections that are open, and how many each address has.
 final class ConnectionCounts: Sendable {
     private struct Counts {
         var maximum: ConnectionMaximum
-        var all = 0
+        var all: [ObjectIdentifier: any Channel] = [:]
         var byHost: [String: Int] = [:]
         /// Those that have not shown yet who they are, by host.
         var strangers: [String: [ObjectIdentifier: any Channel]] = [:]
@@ -112,23 +112,31 @@ final class ConnectionCounts: Sendable {
 
     init(_ maximum: ConnectionMaximum) { counts = Mutex(Counts(maximum: maximum)) }
 
+    var all: [any Channel] { counts.withLock { Array($0.all.values) } }
+    var count: Int { counts.withLock { $0.all.count } }
+
     /// From now on holds for connections to come; those that are open stay.
     func limit(to maximum: ConnectionMaximum) { counts.withLock { $0.maximum = maximum } }
 
     /// Counts a connection, unless it is one too many. Where there is no room, it takes that of another host's stranger.
     func open(_ channel: any Channel, from host: String, on listener: String) -> Bool {
         var evicted: (any Channel)?
-        defer { evicted?.close(promise: nil) }
+        // Past TLS, whose farewell would keep the place for seconds.
+        defer {
+            evicted?.eventLoop.execute { [evicted] in
+                evicted?._channelCore.close0(error: ChannelError.ioOnClosedChannel, mode: .all, promise: nil)
+            }
+        }
         return counts.withLock { counts in
             let total =
                 counts.maximum.reserved.flatMap { $0.listener == listener ? $0.total : nil } ?? counts.maximum.total
             guard counts.byHost[host, default: 0] < counts.maximum.of(host) else { return false }
-            if counts.all >= total {
+            if counts.all.count >= total {
                 // Those that were evicted count until they are closed.
-                if counts.all - total < 32 { evicted = counts.evict(for: host) }
+                if counts.all.count - total < 32 { evicted = counts.evict(for: host) }
                 if evicted == nil { return false }
             }
-            counts.all += 1
+            counts.all[ObjectIdentifier(channel)] = channel
             counts.byHost[host, default: 0] += 1
             counts.strangers[host, default: [:]][ObjectIdentifier(channel)] = channel
             return true
@@ -141,7 +149,7 @@ final class ConnectionCounts: Sendable {
     func close(_ key: ObjectIdentifier, from host: String) {
         counts.withLock { counts in
             counts.removeStranger(key, from: host)
-            counts.all -= 1
+            counts.all[key] = nil
             counts.byHost[host, default: 1] -= 1
             if counts.byHost[host] == 0 { counts.byHost[host] = nil }
         }

@@ -50,7 +50,6 @@ package final class NetworkServer: Sendable {
     private let counts: ConnectionCounts
     private let turns: [ObjectIdentifier: LoopTurns]
     private let nextPeerID = Atomic<UInt64>(1)
-    private let open = Mutex<[ObjectIdentifier: any Channel]>([:])
     private let securities = Mutex<[String: ListenerSecurity]>([:])
     private let isAccepting = Atomic(true)
     private let listening = Mutex<[any Channel]>([])
@@ -145,12 +144,8 @@ package final class NetworkServer: Sendable {
             return channel.close()
         }
         let key = ObjectIdentifier(channel)
-        open.withLock { $0[key] = channel }
         // Not when the handler sees the connection end: one that fails before it is active is never seen.
-        channel.closeFuture.whenComplete { [self] _ in
-            counts.close(key, from: host)
-            open.withLock { $0[key] = nil }
-        }
+        channel.closeFuture.whenComplete { [counts] _ in counts.close(key, from: host) }
         if let delay = refusal(host) { return refuse(channel, after: delay) }
         let id = nextPeerID.wrappingAdd(1, ordering: .relaxed).oldValue
         return channel.eventLoop.makeCompletedFuture {
@@ -202,8 +197,7 @@ package final class NetworkServer: Sendable {
 
     /// Lets every connection be served that waits out a pause, as when quotas have changed.
     package func endPauses() {
-        let channels = open.withLock { Array($0.values) }
-        for channel in channels { channel.pipeline.fireUserInboundEventTriggered(EndPauseEvent()) }
+        for channel in counts.all { channel.pipeline.fireUserInboundEventTriggered(EndPauseEvent()) }
     }
 
     /// An IPv4 address that came in through an IPv6 socket is told as what it is.
@@ -223,7 +217,7 @@ package final class NetworkServer: Sendable {
     ///
     /// - Parameter ready: what must be done before the time begins to count; no requests are taken meanwhile.
     package func drain(grace: TimeAmount, after ready: () async -> Void = {}) async {
-        let channels = open.withLock { Array($0.values) }
+        let channels = counts.all
         for channel in channels { channel.pipeline.fireUserInboundEventTriggered(DrainEvent()) }
         await ready()
         let cutOff = group.next().scheduleTask(in: grace) {
@@ -235,7 +229,7 @@ package final class NetworkServer: Sendable {
 
     /// Closes every connection at once, whatever is unanswered.
     package func disconnectAll() async {
-        let channels = open.withLock { Array($0.values) }
+        let channels = counts.all
         for channel in channels { try? await channel.close() }
     }
 
@@ -243,7 +237,7 @@ package final class NetworkServer: Sendable {
     package var acceptedCount: UInt64 { nextPeerID.load(ordering: .relaxed) - 1 }
 
     /// How many connections are open.
-    package var connectionCount: Int { open.withLock { $0.count } }
+    package var connectionCount: Int { counts.count }
 }
 
 /// Without descriptors, accepting would fail over and over. SwiftNIO's AcceptBackoffHandler does not take back the read that failed.
