@@ -407,3 +407,22 @@ def test_a_client_is_told_a_controller_that_it_can_reach(cluster):
         with node.connect() as wire:
             until(lambda: len(wire.call(METADATA, 9, topics=[]).brokers) == 3, 30, what="all brokers")
             until(lambda: wire.call(METADATA, 9, topics=[]).controller_id == id, what="the one that answers")
+
+
+def test_first_batches_do_not_each_wait_for_a_coordinator_that_stands_still(cluster):
+    with cluster[1].connect(timeout=30) as wire:
+        wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "partitions": 3, "replication": 3}])
+        until_known(cluster.values(), "t")
+        index = next(row.index for row in wire.call(METADATA, 9, topics=[{"name": "t"}]).topics[0].partitions if row.leader == 1)
+        until(lambda: wire.call(FIND_COORDINATOR, 3, key="x", type=1).error == 0, 30, what="a coordinator")
+        ids = [id for id in map(str, range(600)) if wire.call(FIND_COORDINATOR, 3, key=id, type=1).node == 2]
+    assert len(ids) > 100
+    cluster[2].freeze()
+    wires, begun = [cluster[1].connect(timeout=40) for _ in ids], time.monotonic()
+    for id, wire in zip(ids, wires):
+        wire.send(PRODUCE, 12, transactional_id=id, timeout=30_000, topics=[{"name": "t", "partitions": [
+            {"index": index, "records": batch(attributes=16, producer_id=1, epoch=0, sequence=0)}]}])
+    for wire in wires:
+        with wire:
+            assert wire.receive(PRODUCE, 12)[1].topics[0].partitions[0].error != 0, "nobody has given out that producer id"
+    assert time.monotonic() - begun < 30

@@ -45,22 +45,28 @@ package final class TransactionGate: Sendable {
     package func ask(
         _ change: TransactionChange, adds: Bool, for payer: any Payer, then: @escaping @Sendable (Verdict) -> Void
     ) {
-        let topics = metadata.image.topics
-        let place = topics.home(of: change.transactionalID, in: coordinator.topic)
-        guard let leader = topics.partition(place)?.leader, leader >= 0 else {
-            return then { _ in .coordinatorNotAvailable }
-        }
+        let leader = self.leader(of: change.transactionalID)
+        guard leader >= 0 else { return then { _ in .coordinatorNotAvailable } }
         if leader == nodeID { return coordinator.decide(change, adds: adds, for: payer, then: then) }
         let line = CoordinatorPartitioning.partition(of: change.transactionalID, count: Self.mostQuestions)
         _ = turns.wait(for: "\(leader) \(line) \(payer.owner)", mostWaiting: .max) { [self] turn in
             threads.run { [self] in
                 if payer.isAbandoned { return then { _ in .coordinatorNotAvailable } }
+                // Those before it may have waited for a broker that stands still.
+                if self.leader(of: change.transactionalID) != leader {
+                    return ask(change, adds: adds, for: payer, then: then)
+                }
                 let deadline = timers.deadline(afterMilliseconds: patience.longest)
                 ask(change, adds: adds, broker: leader, until: deadline) { verdict in
                     withExtendedLifetime(turn) { then(verdict) }
                 }
             }
         }
+    }
+
+    private func leader(of id: String) -> NodeID {
+        let topics = metadata.image.topics
+        return topics.partition(topics.home(of: id, in: coordinator.topic))?.leader ?? -1
     }
 
     /// - Parameter deadline: how long to go on asking while the producer's last transaction still ends. This broker's own coordinator
