@@ -43,8 +43,10 @@ struct BrokerBasis: Sendable {
             logger: logger, interceptor: interceptor, whenDisconnected: whenDisconnected)
         let identification = Identification(
             plugins.policies, use: use(of: .principalBuilder), world: world, logger: logger)
+        var inbound = NetworkConfig(config)
+        inbound.opened = hooks.opened
         return NetworkServer(
-            group: loops, handler: dispatcher, config: threads.inbound(config), timers: threads.timers,
+            group: loops, handler: dispatcher, config: inbound, timers: threads.timers,
             refusal: refusal, identify: { identification.principal(for: $0) })
     }
 }

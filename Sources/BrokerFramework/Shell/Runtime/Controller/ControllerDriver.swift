@@ -106,10 +106,7 @@ package final class ControllerDriver: Sendable {
     }
 
     private func countOverdue(_ more: Int, of owner: String) {
-        overdueCounts.withLock { counts in
-            let count = counts[owner, default: 0] + more
-            counts[owner] = count == 0 ? nil : count
-        }
+        overdueCounts.withLock { $0[owner] = $0[owner] == -more ? nil : $0[owner, default: 0] + more }
     }
 
     /// Whether who gives up and asks again had better not ask: nothing else bounds what such leave behind.

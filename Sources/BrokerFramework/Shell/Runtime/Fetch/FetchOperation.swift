@@ -114,9 +114,9 @@ final class FetchOperation: Sendable {
         let isDue =
             results.byteCount >= minBytes || results.mustAnswer || deadline <= handler.timers.now()
             || results.byteCount > 0 && firstPassedOver(in: results.answers) != nil
+            || results.answers.isEmpty && followed == nil
         let awake = followed.map { letSleep(results.answers, in: $0) }
-        let isPointless = results.answers.isEmpty && awake == nil
-        if isDue || isPointless || isHurried.load(ordering: .relaxed) || handler.parked.isStopping {
+        if isDue || isHurried.load(ordering: .relaxed) || handler.parked.isStopping {
             respond(results)
         } else {
             // The few bytes of a marker set free all that lies behind an open transaction.

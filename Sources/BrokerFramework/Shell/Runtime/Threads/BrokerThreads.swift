@@ -85,13 +85,6 @@ struct BrokerThreads: Sendable {
         Array(network.makeIterator()) + (areShared ? [] : [controlPlane.next(), controller.next()])
     }
 
-    /// How it listens.
-    func inbound(_ config: BrokerConfig) -> NetworkConfig {
-        var inbound = NetworkConfig(config)
-        inbound.opened = opened
-        return inbound
-    }
-
     /// A busy thread answers within milliseconds; the controller's may wait for a slow disk.
     func watch(by operations: Operations) {
         for (number, eventLoop) in network.makeIterator().enumerated() {
