@@ -316,10 +316,7 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     /// Counts a request as being in hand; answers its number.
     private func open(_ frame: ByteBuffer) -> UInt64 {
-        let byteCount = frame.readableBytes > Self.lightByteCount ? weight(ofLarge: frame) : frame.readableBytes
-        if byteCount > Self.smallByteCount, credit == nil, budget.isUsed(halves: 3) {
-            credit = InFlightBudget.Credit(byteCount, of: owner, in: budget)
-        }
+        let byteCount = frame.readableBytes > Self.smallByteCount ? weigh(large: frame) : frame.readableBytes
         budget.take(byteCount)
         return replies.open(byteCount: byteCount)
     }
@@ -333,13 +330,15 @@ final class ConnectionHandler: ChannelInboundHandler {
     private static let lightByteCount = 32 << 10
 
     /// How much memory it may come to take when it is decoded; but no one request takes the room that is kept for records.
+    /// Beyond the budget it counts against its owner.
     @inline(never)
-    private func weight(ofLarge frame: ByteBuffer) -> Int {
-        let byteCount = frame.readableBytes
-        guard let key: Int16 = frame.getInteger(at: frame.readerIndex), !handler.hasRecords(key) else {
-            return byteCount
+    private func weigh(large frame: ByteBuffer) -> Int {
+        var weight = frame.readableBytes
+        if weight > Self.lightByteCount, let key: Int16 = frame.peekInteger(), !handler.hasRecords(key) {
+            weight = max(weight, min(weight + 7 * (weight - Self.lightByteCount), budget.limit / 2))
         }
-        return max(byteCount, min(byteCount + 7 * (byteCount - Self.lightByteCount), budget.limit / 2))
+        if credit == nil, budget.isUsed(halves: 3) { credit = InFlightBudget.Credit(weight, of: owner, in: budget) }
+        return weight
     }
 
     /// Other nodes ask for the versions to see whether this one still runs, and give it up when that takes seconds.
