@@ -139,6 +139,8 @@ final class ConnectionHandler: ChannelInboundHandler {
         guard !isEncrypted || session.stage != .handshaking else { return }
         lastRead = timers.now()
         firstRead = min(firstRead, lastRead)
+        // One read may bring all of a login, so that none is ever held back.
+        if peer == nil, halfRead.hasNoRoom(for: accumulator.nextByteCount) { return context.close(promise: nil) }
         accumulator.append(unwrapInboundIn(data))
         handleFrames()
         if accumulator.heldByteCount > 0, let socket = writer.socket, accumulator.extend(by: socket.receive) {
@@ -147,8 +149,6 @@ final class ConnectionHandler: ChannelInboundHandler {
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
-        // One read may bring all of a login, so that none is ever held back.
-        if peer == nil, halfRead.isFarBeyondBudget { return context.close(promise: nil) }
         writer.flush()
         let now = timers.now()
         halfRead.stamp(now)

@@ -79,8 +79,8 @@ struct HalfReadFrame {
         return !isHeldBack
     }
 
-    /// Whether it is a burden, and all together have twice what they may.
-    var isFarBeyondBudget: Bool { held > Self.small && budget.isUsed(halves: 4) }
+    /// Whether a frame that says it is so long would be a burden, while all together have twice what they may.
+    func hasNoRoom(for byteCount: Int) -> Bool { byteCount > Self.small && budget.isUsed(halves: 4) }
 
     /// Whether the frame has become large enough to be looked at in a while.
     mutating func beginsWatch() -> Bool {
