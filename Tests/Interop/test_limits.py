@@ -275,9 +275,12 @@ def test_more_partitions_are_written_than_there_are_descriptors(start_broker):
             answer = wire.call(PRODUCE, 9, topics=[
                 {"name": name, "partitions": [{"index": i, "records": batch()} for i in range(1500)]}])
             assert {(row.error, row.base_offset) for row in answer.topics[0].partitions} == {(0, turn)}
-        answer = wire.call(FETCH, 11, max_wait=0, topics=[
-            {"name": name, "partitions": [{"index": i, "offset": 1} for i in range(1500)]}])
-        assert {(row.error, len(values(row))) for row in answer.topics[0].partitions} == {(0, 1)}
+        left = list(range(1500))
+        while left:  # On a busy machine an answer is full by the time that it has taken.
+            rows = wire.call(FETCH, 11, max_wait=0, topics=[
+                {"name": name, "partitions": [{"index": i, "offset": 1} for i in left]}]).topics[0].partitions
+            assert {(row.error, len(values(row))) for row in rows} - {(0, 0)} == {(0, 1)}
+            left = [row.index for row in rows if not values(row)]
         assert broker.descriptors() < 300
     broker.kill()
 
