@@ -48,7 +48,7 @@ extension ConnectionHandler {
         // Those of the usual size must always get through.
         let weight = frame.readableBytes > 20 << 10 ? 2 * frame.readableBytes : 0
         guard weight == 0 || !strangerBudget.isExhausted else {
-            endLogin("too many large logins are under way", context)
+            endLargeLogin(context)
             return true
         }
         strangerBudget.take(weight)
@@ -64,6 +64,8 @@ extension ConnectionHandler {
         }
         return true
     }
+
+    func endLargeLogin(_ context: ChannelHandlerContext) { endLogin("too many large logins are under way", context) }
 
     /// Nothing that the client has sent counts any more.
     private func endLogin(_ reason: String, _ context: ChannelHandlerContext) {

@@ -140,7 +140,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         lastRead = timers.now()
         firstRead = min(firstRead, lastRead)
         // One read may bring all of a login, so that none is ever held back.
-        if peer == nil, halfRead.hasNoRoom(for: accumulator.nextByteCount) { return context.close(promise: nil) }
+        if peer == nil, halfRead.hasNoRoom(for: accumulator.nextByteCount) { return endLargeLogin(context) }
         accumulator.append(unwrapInboundIn(data))
         handleFrames()
         if accumulator.heldByteCount > 0, let socket = writer.socket, accumulator.extend(by: socket.receive) {

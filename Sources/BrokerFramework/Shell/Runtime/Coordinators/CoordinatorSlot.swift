@@ -99,7 +99,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         }
     }
 
-    /// Takes a client's step, and counts the memory that it leaves behind as its owner's.
+    /// Takes a client's step. Until the next, whatever memory the shard takes counts as its owner's: also that of others' writes.
     func take(_ step: () -> Void, for payer: any Payer) {
         state.withLock { $0.shard.memory.owner = payer.owner }
         payer.pay(for: step)
