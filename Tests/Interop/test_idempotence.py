@@ -9,7 +9,7 @@ from records import Record, batch, read_batches
 from talk import (INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER, end_offset, fetch, produce, producer_id)
 
 LAST_SEQUENCE = 2**31 - 1
-UNKNOWN_TOPIC_OR_PARTITION, NOT_ENOUGH_REPLICAS = 3, 19
+UNKNOWN_TOPIC_OR_PARTITION, MESSAGE_TOO_LARGE, NOT_ENOUGH_REPLICAS = 3, 10, 19
 
 
 def numbered(identity, sequence, count=1, epoch=0):
@@ -114,7 +114,7 @@ def test_a_new_epoch_starts_at_sequence_zero(connection, send):
 
 
 def test_after_the_last_sequence_comes_zero(connection, send):
-    assert send(0, identity=1) == (0, 0)
+    assert send(0, identity=10**9) == (0, 0)
     assert send(LAST_SEQUENCE - 1, 2) == (0, 1)
     assert send(0) == (0, 3)
     assert send(LAST_SEQUENCE - 1, 2) == (0, 1), "the repeat across the end"
@@ -147,6 +147,19 @@ def test_a_batch_does_not_overtake_a_first_one_that_was_refused(broker, connecti
     assert [produce(connection, name, numbered(identity, number)).error for number in (2, 3)] == [NOT_ENOUGH_REPLICAS] * 2
     again = [numbered(identity, 0, 2), numbered(identity, 2), numbered(identity, 3), numbered(identity, 4)]
     assert [produce(connection, name, records).base_offset for records in again] == [0, 2, 3, 4]
+
+
+def test_a_batch_does_not_overtake_a_first_one_that_is_split(connection, topic, ours):
+    """Java's producer would send the parts until it times out, and hear each time that they are out of order."""
+    if not ours:
+        pytest.skip("a choice of this broker")
+    name, (identity, _) = topic(max_message_bytes=1000), producer_id(connection)
+    assert produce(connection, name, numbered(identity, 0, 200)).error == MESSAGE_TOO_LARGE
+    assert produce(connection, name, numbered(identity, 200)).error == NOT_ENOUGH_REPLICAS
+    assert produce(connection, name, numbered(identity, 0, 150)).error == MESSAGE_TOO_LARGE
+    assert produce(connection, name, numbered(identity, 201)).error == NOT_ENOUGH_REPLICAS
+    parts = [numbered(identity, first, 10) for first in range(0, 200, 10)] + [numbered(identity, 200)]
+    assert [produce(connection, name, records).base_offset for records in parts] == list(range(0, 201, 10))
 
 
 def test_a_repeat_reports_the_time_of_the_first(connection, topic):

@@ -61,8 +61,8 @@ package final class Peer: Sendable {
     package let software = Mutex("")
     /// Whether that is librdkafka, which those who wrap it tell in the name or the version.
     package var isLibrdkafka: Bool { software.withLock { $0.contains("rdkafka") || $0.hasPrefix("confluent-kafka") } }
-    /// The sequence numbers behind batches that it was refused lately, by a hash of their producer and partition.
-    package let refusals = Mutex<[Int: Int32]>([:])
+    /// What comes behind batches that it was refused lately: hashes of producer, partition and sequence number.
+    package let refusals = Mutex<Set<Int>>([])
     /// For how many more requests those are kept; 0 if there are none.
     package let refusalLifetime = Atomic<Int>(0)
     /// The hash of the partition for which its last fetch without a session had no room; 0 if there was none.

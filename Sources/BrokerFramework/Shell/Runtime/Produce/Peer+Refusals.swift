@@ -15,17 +15,20 @@ extension Peer {
         _ batch: ProducedBatch, to partition: Partition, room: inout Int
     ) throws(PartitionError) -> AppendedBatch {
         do throws(PartitionError) {
-            if refusalLifetime.load(ordering: .relaxed) > 0, let (key, header) = Self.identify(batch, in: partition) {
-                let next: Int32? = refusals.withLock { $0.removeValue(forKey: key) }
+            if refusalLifetime.load(ordering: .relaxed) > 0, let place = Self.place(of: batch, in: partition) {
+                let isBehind = refusals.withLock { refusals in
+                    refusals.remove(place.next)
+                    return refusals.remove(place.own) != nil
+                }
                 // Every client tries again at this code.
-                guard next != header.baseSequence else {
+                guard !isBehind else {
                     throw PartitionError(
                         .notEnoughReplicas, "The producer's batch before this one was refused; send both again.")
                 }
             }
             return try partition.append(batch, room: &room)
         } catch {
-            if error.code.isRetriable, !error.lacksRoom { noteRefusal(Self.identify(batch, in: partition)) }
+            if !error.lacksRoom { noteRefusal(Self.place(of: batch, in: partition), with: error.code) }
             throw error
         }
     }
@@ -33,9 +36,9 @@ extension Peer {
     /// Remembers the batches of a request that have not come as far as their partitions, and will be sent again.
     func noteRefusals(of request: ProduceRequest, in response: ProduceResponse) {
         for (topic, answers) in zip(request.topicData, response.responses) {
-            for (data, answer) in zip(topic.partitionData, answers.partitionResponses) {
-                guard answer.errorCode.isRetriable else { continue }
-                noteRefusal(Self.identify(data.records?.buffer, topic.name, topic.topicID, data.index))
+            for (data, answer) in zip(topic.partitionData, answers.partitionResponses) where answer.errorCode != .none {
+                let batch = Self.place(of: data.records?.buffer, topic.name, topic.topicID, data.index)
+                noteRefusal(batch, with: answer.errorCode)
             }
         }
     }
@@ -45,33 +48,37 @@ extension Peer {
         let left = refusalLifetime.load(ordering: .relaxed)
         guard left > 0 else { return }
         refusalLifetime.store(left - 1, ordering: .relaxed)
-        if left == 1 { refusals.withLock { $0 = [:] } }
+        if left == 1 { refusals.withLock { $0 = [] } }
     }
 
     private static let maximumRefusalCount = 1_000
     /// In requests: far more than a producer has under way.
     private static let longestRefusal = 100
 
-    private func noteRefusal(_ batch: (key: Int, header: RecordBatchHeader)?) {
-        guard let (key, header) = batch else { return }
-        let next = RecordBatchHeader.sequence(header.lastSequence, advancedBy: 1)
-        refusals.withLock { if $0.count < Self.maximumRefusalCount { $0[key] = next } }
+    /// Where a batch stands among its producer's, and where the next does. Java's producer splits one of several records that is too
+    /// large, and sends the parts with the same numbers (KIP-126).
+    private typealias Place = (own: Int, next: Int, canBeSplit: Bool)
+
+    private func noteRefusal(_ place: Place?, with code: ErrorCode) {
+        guard let place, code.isRetriable || code == .messageTooLarge && place.canBeSplit else { return }
+        refusals.withLock { if $0.count < Self.maximumRefusalCount { $0.insert(place.next) } }
         refusalLifetime.store(Self.longestRefusal, ordering: .relaxed)
     }
 
-    private static func identify(
-        _ batch: ProducedBatch, in partition: Partition
-    ) -> (key: Int, header: RecordBatchHeader)? {
+    private static func place(
+        of batch: ProducedBatch, in partition: Partition
+    ) -> Place? {
         // As its request names the topic.
         let isByID = batch.version >= 13
-        return identify(
-            batch.bytes, isByID ? "" : partition.topic.topic, isByID ? partition.id : .zero, partition.topic.partition)
+        return place(
+            of: batch.bytes, isByID ? "" : partition.topic.topic, isByID ? partition.id : .zero,
+            partition.topic.partition)
     }
 
     /// Nil unless it is an idempotent producer's.
-    private static func identify(
-        _ bytes: ByteBuffer?, _ topic: String, _ id: TopicID, _ partition: PartitionIndex
-    ) -> (key: Int, header: RecordBatchHeader)? {
+    private static func place(
+        of bytes: ByteBuffer?, _ topic: String, _ id: TopicID, _ partition: PartitionIndex
+    ) -> Place? {
         guard let bytes, let header = try? RecordBatch(bytes).header, header.hasProducerID, topic.utf8.count <= 255
         else { return nil }
         var hasher = Hasher()
@@ -80,6 +87,9 @@ extension Peer {
         hasher.combine(partition)
         hasher.combine(header.producerID)
         hasher.combine(header.producerEpoch)
-        return (hasher.finalize(), header)
+        var (own, next) = (hasher, hasher)
+        own.combine(header.baseSequence)
+        next.combine(RecordBatchHeader.sequence(header.lastSequence, advancedBy: 1))
+        return (own.finalize(), next.finalize(), header.lastOffsetDelta > 0)
     }
 }
