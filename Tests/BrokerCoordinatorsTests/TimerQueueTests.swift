@@ -23,6 +23,16 @@ struct TimerQueueTests {
         #expect(timers.popDue(20) == "a")
     }
 
+    @Test("A timer waits for what had come when it was first found due, and for nothing later")
+    func held() {
+        var timers = TimerQueue<String>()
+        timers.set("a", at: 10)
+        #expect(timers.popDue(15, unless: { $1 == 15 }) == nil)
+        #expect(timers.nextDeadline == 115)
+        #expect(timers.popDue(120, unless: { $1 == 15 }) == nil)
+        #expect(timers.popDue(220, unless: { $1 > 15 }) == "a")
+    }
+
     @Test("Any run of settings, cancellations and times behaves as a plain table of deadlines does", arguments: 1...20)
     func model(seed: UInt64) {
         var random = SplitMix(seed: seed)

@@ -46,7 +46,7 @@ private final class SlowHandshakes: TLSEndpoint {
 
 @Suite(.timeLimit(.minutes(2)))
 struct HandshakeTests {
-    @Test func `strangers who have all connections give one up for another host, and nobody else does`() async throws {
+    @Test func `strangers who have all connections give one up for another host`() async throws {
         var (config, security) = (NetworkConfig.test(), ListenerSecurity())
         config.maximumConnections.total = 4
         security.securityProtocol = .ssl
@@ -57,13 +57,31 @@ struct HandshakeTests {
             for _ in 0..<4 { connections.append(try await RawConnection.open(port: guarded)) }
             while server.connectionCount < 4 { await Task.yield() }
             #expect(try await RawConnection.open(port: guarded).ends())
-            for _ in 0..<4 {
-                let other = try await RawConnection.open(port: open, from: "127.0.0.2", sending: framed("x"))
+            for host in 2..<6 {
+                let other = try await RawConnection.open(port: open, from: "127.0.0.\(host)", sending: framed("x"))
                 #expect(await other.frame() == ByteBuffer(string: "x"))
                 connections.append(other)
             }
             for stranger in connections.prefix(4) { #expect(await stranger.ends()) }
-            #expect(try await RawConnection.open(port: open, from: "127.0.0.3").ends())
+            #expect(try await RawConnection.open(port: open, from: "127.0.0.6").ends())
+        }
+    }
+
+    @Test func `who has more than half of all connections gives some up for others, and gets no more`() async throws {
+        var config = NetworkConfig.test()
+        config.maximumConnections.total = 6
+        try await withServer(TestHandler.echo(), config) { server, port in
+            var connections: [RawConnection] = []
+            func isServed(_ host: Int) async throws -> Bool {
+                while server.connectionCount > 6 { await Task.yield() }
+                let connection = try await RawConnection.open(port: port, from: "127.0.0.\(host)", sending: framed("x"))
+                connections.append(connection)
+                return await connection.frame() != nil
+            }
+            for _ in 0..<6 { #expect(try await isServed(1)) }
+            #expect(try await !isServed(1))
+            for host in [2, 3, 3] { #expect(try await isServed(host)) }
+            #expect(try await !isServed(4))
         }
     }
 

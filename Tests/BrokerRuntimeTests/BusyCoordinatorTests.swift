@@ -181,7 +181,7 @@ struct BusyCoordinatorTests {
         func pay(for work: () -> Void) { work() }
     }
 
-    @Test func `users and hosts take turns at a shard`() async throws {
+    @Test func `owners take turns at a shard`() async throws {
         let (broker, _) = try await start()
         let (groups, door) = (broker.parts.data.groups, DispatchSemaphore(value: 0))
         let order = Mutex("")
@@ -235,15 +235,23 @@ struct BusyCoordinatorTests {
         await broker.stop()
     }
 
-    @Test func `what must overtake nothing waits for all of every name`() {
-        let queue = Mutex<[TurnsByName.Work]>([])
-        let order = Mutex("")
-        let turns = TurnsByName()
-        @Sendable func enqueue(_ work: @escaping TurnsByName.Work) { queue.withLock { $0.append(work) } }
-        for name in ["a", "a", "a", "b"] { turns.hand({ order.withLock { $0 += name } }, of: name, to: enqueue) }
-        turns.handLast({ order.withLock { $0 += "!" } }, to: enqueue)
-        while let work = queue.withLock({ $0.isEmpty ? nil : $0.removeFirst() }) { work() }
-        #expect(order.withLock { $0 } == "abaa!")
+    @Test func `a group's timer does not wait for the steps of another group`() async throws {
+        let settings = ["offsets.topic.num.partitions": "1", "group.initial.rebalance.delay.ms": "10"]
+        let (broker, client) = try await start(settings)
+        let (groups, isJoined) = (broker.parts.data.groups, Atomic(false))
+        // Far more than the test's time limit, unless the member gets in.
+        for _ in 0..<20_000 {
+            groups.inTurn(of: "other", for: Owner(owner: "a")) {
+                let end = ContinuousClock.now + .milliseconds(10)
+                while !isJoined.load(ordering: .relaxed), ContinuousClock.now < end {}
+            }
+        }
+        var join = JoinGroupRequest()
+        (join.groupID, join.sessionTimeoutMs, join.rebalanceTimeoutMs) = ("g", 30_000, 30_000)
+        (join.protocolType, join.protocols) = ("consumer", [.init(name: "range")])
+        #expect(try await client.call(join, version: 3).errorCode == .none)
+        isJoined.store(true, ordering: .relaxed)
+        await broker.stop()
     }
 
     @Test func `consumer groups of all shards have one bound, which lets very small ones in`() async throws {

@@ -52,8 +52,8 @@ def secure(start_broker, authority):
     return start
 
 
-def login(broker, user, password=None):
-    opened = Connection("127.0.0.1", broker.ports["SASL_PLAINTEXT"], 15.0)
+def login(broker, user, password=None, source="127.0.0.1"):
+    opened = Connection("127.0.0.1", broker.ports["SASL_PLAINTEXT"], 15.0, source=source)
     assert opened.call(HANDSHAKE, 1, mechanism="PLAIN").error == 0
     assert opened.call(AUTHENTICATE, 1, auth=f"\0{user}\0{password or user}".encode()).error == 0
     return opened
@@ -597,3 +597,13 @@ def test_a_broker_that_has_lost_its_authorizer_says_so(secure):
     del broker.overrides["authorizer"]
     broker.restart()
     until(lambda: "this node allows everything" in broker.log(), what="a warning")
+
+
+def test_a_user_who_holds_all_connections_from_many_addresses_makes_room_for_another(secure):
+    broker = secure(max_connections=20)
+    with contextlib.ExitStack() as held:
+        with pytest.raises((Closed, ConnectionError)):
+            for host in range(2, 30):
+                held.enter_context(login(broker, "bob", source=f"127.0.0.{host}"))
+        for _ in range(5):
+            assert held.enter_context(login(broker, "alice")).call(METADATA, 9, topics=[]).brokers

@@ -143,8 +143,9 @@ def test_no_other_token_lets_anybody_in(secure, issuer):
         errors = []
         admin = AdminClient({"bootstrap.servers": door.address, "error_cb": errors.append,
                              **settings("confluent-kafka", token)})
-        until(lambda: admin.poll(0.05) or errors, what=f"an error for a token {what}")
-        assert "uthentication" in errors[0].str() or "nvalid_token" in errors[0].str(), (what, errors[0].str())
+        # An unknown key is refused for good only when the provider has been asked for it.
+        until(lambda: admin.poll(0.05) >= 0 and any("uthentication" in e.str() or "nvalid_token" in e.str() for e in errors), 30,
+              what=f"the refusal of a token {what}")
     # None of them has changed what the keys are good for.
     name = create_topic(secure)
     assert LIBRARIES[0].produce(door, name, [Message(b"k", b"v")], **settings("confluent-kafka", issuer.token("alice"))) == [0]

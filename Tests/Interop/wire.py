@@ -275,10 +275,11 @@ class Connection:
     port: int
     timeout: float = 10.0
     client_id: str = "wire"
+    source: str | None = None
     correlations: object = field(default_factory=lambda: itertools.count(1))
 
     def __post_init__(self):
-        self.socket = socket.create_connection((self.host, self.port), timeout=self.timeout)
+        self.socket = socket.create_connection((self.host, self.port), self.timeout, self.source and (self.source, 0))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.pending = b""
 

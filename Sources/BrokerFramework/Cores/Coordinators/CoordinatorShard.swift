@@ -24,8 +24,8 @@ package protocol CoordinatorShard: Sendable {
     mutating func replayEnd(ofTransactionBy producer: ProducerID, commits: Bool)
     /// The log has been replayed to its end; requests follow.
     mutating func loaded(at now: CoordinatorTime)
-    /// The deadline has come.
-    mutating func passed(to now: CoordinatorTime)
+    /// The deadline has come. `isAwaited` tells whether a request about a key that had come by some time still waits for its turn.
+    mutating func passed(to now: CoordinatorTime, isAwaited: (String, Int64) -> Bool)
     /// A write is committed, or has failed: nothing of it counts then.
     mutating func written(_ token: WriteToken, _ failure: ErrorCode?, at now: CoordinatorTime)
     /// Another broker takes over: every parked call is answered with `code`.

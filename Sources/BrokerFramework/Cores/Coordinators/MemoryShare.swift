@@ -15,7 +15,7 @@ package struct MemoryShare: Sendable {
     static let smallByteCount = 16 << 10
 
     package private(set) var byteCount = 0
-    /// The user and host whose request is being decided.
+    /// Whose request is being decided, or whose write counts now; empty for what the shard does by itself.
     package var owner = ""
     /// What each has taken since there was last room for everything.
     private var taken: [String: Int] = [:]

@@ -10,7 +10,7 @@ package struct TimerQueue<Key: Hashable & Sendable>: Sendable {
 
     private struct Armed: Sendable {
         var deadline: Int64
-        /// The time of the key's earliest entry in the heap.
+        /// The time of the key's earliest entry in the heap; later than the deadline while it is held.
         var entry: Int64
     }
 
@@ -48,17 +48,24 @@ package struct TimerQueue<Key: Hashable & Sendable>: Sendable {
     }
 
     /// The next timer that is due, which is then no longer set.
-    package mutating func popDue(_ now: Int64) -> Key? {
+    ///
+    /// - Parameter isHeld: whether something that had come by the time when a timer was first found due has yet to be looked at: it may
+    ///   put the timer off. Asked again 100 ms later.
+    package mutating func popDue(_ now: Int64, unless isHeld: (Key, Int64) -> Bool = { _, _ in false }) -> Key? {
         while let first = heap.first, first.time <= now {
             removeFirst()
             // A second entry of the key, left behind by an earlier setting, is passed over.
-            guard let timer = armed[first.key], timer.entry == first.time else { continue }
-            if timer.deadline <= now {
+            guard var timer = armed[first.key], timer.entry == first.time else { continue }
+            if timer.deadline > now {
+                timer.entry = timer.deadline
+            } else if case let found = timer.entry > timer.deadline ? timer.deadline : now, isHeld(first.key, found) {
+                timer = Armed(deadline: found, entry: now + 100)
+            } else {
                 cancel(first.key)
                 return first.key
             }
-            armed[first.key]?.entry = timer.deadline
-            push(Entry(time: timer.deadline, key: first.key))
+            armed[first.key] = timer
+            push(Entry(time: timer.entry, key: first.key))
         }
         return nil
     }

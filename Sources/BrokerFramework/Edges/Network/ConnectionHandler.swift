@@ -139,13 +139,12 @@ final class ConnectionHandler: ChannelInboundHandler {
         guard !isEncrypted || session.stage != .handshaking else { return }
         lastRead = timers.now()
         firstRead = min(firstRead, lastRead)
-        // One read may bring all of a login, so that none is ever held back.
+        // Strangers' logins are bounded here, read by read.
         if peer == nil, halfRead.hasNoRoom(for: accumulator.nextByteCount) { return endLargeLogin(context) }
         accumulator.append(unwrapInboundIn(data))
         handleFrames()
-        if accumulator.heldByteCount > 0, let socket = writer.socket, accumulator.extend(by: socket.receive) {
-            handleFrames()
-        }
+        guard accumulator.heldByteCount > 0, peer != nil, let socket = writer.socket else { return }
+        if accumulator.extend(by: socket.receive) { handleFrames() }
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {

@@ -36,6 +36,8 @@ package struct ConnectionMaximum: Sendable {
     }
 
     func of(_ host: String) -> Int { byHost.isEmpty ? perHost : byHost[host] ?? perHost }
+
+    func total(on listener: String) -> Int { reserved.flatMap { $0.listener == listener ? $0.total : nil } ?? total }
 }
 
 /// The bytes of requests that are in hand, over all connections.
@@ -86,25 +88,46 @@ final class InFlightBudget: Sendable {
 
 /// The connections that are open, and how many each address has.
 final class ConnectionCounts: Sendable {
+    /// Connections by whose they are.
+    private struct Holders {
+        private(set) var all: [String: [ObjectIdentifier: any Channel]] = [:]
+        private(set) var names: [ObjectIdentifier: String] = [:]
+
+        /// Who has most, and how many.
+        var greatest: (count: Int, name: String)? { all.lazy.map { ($1.count, $0) }.max(by: <) }
+
+        mutating func add(_ channel: any Channel, of name: String) {
+            all[name, default: [:]][ObjectIdentifier(channel)] = channel
+            names[ObjectIdentifier(channel)] = name
+        }
+
+        @discardableResult
+        mutating func remove(_ key: ObjectIdentifier) -> (any Channel)? {
+            guard let name = names.removeValue(forKey: key) else { return nil }
+            defer { if all[name]?.isEmpty == true { all[name] = nil } }
+            return all[name]?.removeValue(forKey: key)
+        }
+
+        /// Closes one past TLS, whose farewell would keep the place for seconds.
+        mutating func evict(oneOf name: String) {
+            guard let key = all[name]?.keys.first, let channel = remove(key) else { return }
+            channel.eventLoop.execute {
+                channel._channelCore.close0(error: ChannelError.ioOnClosedChannel, mode: .all, promise: nil)
+            }
+        }
+    }
+
     private struct Counts {
         var maximum: ConnectionMaximum
         var all: [ObjectIdentifier: any Channel] = [:]
         var byHost: [String: Int] = [:]
-        /// Those that have not shown yet who they are, by host.
-        var strangers: [String: [ObjectIdentifier: any Channel]] = [:]
+        /// Those that have not shown yet who they are, by host; and the others, by owner.
+        var strangers = Holders()
+        var served = Holders()
 
-        mutating func removeStranger(_ key: ObjectIdentifier, from host: String) {
-            strangers[host]?[key] = nil
-            if strangers[host]?.isEmpty == true { strangers[host] = nil }
-        }
-
-        /// Takes out a stranger of the host that has most, if that has more than this one.
-        mutating func evict(for host: String) -> (any Channel)? {
-            guard let (count, most) = strangers.lazy.map({ ($1.count, $0) }).max(by: <),
-                count > strangers[host]?.count ?? 0, let channel = strangers[most]?.values.first
-            else { return nil }
-            removeStranger(ObjectIdentifier(channel), from: most)
-            return channel
+        /// The owner who has more than half of so many, and makes room for others.
+        func hoarder(of total: Int) -> String? {
+            served.greatest.flatMap { $0.count > max(1, total / 2) ? $0.name : nil }
         }
     }
 
@@ -118,37 +141,45 @@ final class ConnectionCounts: Sendable {
     /// From now on holds for connections to come; those that are open stay.
     func limit(to maximum: ConnectionMaximum) { counts.withLock { $0.maximum = maximum } }
 
-    /// Counts a connection, unless it is one too many. Where there is no room, it takes that of another host's stranger.
+    /// Counts a connection, unless it is one too many. Where there is no room, it takes that of another host's stranger; and a few may
+    /// show that they are not the owner's who has most.
     func open(_ channel: any Channel, from host: String, on listener: String) -> Bool {
-        var evicted: (any Channel)?
-        // Past TLS, whose farewell would keep the place for seconds.
-        defer {
-            evicted?.eventLoop.execute { [evicted] in
-                evicted?._channelCore.close0(error: ChannelError.ioOnClosedChannel, mode: .all, promise: nil)
-            }
-        }
-        return counts.withLock { counts in
-            let total =
-                counts.maximum.reserved.flatMap { $0.listener == listener ? $0.total : nil } ?? counts.maximum.total
-            guard counts.byHost[host, default: 0] < counts.maximum.of(host) else { return false }
-            if counts.all.count >= total {
-                // Those that were evicted count until they are closed.
-                if counts.all.count - total < 32 { evicted = counts.evict(for: host) }
-                if evicted == nil { return false }
+        counts.withLock { counts in
+            let total = counts.maximum.total(on: listener)
+            // Those that were evicted count until they are closed.
+            let excess = counts.all.count - total
+            guard counts.byHost[host, default: 0] < counts.maximum.of(host), excess < 32 else { return false }
+            if excess >= 0, excess >= 16 || counts.hoarder(of: total) == nil {
+                guard let most = counts.strangers.greatest, most.count > counts.strangers.all[host]?.count ?? 0 else {
+                    return false
+                }
+                counts.strangers.evict(oneOf: most.name)
             }
             counts.all[ObjectIdentifier(channel)] = channel
             counts.byHost[host, default: 0] += 1
-            counts.strangers[host, default: [:]][ObjectIdentifier(channel)] = channel
+            counts.strangers.add(channel, of: host)
             return true
         }
     }
 
-    /// Its client has shown who it is.
-    func keep(_ key: ObjectIdentifier, from host: String) { counts.withLock { $0.removeStranger(key, from: host) } }
+    /// Its client has shown who it is. Answers whether there is room for it.
+    func keep(_ key: ObjectIdentifier, of owner: String, on listener: String) -> Bool {
+        counts.withLock { counts in
+            guard let channel = counts.strangers.remove(key) else { return true }
+            let total = counts.maximum.total(on: listener)
+            if counts.served.names.count >= total {
+                guard let hoarder = counts.hoarder(of: total), hoarder != owner else { return false }
+                counts.served.evict(oneOf: hoarder)
+            }
+            counts.served.add(channel, of: owner)
+            return true
+        }
+    }
 
     func close(_ key: ObjectIdentifier, from host: String) {
         counts.withLock { counts in
-            counts.removeStranger(key, from: host)
+            counts.strangers.remove(key)
+            counts.served.remove(key)
             counts.all[key] = nil
             counts.byHost[host, default: 1] -= 1
             if counts.byHost[host] == 0 { counts.byHost[host] = nil }

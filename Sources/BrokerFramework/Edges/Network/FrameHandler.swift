@@ -46,7 +46,7 @@ package final class Peer: Sendable {
     package let host: String
     /// Who it is: `User:alice`.
     package let principal: String
-    /// The user and the host: who has one share of what is shared fairly, however many connections that is.
+    /// Whose share it takes: `PrincipalName.owner`.
     package let owner: String
     /// Whether it has proved that itself, and not by a delegation token: only then it may have such tokens made (KIP-48).
     package let hasProof: Bool
@@ -84,7 +84,7 @@ package final class Peer: Sendable {
         hasProof = facts.login.map { !$0.isDelegated } ?? (facts.certificate != nil)
         listener = facts.listener
         host = facts.host
-        owner = "\(principal) \(host)"
+        owner = PrincipalName.owner(principal, at: host)
         localHost = facts.localHost
         localPort = facts.localPort
     }

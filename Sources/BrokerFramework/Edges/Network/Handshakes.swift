@@ -76,10 +76,13 @@ package final class Handshakes: Sendable {
             // A listener that reads by itself would go on doing so.
             guard waiting.count < 32 else { return context.close(promise: nil) }
             waiting.append(bytes)
-            guard waiting.count == 1 else { return }
+            if waiting.count == 1 { awaitTurn(context) }
+        }
+
+        private func awaitTurn(_ context: ChannelHandlerContext) {
             let bound = NIOLoopBound((gate: self, context: context), eventLoop: context.eventLoop)
             let turn: @Sendable () -> Void = { bound.value.gate.goOn(bound.value.context) }
-            if isOver { turns.enqueue(turn) } else { turns.wait(of: host, turn) }
+            if isOver { turns.enqueue(of: host, turn) } else { turns.wait(of: host, turn) }
         }
 
         /// What holds no request, such as new keys again and again, takes its time, too.
@@ -93,30 +96,37 @@ package final class Handshakes: Sendable {
             if waiting.isEmpty { context.fireChannelReadComplete() }
         }
 
-        /// A producer that wants no answers may leave at once.
+        /// A producer that wants no answers may leave at once; but thousands may, and these cannot wait for turns.
         func channelInactive(context: ChannelHandlerContext) {
             if isOver, !waiting.isEmpty {
-                for bytes in exchange(&waiting, with: []) { decrypt(bytes, context) }
+                let end = Machine.threadMilliseconds + 50
+                while !turns.isOverrun, Machine.threadMilliseconds < end, let piece = nextPiece() {
+                    decrypt(piece, context)
+                }
                 context.fireChannelReadComplete()
             }
             context.fireChannelInactive()
         }
 
+        /// As much as is decrypted in one turn.
+        private func nextPiece() -> ByteBuffer? {
+            guard let count = waiting.first?.readableBytes else { return nil }
+            return count > 64 << 10 ? waiting[0].readSlice(length: 64 << 10) : waiting.removeFirst()
+        }
+
         private func goOn(_ context: ChannelHandlerContext) {
-            guard context.channel.isActive else { return }
-            for var bytes in exchange(&waiting, with: []) {
-                while !isOver, bytes.readableBytes > 0 {
-                    guard pass(&bytes, context) else {
-                        context.fireErrorCaught(
-                            PluginError.reject(
-                                "the client's certificates are too large or too costly, or too many large ones are under way"
-                            ))
-                        return context.close(promise: nil)
-                    }
+            guard context.channel.isActive, var bytes = nextPiece() else { return }
+            while !isOver, bytes.readableBytes > 0 {
+                guard pass(&bytes, context) else {
+                    context.fireErrorCaught(
+                        PluginError.reject(
+                            "the client's certificates are too large or too costly, or too many large ones are under way"
+                        ))
+                    return context.close(promise: nil)
                 }
-                if bytes.readableBytes > 0 { decrypt(bytes, context) }
             }
-            context.fireChannelReadComplete()
+            if bytes.readableBytes > 0 { decrypt(bytes, context) }
+            if waiting.isEmpty { context.fireChannelReadComplete() } else { awaitTurn(context) }
         }
 
         /// Hands on as much as the handshake may have; false if that is nothing, or was too costly.

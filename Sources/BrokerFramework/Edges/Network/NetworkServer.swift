@@ -139,8 +139,7 @@ package final class NetworkServer: Sendable {
             listener: listener, host: host, localHost: Self.address(of: channel.localAddress),
             localPort: channel.localAddress?.port ?? 0, securityProtocol: security.securityProtocol)
         guard counts.open(channel, from: host, on: listener) else {
-            security.turnedAway(
-                "there are as many connections as max.connections, max.connections.per.ip or ulimit -n allow", facts)
+            security.turnedAway(Self.noRoom, facts)
             return channel.close()
         }
         let key = ObjectIdentifier(channel)
@@ -172,14 +171,21 @@ package final class NetworkServer: Sendable {
                         socket: encryption == nil && config.opened == nil ? PlainSocket(channel) : nil,
                         untakenBudget: untakenBudget, largeReaders: largeReaders, timers: timers),
                     identify: { [counts, identify] facts in
-                        counts.keep(key, from: host)
-                        return identify(facts)
+                        guard let principal = identify(facts) else { return nil }
+                        if counts.keep(key, of: PrincipalName.owner(principal, at: host), on: listener) {
+                            return principal
+                        }
+                        security.turnedAway(Self.noRoom, facts)
+                        return nil
                     }, handler: handler, limits: config.limits,
                     budget: budget, heldBudget: heldBudget,
                     halfReadBudget: halfReadBudget, strangerBudget: strangerBudget,
                     turns: turns, timers: timers))
         }
     }
+
+    private static let noRoom =
+        "there are as many connections as max.connections, max.connections.per.ip or ulimit -n allow"
 
     /// The most connections that wait to be closed; more are closed at once.
     private static let maximumRefused = 1000

@@ -11,29 +11,17 @@ package func asynchronously(_ work: @escaping @Sendable () async -> Void) {
 package final class TaskThreads: TaskExecutor {
     private let state: Mutex<(jobs: CircularBuffer<UnownedJob>, unusedCount: Int)>
 
-    /// What is not begun yet. Each owner in here has one task on its way.
-    private let waiting = Mutex<[String: CircularBuffer<@Sendable () async -> Void>]>([:])
+    private let turns = TurnsByName()
 
     package init(count: Int) { state = Mutex(([], count)) }
 
     /// Runs `work` as a task on these threads. Owners take turns to begin theirs.
     package func run(for owner: String, _ work: @escaping @Sendable () async -> Void) {
-        let isFirst = waiting.withLock { waiting in
-            defer { waiting[owner, default: []].append(work) }
-            return waiting[owner] == nil
-        }
-        if isFirst { beginNext(of: owner) }
-    }
-
-    private func beginNext(of owner: String) {
-        Task(executorPreference: self) { [self] in
-            let (work, hasMore) = waiting.withLock { waiting in
-                let work = waiting[owner]?.popFirst()
-                if waiting[owner]?.isEmpty == true { waiting[owner] = nil }
-                return (work, waiting[owner] != nil)
+        _ = turns.wait(for: owner, mostWaiting: .max) { [self] turn in
+            Task(executorPreference: self) {
+                turn.end()
+                await work()
             }
-            if hasMore { beginNext(of: owner) }
-            await work?()
         }
     }
 

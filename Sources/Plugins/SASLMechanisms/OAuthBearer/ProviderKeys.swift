@@ -138,6 +138,8 @@ actor ProviderKeys {
         if keys?.contains(where: { id == nil || $0.keyIdentifier?.string == id }) != true {
             // Those who have left wait, too.
             guard waiting?.count ?? 0 < 1000 else { return nil }
+            // A key may be newer than the last search, which a stranger may have asked for: its client is to try again.
+            guard waiting != nil || time - searchedAt >= Self.millisecondsBetweenSearches else { return nil }
             await search(at: time)
         }
         return keys
@@ -146,7 +148,6 @@ actor ProviderKeys {
     /// Gets new keys, because somebody has shown a token of one that is not known.
     private func search(at time: Timestamp) async {
         guard waiting == nil else { return await withCheckedContinuation { waiting?.append($0) } }
-        guard time - searchedAt >= Self.millisecondsBetweenSearches else { return }
         (searchedAt, waiting) = (time, [])
         try? await read()
         for other in waiting ?? [] { other.resume() }

@@ -197,10 +197,10 @@ package struct GroupShard: CoordinatorShard {
 
     // MARK: Time and writes
 
-    package mutating func passed(to now: CoordinatorTime) {
+    package mutating func passed(to now: CoordinatorTime, isAwaited: (String, Int64) -> Bool = { _, _ in false }) {
         context.now = now
         var missing: OrderedDictionary<String, OrderedSet<String>> = [:]
-        while let key = context.timers.popDue(now.monotonic) {
+        while let key = context.timers.popDue(now.monotonic, unless: { isAwaited($0.group, $1) }) {
             switch key.purpose {
             case .join: with(key.group) { $0.joinTimeIsOver(&$1) }
             case .sync: with(key.group) { $0.syncTimeIsOver(&$1) }

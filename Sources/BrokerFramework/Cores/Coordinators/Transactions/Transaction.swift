@@ -130,10 +130,10 @@ package struct Transaction: Hashable, Sendable {
     }
 
     /// The markers that the partitions are to get.
-    func markers(for id: String) -> TransactionMarkers {
+    func markers(for id: String, owner: String = "") -> TransactionMarkers {
         TransactionMarkers(
             transactionalID: id, producerID: producerID, epoch: epoch, commits: state == .prepareCommit,
-            partitions: partitions, version: version)
+            partitions: partitions, version: version, owner: owner)
     }
 }
 
@@ -145,6 +145,8 @@ package struct TransactionMarkers: Hashable, Sendable {
     package var commits: Bool
     package var partitions: Set<TopicPartition>
     package var version: Int16
+    /// Who has ended it; empty if the coordinator has.
+    package var owner: String
 }
 
 // MARK: In the log

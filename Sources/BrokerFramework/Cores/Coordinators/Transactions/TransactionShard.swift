@@ -107,11 +107,14 @@ package struct TransactionShard: CoordinatorShard {
 
     // MARK: Time and writes
 
-    package mutating func passed(to now: CoordinatorTime) {
+    package mutating func passed(to now: CoordinatorTime, isAwaited: (String, Int64) -> Bool = { _, _ in false }) {
         self.now = now
         // Thousands may be over at once: the rest stay due, and others have their turns between.
         var markerCount = 0
-        while markerCount < Self.mostMarkersOfStep, let timer = timers.popDue(now.monotonic) {
+        func isHeld(_ timer: Timer, by time: Int64) -> Bool {
+            if case .timeout(let id) = timer { isAwaited(id, time) } else { false }
+        }
+        while markerCount < Self.mostMarkersOfStep, let timer = timers.popDue(now.monotonic, unless: isHeld) {
             switch timer {
             case .timeout(let id):
                 markerCount += transactions[id]?.partitions.count ?? 0
@@ -174,7 +177,8 @@ package struct TransactionShard: CoordinatorShard {
         store(next, as: id)
         if next.state == .ongoing { setTimeout(of: id, next) } else { timers.cancel(.timeout(id)) }
         guard next.isDecided else { return }
-        if next.partitions.isEmpty { complete(id, next) } else { effects.append(.perform(next.markers(for: id))) }
+        if next.partitions.isEmpty { return complete(id, next) }
+        effects.append(.perform(next.markers(for: id, owner: memory.owner)))
     }
 
     private mutating func setTimeout(of id: String, _ transaction: Transaction, notBefore soonest: Int64 = 0) {

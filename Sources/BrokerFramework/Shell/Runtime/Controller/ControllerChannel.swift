@@ -23,7 +23,7 @@ package final class ControllerChannel: Sendable {
     /// Who waits for a connection that is being opened: a login costs both sides milliseconds.
     private let waiting = Mutex<[Opening: [@Sendable (OutboundConnection?) -> Void]]>([:])
 
-    /// Each user, host and API has one request under way: the controller takes a connection's in order, and could not drop any that
+    /// Each owner and API has one request under way: the controller takes a connection's in order, and could not drop any that
     /// are abandoned.
     private let turns = TurnsByName()
 

@@ -248,6 +248,5 @@ package final class ControllerDriver: Sendable {
 }
 
 extension RequestContext {
-    /// Whose it is, where users and hosts take turns.
-    var owner: String { "\(principal) \(host)" }
+    var owner: String { PrincipalName.owner(principal, at: host) }
 }

@@ -77,7 +77,9 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         _ key: String, for payer: (any Payer)?, request: @escaping Request, answer: @escaping Answer,
         refusal: @escaping Refusal
     ) {
-        do throws(KafkaError) { submit(try slot(of: key), payer, request, answer, refusal) } catch { refusal(error) }
+        do throws(KafkaError) { submit(try slot(of: key), key, payer, request, answer, refusal) } catch {
+            refusal(error)
+        }
     }
 
     /// The same for the shard of a partition.
@@ -87,13 +89,13 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         guard let slot = state.withLock({ $0.slots[partition] }) else {
             return refusal(KafkaError(.notLeaderOrFollower))
         }
-        submit(slot, nil, request, answer, refusal)
+        submit(slot, "", nil, request, answer, refusal)
     }
 
     /// Runs `work` where it may `ask` the shard of `key`, in the same order.
     package func inTurn(of key: String, for payer: (any Payer)?, _ work: @escaping @Sendable () -> Void) {
         guard let slot = try? slot(of: key) else { return threads.run(work) }
-        inTurn(of: slot, for: payer, work)
+        inTurn(of: slot, key, for: payer, work)
     }
 
     /// The same for a request that `work` answers, unless its client has left by then.
@@ -101,11 +103,11 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         inTurn(of: key, for: call, call.unlessAbandoned(work))
     }
 
-    private func inTurn(of slot: Slot, for payer: (any Payer)?, _ work: @escaping @Sendable () -> Void) {
+    private func inTurn(of slot: Slot, _ key: String, for payer: (any Payer)?, _ work: @escaping @Sendable () -> Void) {
         guard let payer else { return slot.lane.inTurn(work) }
-        slot.handedCount.add(1, ordering: .relaxed)
+        let step = slot.expect(work, about: key, for: payer, at: world.monotonicMilliseconds)
         // An owner waits for a thread before it waits for the lane: with steps for every shard it would be before everybody.
-        slot.turns.hand({ slot.take(work, for: payer) }, of: payer.owner) { [threads] step in
+        slot.turns.hand(step, of: payer.owner) { [threads] step in
             threads.run(for: payer.owner) { slot.lane.inTurnHere(step) }
         }
     }
@@ -117,7 +119,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
             return
         }
         call.holdNext()
-        inTurn(of: slot, for: call) { call.letNext() }
+        inTurn(of: slot, key, for: call) { call.letNext() }
     }
 
     /// Lets the shard of `key` decide something that is answered at once. Waits for the step that it is at: not on an event loop.
@@ -197,10 +199,10 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     }
 
     private func submit(
-        _ slot: Slot, _ payer: (any Payer)?, _ request: @escaping Request, _ answer: @escaping Answer,
+        _ slot: Slot, _ key: String, _ payer: (any Payer)?, _ request: @escaping Request, _ answer: @escaping Answer,
         _ refusal: @escaping Refusal
     ) {
-        inTurn(of: slot, for: payer) { [self] in
+        inTurn(of: slot, key, for: payer) { [self] in
             if payer?.isAbandoned == true { return refusal(KafkaError(.coordinatorNotAvailable)) }
             do throws(KafkaError) { carryOut(try slot.submit(at: now, answer: answer, request), slot) } catch {
                 refusal(error)
@@ -209,15 +211,8 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     }
 
     /// Has the slot take a step that nobody waits for, in its turn.
-    ///
-    /// - Parameter isLast: whether it must overtake no client's.
-    private func step(
-        _ slot: Slot, isLast: Bool = false, _ step: @escaping @Sendable (CoordinatorTime) throws -> Slot.FollowUp
-    ) {
-        let work: TurnsByName.Work = { [self] in
-            if let followUp = try? step(now) { carryOut(followUp, slot) }
-        }
-        if isLast { slot.turns.handLast(work) { slot.lane.inTurn($0) } } else { slot.lane.inTurn(work) }
+    private func step(_ slot: Slot, _ step: @escaping @Sendable (CoordinatorTime) throws -> Slot.FollowUp) {
+        slot.lane.inTurn { [self] in if let followUp = try? step(now) { carryOut(followUp, slot) } }
     }
 
     /// What is done outside of the slot's lock: answers, waiting for records to be committed, the next deadline.
@@ -244,7 +239,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         let timer = timers.schedule(at: deadline.multipliedCapped(by: 1_000_000)) { [weak self, weak slot] in
             guard let self, let slot else { return }
             // Not the time of its turn: signs of life that have come by then wait behind it.
-            step(slot, isLast: true) { [now] _ in try slot.tick(deadline, at: now) }
+            step(slot) { [now] _ in try slot.tick(deadline, at: now) }
         }
         slot.keep(timer, number: number)
     }
@@ -277,7 +272,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         let removed = delta.removedTopics.map(\.name)
         guard !removed.isEmpty else { return }
         for slot in slots {
-            step(slot, isLast: true) { [partitions] in
+            step(slot) { [partitions] in
                 try slot.ask(at: $0) { shard, now in
                     // As of this step: commits for a new topic of the name may have overtaken it.
                     let renewed = Set(removed.filter { partitions.metadata.image.topics[$0] != nil })

@@ -3,6 +3,7 @@ internal import BrokerCoordinators
 internal import BrokerModel
 internal import BrokerPrimitives
 internal import BrokerWorld
+internal import DequeModule
 internal import NIOCore
 internal import Synchronization
 
@@ -53,8 +54,9 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     let lane: SideLane
     /// Clients' steps come into the lane by these, one of each owner at a time.
     let turns = TurnsByName()
-    /// How many of them are on their way there, or in it.
-    let handedCount = Atomic(0)
+    /// How many of them are on their way there, or in it; and when they came, by key, in monotonic milliseconds.
+    private let handedCount = Atomic(0)
+    private let arrivals = UnfairMutex<[String: Deque<Int64>]>([:])
     /// A shard that knows nothing: what is here before loading and after the end.
     private let blank: Shard
     private let state: Mutex<State>
@@ -99,11 +101,22 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         }
     }
 
-    /// Takes a client's step. Until the next, whatever memory the shard takes counts as its owner's: also that of others' writes.
-    func take(_ step: () -> Void, for payer: any Payer) {
-        state.withLock { $0.shard.memory.owner = payer.owner }
-        payer.pay(for: step)
-        handedCount.subtract(1, ordering: .releasing)
+    /// Expects a client's step, and answers how to take it. The memory that it takes counts as its owner's, as does that of its writes.
+    func expect(
+        _ step: @escaping @Sendable () -> Void, about key: String, for payer: any Payer, at time: Int64
+    ) -> TurnsByName.Work {
+        handedCount.add(1, ordering: .relaxed)
+        arrivals.withLock { $0[key, default: []].append(time) }
+        return { [self] in
+            arrivals.withLock { arrivals in
+                if let index = arrivals[key]?.firstIndex(of: time) { arrivals[key]?.remove(at: index) }
+                if arrivals[key]?.isEmpty == true { arrivals[key] = nil }
+            }
+            state.withLock { $0.shard.memory.owner = payer.owner }
+            payer.pay(for: step)
+            state.withLock { $0.shard.memory.owner = "" }
+            handedCount.subtract(1, ordering: .releasing)
+        }
     }
 
     /// Nil if it would have to wait for a step, or overtake one.
@@ -140,7 +153,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         try state.withLock { state throws(KafkaError) in
             try checkPhase()
             if state.armed == deadline { state.armed = nil }
-            state.shard.passed(to: now)
+            state.shard.passed(to: now) { key, time in arrivals.withLock { $0[key]?.first ?? .max <= time } }
             return carryOut(&state, now)
         }
     }
@@ -148,7 +161,11 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     /// The log is committed below `end`, or `failure` keeps it from that.
     func committed(below end: Offset, _ failure: ErrorCode?, at now: CoordinatorTime) -> FollowUp {
         state.withLock { state in
-            for token in state.uncommitted.decided(below: end) { state.shard.written(token, failure, at: now) }
+            defer { state.shard.memory.owner = "" }
+            for write in state.uncommitted.decided(below: end) {
+                state.shard.memory.owner = write.owner
+                state.shard.written(write.token, failure, at: now)
+            }
             return carryOut(&state, now)
         }
     }
@@ -274,7 +291,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
             if appended.isAcknowledged, state.uncommitted.isEmpty {
                 state.shard.written(token, nil, at: now)
             } else {
-                state.uncommitted.append(token, end: appended.end)
+                state.uncommitted.append(token, of: state.shard.memory.owner, end: appended.end)
                 followUp.awaited = appended.end
             }
         } catch { state.shard.written(token, error.code, at: now) }

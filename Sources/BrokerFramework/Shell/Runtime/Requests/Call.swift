@@ -188,7 +188,7 @@ package enum CallEnd<Response: WireResponse>: Sendable {
 
 /// A client's request, which pays for the time that it takes on other threads than its handler's.
 package protocol Payer: Sendable {
-    /// Whose it is, where users and hosts take turns.
+    /// Whose share it takes: `PrincipalName.owner`.
     var owner: String { get }
 
     /// Does `work`, and counts its time against `request_percentage`.

@@ -1,3 +1,5 @@
+import BrokerWorld
+
 /// A lane for all clients, in which their owners take turns. Safe on any thread.
 final class SharedLane: Sendable {
     private let lane: SideLane

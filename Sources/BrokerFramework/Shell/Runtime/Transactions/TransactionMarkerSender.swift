@@ -4,6 +4,7 @@ internal import BrokerModel
 internal import BrokerPrimitives
 internal import BrokerWire
 internal import BrokerWorld
+internal import Synchronization
 
 /// Brings the markers of decided transactions to all their partitions, here and on other brokers, and tries until each has its
 /// own. Safe on any thread.
@@ -12,42 +13,65 @@ package final class TransactionMarkerSender: Sendable {
 
     private let ends: TransactionEnds
     private let channels: BrokerChannels
-    /// Wide transactions take turns: many may end at once, and would have all threads for minutes.
-    private let wide: SideLane
-    /// So do further attempts, which may go on for as long as a partition is offline.
+    private let threads: any WorkThreads
+    /// How many markers have had no first answer yet.
+    private let underWayCount = Atomic(0)
+    /// Beyond so many an owner's transactions end one after the other, as wide ones do: others' would wait behind all of them.
+    private static let mostUnderWay = 2_000
+    private let turns = TurnsByName()
+    /// Further attempts take turns: they may go on for as long as a partition is offline.
     private let retries: SideLane
     /// A transaction with more partitions is wide.
     static let mostNarrow = 500
 
     package init(ends: TransactionEnds, channels: BrokerChannels, threads: any WorkThreads) {
-        self.ends = ends
-        self.channels = channels
-        wide = SideLane(threads)
+        (self.ends, self.channels, self.threads) = (ends, channels, threads)
         retries = SideLane(threads)
     }
 
     package func send(_ errand: Errand) {
+        let count = errand.wanted.partitions.count
+        let isWide = count > Self.mostNarrow
+        guard isWide || underWayCount.load(ordering: .relaxed) > Self.mostUnderWay else { return begin(errand, nil) }
+        _ = turns.wait(for: errand.wanted.owner, mostWaiting: .max) { [self] turn in
+            // Not on an event loop: each may have to be opened, or to get its directory.
+            (isWide ? threads.runLong : threads.run) { [self] in
+                guard let renewed = errand.renewed else { return }
+                begin(renewed, turn)
+                // A partition that does not answer holds the others up only as long as 5,000 markers a second would.
+                _ = ends.partitions.timers.schedule(afterMilliseconds: Int64(10 + count / 5)) { [weak turn] in
+                    turn?.end()
+                }
+            }
+        }
+    }
+
+    private func begin(_ errand: Errand, _ turn: TurnsByName.Turn?) {
         let partitions = errand.wanted.partitions
-        guard partitions.count > Self.mostNarrow else { return send(errand, to: partitions, pause: Self.shortestPause) }
-        // Not on an event loop: each may have to be opened, or to get its directory.
-        wide.inTurn { [self] in
-            if let renewed = errand.renewed { send(renewed, to: partitions, pause: Self.shortestPause) }
+        underWayCount.add(partitions.count, ordering: .relaxed)
+        send(errand, to: partitions) { [self] rest in
+            underWayCount.subtract(partitions.count, ordering: .relaxed)
+            turn?.end()
+            finish(errand, rest, pause: Self.shortestPause)
         }
     }
 
     private static let shortestPause: Int64 = 10
     private static let longestPause: Int64 = 1_000
 
-    private func send(_ errand: Errand, to partitions: Set<TopicPartition>, pause: Int64) {
+    /// - Parameter then: hears which of them have to be tried again.
+    private func send(
+        _ errand: Errand, to partitions: Set<TopicPartition>, then: @escaping @Sendable (Set<TopicPartition>) -> Void
+    ) {
         let image = ends.partitions.metadata.image
         // What was deleted needs no marker.
         let there = partitions.filter { image.topics.partition($0) != nil }
         let places = Dictionary(grouping: there) { image.topics.partition($0)?.leader ?? -1 }
-        guard !places.isEmpty else { return finish(errand, [], pause: pause) }
+        guard !places.isEmpty else { return then([]) }
         let gathering = Gathering(Set<TopicPartition>(), left: there.count)
         @Sendable func settle(_ partition: TopicPartition, _ code: ErrorCode) {
             let rest = gathering.settle { rest in if !code.endsMarker { rest.insert(partition) } }
-            if let rest { finish(errand, rest, pause: pause) }
+            if let rest { then(rest) }
         }
         let markers = errand.wanted
         for (leader, wanted) in places {
@@ -91,8 +115,8 @@ package final class TransactionMarkerSender: Sendable {
         if rest.isEmpty { return errand.report { shard, now in shard.delivered(markers, at: now) } }
         _ = ends.partitions.timers.schedule(afterMilliseconds: pause) { [weak self] in
             self?.retries.inTurn { [weak self] in
-                guard let renewed = errand.renewed else { return }
-                self?.send(renewed, to: rest, pause: min(pause * 2, Self.longestPause))
+                guard let self, let renewed = errand.renewed else { return }
+                send(renewed, to: rest) { self.finish(renewed, $0, pause: min(pause * 2, Self.longestPause)) }
             }
         }
     }

@@ -113,6 +113,11 @@ public enum PrincipalName {
     /// Of somebody who is not known.
     public static let anonymous = "User:ANONYMOUS"
 
+    /// Who has one share of what clients share, however many connections that is: a user, or the host of one who is not known.
+    package static func owner(_ principal: String, at host: String) -> String {
+        principal == anonymous ? "\(principal) \(host)" : principal
+    }
+
     /// The type and the name of a principal.
     package static func parts(of principal: String) -> (type: String, name: String) {
         // Some letters join the colon before them: as characters, the two are one.
