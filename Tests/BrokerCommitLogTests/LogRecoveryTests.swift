@@ -49,6 +49,13 @@ struct LogRecoveryTests {
         #expect(try reopen(clean: false, recoveryPoint: 0).gap == 6)
     }
 
+    @Test(arguments: [0, 12]) func `F: an index does not make records older than they are`(base: Offset) throws {
+        _ = try written()
+        let times = try reopen(clean: true).segments().map(\.largestTimestamp)
+        try put(path(base, .timeIndex), ByteBuffer(integer: Int64(1)))
+        #expect(try reopen(clean: true).segments().map(\.largestTimestamp) == times)
+    }
+
     @Test func `A: nothing stored, so the log is empty at its checkpointed start`() throws {
         let log = try reopen(clean: false, recoveryPoint: 0, start: 42)
         #expect(log.recovery.rows == [.nothingStored])

@@ -63,6 +63,7 @@ struct SegmentFiles: Sendable {
         let transactionBytes = try storage.readWhole(path(base, .transactionIndex)) ?? ByteBuffer()
         guard let aborted = TransactionIndex.decode(transactionBytes) else { return nil }
         if let last = offsets.entries.last, Int(last.position) >= segment.size { return nil }
+        if let last = times.entries.last, try !isTrue(last, of: segment, offsets) { return nil }
         // A segment with records has at least the entry that sealing it added, unless no record has a timestamp.
         if times.entries.isEmpty, segment.size > 0 {
             guard let last = offsets.entries.last else { return nil }
@@ -82,6 +83,20 @@ struct SegmentFiles: Sendable {
         loaded.offsetOfLargestTimestamp = times.entries.last.map { base + Offset($0.relativeOffset) } ?? -1
         loaded.indexesAreWritten = true
         return loaded
+    }
+
+    /// No checksum covers an index, and by its last entry retention deletes, on all replicas.
+    private func isTrue(_ entry: TimeIndex.Entry, of segment: Segment, _ offsets: OffsetIndex) throws(StorageError)
+        -> Bool
+    {
+        let from = offsets.position(for: Int64(entry.relativeOffset))
+        var scanner = BatchScanner(log(of: segment), from: from, limit: segment.size)
+        while case .batch(let header, _) = try scanner.next() {
+            if segment.relative(header.lastOffset) >= entry.relativeOffset {
+                return header.maxTimestamp == entry.timestamp
+            }
+        }
+        return true
     }
 
     private func rebuildIndexes(
