@@ -91,13 +91,15 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
         let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
         context.writeAndFlush(wrapOutboundOut(.end(nil))).whenComplete { _ in
             let (connection, context) = bound.value
-            connection.isAnswering = false
             guard keepsAlive else { return context.close(promise: nil) }
-            if let next = connection.next {
-                connection.next = nil
-                return connection.serve(next, context)
+            guard let next = connection.next.take() else {
+                connection.isAnswering = false
+                return connection.expect(within: connection.limits.idleTime, context)
             }
-            connection.expect(within: connection.limits.idleTime, context)
+            // Who sends many at once must not keep a probe waiting.
+            context.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(10)) {
+                if context.channel.isActive { connection.serve(next, context) }
+            }
         }
     }
 

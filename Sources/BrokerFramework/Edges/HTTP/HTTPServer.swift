@@ -74,10 +74,14 @@ package final class HTTPServer: Sendable {
     package func listen(at address: SocketAddress, handlers: [any ChannelHandler & Sendable] = []) async throws -> Int {
         let channel = try await ServerBootstrap(group: group)
             .serverChannelInitializer { $0.pipeline.addHandlers(handlers) }
-            .serverChannelOption(.backlog, value: 64)
+            .serverChannelOption(.backlog, value: 4096)
+            // A probe must get in among a stranger's connections, and be read before half of the places are given to newer ones.
+            .serverChannelOption(.maxMessagesPerRead, value: 32)
+            // All that a client has left behind is read in one go.
+            .serverChannelOption(.socketOption(.so_rcvbuf), value: 64 << 10)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
-            // All requests of one read are answered in one go: who sends thousands must not keep a probe waiting.
+            // Who sends much must not keep a probe waiting.
             .childChannelOption(.maxMessagesPerRead, value: 1)
             .childChannelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 1024))
             .childChannelInitializer { channel in self.initialize(channel) }
