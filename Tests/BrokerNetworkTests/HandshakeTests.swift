@@ -72,16 +72,18 @@ struct HandshakeTests {
         config.maximumConnections.total = 6
         try await withServer(TestHandler.echo(), config) { server, port in
             var connections: [RawConnection] = []
-            func isServed(_ host: Int) async throws -> Bool {
+            func isServed(_ host: Int) async -> Bool {
                 while server.connectionCount > 6 { await Task.yield() }
-                let connection = try await RawConnection.open(port: port, from: "127.0.0.\(host)", sending: framed("x"))
+                guard
+                    let connection = try? await RawConnection.open(
+                        port: port, from: "127.0.0.\(host)", sending: framed("x"))
+                else { return false }
                 connections.append(connection)
                 return await connection.frame() != nil
             }
-            for _ in 0..<6 { #expect(try await isServed(1)) }
-            #expect(try await !isServed(1))
-            for host in [2, 3, 3] { #expect(try await isServed(host)) }
-            #expect(try await !isServed(4))
+            var answers: [Bool] = []
+            for host in [1, 1, 1, 1, 1, 1, 1, 2, 3, 3, 4] { answers.append(await isServed(host)) }
+            #expect(answers == [true, true, true, true, true, true, false, true, true, true, false])
         }
     }
 

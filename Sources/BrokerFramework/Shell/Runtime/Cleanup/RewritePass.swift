@@ -210,8 +210,7 @@ package struct RewritePass {
         let compression = old.attributes.compression
         if compression != .none {
             var compressed = ByteBuffer()
-            // Not the topic's level: other logs wait for their turn, and the highest can take minutes for a few megabytes.
-            let level = compression == .gzip && payload.readableBytes > 16 << 20 ? 1 : nil
+            let level = compression.modestLevel(for: payload.readableBytes)
             guard (try? codecs[compression]?.compress(payload, level: level, into: &compressed)) != nil else {
                 return nil
             }

@@ -57,3 +57,8 @@ extension PluginContainment {
             codec: codec, compressing: use(.codec, name, topic: topic), decompressing: use(.codec, name, topic: topic))
     }
 }
+
+extension CompressionType {
+    /// The level where other topics wait for their turn: a topic's own can take minutes for a few megabytes.
+    func modestLevel(for byteCount: Int) -> Int? { self == .gzip && byteCount > 16 << 20 ? 1 : nil }
+}

@@ -78,7 +78,7 @@ extension TopicSettings {
     func compressed(_ builder: RecordBatchBuilder, as compression: CompressionType) -> ByteBuffer {
         var payload = ByteBuffer()
         guard compression != .none, let codec = plugins.codecs[compression],
-            case let level = config.level(of: compression, for: builder.payload.readableBytes),
+            case let level = compression.modestLevel(for: builder.payload.readableBytes),
             (try? codec.compress(builder.payload, level: level, into: &payload)) != nil
         else { return builder.build() }
         return builder.build(payload: payload, compression: compression)
