@@ -67,6 +67,20 @@ struct HandshakeTests {
         }
     }
 
+    @Test func `who fills the brokers' own listener keeps nobody out of another`() async throws {
+        var config = NetworkConfig.test()
+        (config.maximumConnections.total, config.maximumConnections.reserved) = (4, ("INTERNAL", 50))
+        try await withServer(TestHandler.echo(), config) { server, port in
+            let own = try await server.listen(name: "INTERNAL", host: "127.0.0.1", port: 0)
+            var connections: [RawConnection] = []
+            for _ in 0..<50 {
+                connections.append(try await RawConnection.open(port: own, from: "127.0.0.2", sending: framed("x")))
+                #expect(await connections.last?.frame() != nil)
+            }
+            #expect(try await RawConnection.open(port: port, from: "127.0.0.3", sending: framed("x")).frame() != nil)
+        }
+    }
+
     @Test func `who has more than half of all connections gives some up for others, and gets no more`() async throws {
         var config = NetworkConfig.test()
         config.maximumConnections.total = 6

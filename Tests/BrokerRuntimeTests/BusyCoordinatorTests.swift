@@ -238,7 +238,8 @@ struct BusyCoordinatorTests {
     @Test func `a group's timer does not wait for the steps of another group`() async throws {
         let settings = ["offsets.topic.num.partitions": "1", "group.initial.rebalance.delay.ms": "10"]
         let (broker, client) = try await start(settings)
-        let (groups, isJoined) = (broker.parts.data.groups, Atomic(false))
+        let groups = broker.parts.data.groups
+        let isJoined = Atomic(false)
         // Far more than the test's time limit, unless the member gets in.
         for _ in 0..<20_000 {
             groups.inTurn(of: "other", for: Owner(owner: "a")) {

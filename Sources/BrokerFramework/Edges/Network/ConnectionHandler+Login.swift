@@ -71,7 +71,7 @@ extension ConnectionHandler {
     private func endLogin(_ reason: String, _ context: ChannelHandlerContext) {
         turnedAway(reason, session.facts)
         (isTurnedAway, isClosing) = (true, true)
-        context.close(promise: nil)
+        context.channel.closeAbruptly()
     }
 
     private func loginAnswered(_ number: UInt64, _ step: LoginStep, _ progress: LoginProgress) {

@@ -284,7 +284,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         isHandlingFrames = true
         defer {
             isHandlingFrames = false
-            halfRead.note(accumulator.heldByteCount)
+            halfRead.note(peer == nil ? accumulator.claimedByteCount : accumulator.heldByteCount)
         }
         while mayHandle {
             if turns.isCrowded, !hasWaited, mustQueue { return turns.enqueue(of: owner, giveWay()) }

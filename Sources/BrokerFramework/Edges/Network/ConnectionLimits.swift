@@ -108,12 +108,9 @@ final class ConnectionCounts: Sendable {
             return all[name]?.removeValue(forKey: key)
         }
 
-        /// Closes one past TLS, whose farewell would keep the place for seconds.
         mutating func evict(oneOf name: String) {
             guard let key = all[name]?.keys.first, let channel = remove(key) else { return }
-            channel.eventLoop.execute {
-                channel._channelCore.close0(error: ChannelError.ioOnClosedChannel, mode: .all, promise: nil)
-            }
+            channel.eventLoop.execute { channel.closeAbruptly() }
         }
     }
 
@@ -147,9 +144,10 @@ final class ConnectionCounts: Sendable {
         counts.withLock { counts in
             let total = counts.maximum.total(on: listener)
             // Those that were evicted count until they are closed.
-            let excess = counts.all.count - total
-            guard counts.byHost[host, default: 0] < counts.maximum.of(host), excess < 32 else { return false }
-            if excess >= 0, excess >= 16 || counts.hoarder(of: total) == nil {
+            let closingCount = counts.all.count - counts.strangers.names.count - counts.served.names.count
+            guard counts.byHost[host, default: 0] < counts.maximum.of(host) else { return false }
+            if counts.all.count >= total, counts.strangers.names.count >= 16 || counts.hoarder(of: total) == nil {
+                guard closingCount < 32 else { return false }
                 guard let most = counts.strangers.greatest, most.count > counts.strangers.all[host]?.count ?? 0 else {
                     return false
                 }

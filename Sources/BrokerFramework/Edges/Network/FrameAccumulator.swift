@@ -27,6 +27,9 @@ package struct FrameAccumulator {
     /// The bytes that were read and not handed out.
     var heldByteCount: Int { partial.readableBytes + unread.readableBytes }
 
+    /// The same once the next frame is whole: what a stranger may make it take.
+    var claimedByteCount: Int { max(heldByteCount, min(nextByteCount, maximumFrameByteCount)) }
+
     /// How long the next frame says it is; 0 before it has.
     var nextByteCount: Int { number(in: 0..<4) ?? 0 }
 

@@ -14,6 +14,13 @@ package final class AbruptClose: ChannelOutboundHandler {
     }
 
     package func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
-        context.channel._channelCore.close0(error: ChannelError.ioOnClosedChannel, mode: mode, promise: promise)
+        context.channel.closeAbruptly(mode: mode, promise: promise)
+    }
+}
+
+extension Channel {
+    /// Closes past TLS, whose farewell would keep the connection for seconds. On its event loop.
+    func closeAbruptly(mode: CloseMode = .all, promise: EventLoopPromise<Void>? = nil) {
+        _channelCore.close0(error: ChannelError.ioOnClosedChannel, mode: mode, promise: promise)
     }
 }
