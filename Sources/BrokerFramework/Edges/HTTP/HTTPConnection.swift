@@ -92,15 +92,17 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
         context.writeAndFlush(wrapOutboundOut(.end(nil))).whenComplete { _ in
             let (connection, context) = bound.value
             guard keepsAlive else { return context.close(promise: nil) }
-            guard let next = connection.next.take() else {
-                connection.isAnswering = false
-                return connection.expect(within: connection.limits.idleTime, context)
-            }
-            // Who sends many at once must not keep a probe waiting.
-            context.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(10)) {
-                if context.channel.isActive { connection.serve(next, context) }
-            }
+            // Not at once: the requests of the same read would all be served in one go.
+            context.eventLoop.assumeIsolated().execute { connection.goOn(context) }
         }
+    }
+
+    private func goOn(_ context: ChannelHandlerContext) {
+        guard context.channel.isActive else { return }
+        isAnswering = next != nil
+        guard let next = next.take() else { return expect(within: limits.idleTime, context) }
+        // Who sends many at once must not keep a probe waiting.
+        context.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(10)) { self.serve(next, context) }
     }
 
     private func expect(within time: TimeAmount, _ context: ChannelHandlerContext) {

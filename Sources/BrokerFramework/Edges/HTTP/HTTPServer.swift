@@ -36,17 +36,17 @@ package final class HTTPServer: Sendable {
 
     /// The connections, and in which order they were last heard of.
     private struct Open {
-        var channels: [ObjectIdentifier: (channel: any Channel, heard: UInt64)] = [:]
+        var channels: [ObjectIdentifier: (channel: any Channel, host: String?, heard: UInt64)] = [:]
         var next: UInt64 = 0
 
         mutating func heard(_ channel: any Channel) {
-            channels[ObjectIdentifier(channel)] = (channel, next)
+            channels[ObjectIdentifier(channel)] = (channel, channel.remoteAddress?.ipAddress, next)
             next += 1
         }
 
         /// Takes out the one that has been silent for longest, of the hosts that have most.
         mutating func evict() -> (any Channel)? {
-            let crowds = Dictionary(grouping: channels.values) { $0.channel.remoteAddress?.ipAddress }.values
+            let crowds = Dictionary(grouping: channels.values, by: \.host).values
             let most = crowds.map(\.count).max()
             let silent = crowds.filter { $0.count == most }.joined().min { $0.heard < $1.heard }
             return silent.flatMap { channels.removeValue(forKey: ObjectIdentifier($0.channel))?.channel }
