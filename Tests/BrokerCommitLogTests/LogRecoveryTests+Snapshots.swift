@@ -1,0 +1,54 @@
+import BrokerModel
+import BrokerPluginAPI
+import BrokerPrimitives
+import BrokerTestKit
+import NIOCore
+import Testing
+
+@testable import BrokerCommitLog
+
+extension LogRecoveryTests {
+    @Test func `a producer whose batches were deleted is known after a crash, however old the recovery point`() throws {
+        let log = try open(storage)
+        try log.append(batch(1, producer: 5, producerEpoch: 0, sequence: 0))
+        for _ in 0..<3 {
+            try log.roll(now: 0)
+            try log.append(batch(1))
+        }
+        try log.flush(now: 0)
+        try log.removeOldSnapshots()
+        _ = try log.deleteSegments(below: 1)
+        let again = try reopen(clean: false, recoveryPoint: 0)
+        #expect(again.logStartOffset == 1)
+        #expect(try again.append(batch(1, producer: 5, producerEpoch: 0, sequence: 0)).isDuplicate)
+    }
+
+    @Test func `each segment keeps its snapshot, so that none before it has to be read`() throws {
+        let log = try open(storage)
+        for sequence in 0..<6 as Range<Int32> {
+            try log.append(batch(1, producer: 5, producerEpoch: 0, sequence: sequence))
+            try log.roll(now: 0)
+            try log.flush(now: 0)
+        }
+        _ = try log.deleteSegments(below: 2)
+        try log.removeOldSnapshots()
+        let names = try storage.list(log.partition.description).map(\.name).sorted()
+        #expect(names.filter { $0.hasSuffix(".snapshot") }.map { Int($0.prefix(20)) } == [2, 3, 4, 5, 6])
+    }
+
+    @Test func `no snapshot opens a transaction again whose marker was cleaned away`() throws {
+        let log = try open(storage)
+        let batches = [
+            batch(1, producer: 5, producerEpoch: 0, sequence: 0, attributes: .transactional), marker(5, commits: true),
+        ]
+        for batch in batches {
+            try log.append(batch, origin: .coordinator)
+            try log.roll(now: 0)
+        }
+        try log.append(batch(1))
+        try log.flush(now: 0)
+        for base: Offset in [0, 1] { _ = try log.rewriteSegments([base], now: 0) { _ in nil } }
+        try storage.remove(path(2, .snapshot))
+        #expect(try reopen(clean: false, recoveryPoint: 3).lastStableOffset(highWatermark: 3) == 3)
+    }
+}
