@@ -57,6 +57,15 @@ struct HTTPServerTests {
         }
     }
 
+    @Test func `requests that come in one piece leave others time between their answers`() async throws {
+        try await with { port in
+            let time = try await ContinuousClock().measure {
+                _ = try await exchange(port, String(repeating: get("/", ""), count: 20) + get("/"))
+            }
+            #expect(time >= .milliseconds(200))
+        }
+    }
+
     @Test(arguments: ["POST", "PUT", "DELETE", "OPTIONS"])
     func `other methods are refused with what is allowed`(method: String) async throws {
         try await with { port in

@@ -21,18 +21,6 @@ extension Int8: WireElement {
     }
 }
 
-extension Int16: WireElement {
-    package static var minimumByteCount: Int { 2 }
-
-    package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self = try reader.int16("")
-    }
-
-    package func encode(to writer: inout WireWriter, version: Int16, flexible: Bool) throws(WireError) {
-        writer.int16(self)
-    }
-}
-
 extension Int32: WireElement {
     package static var minimumByteCount: Int { 4 }
 

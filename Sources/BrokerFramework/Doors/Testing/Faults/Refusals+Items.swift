@@ -14,14 +14,7 @@ extension AlterClientQuotasRequest: RefusableRequest {}
 extension AlterUserScramCredentialsRequest: RefusableRequest {}
 extension CreateAclsRequest: RefusableRequest {}
 extension DeleteAclsRequest: RefusableRequest {}
-
-extension DeleteTopicsRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> DeleteTopicsResponse {
-        DeleteTopicsResponse(
-            responses: topics.map { .init(name: $0.name, topicID: $0.topicID, errorCode: error) }
-                + topicNames.map { .init(name: $0, errorCode: error) })
-    }
-}
+extension DeleteTopicsRequest: RefusableRequest {}
 
 extension DescribeConfigsRequest: RefusableRequest {
     func refusal(_ error: ErrorCode) -> DescribeConfigsResponse {

@@ -1,3 +1,4 @@
+internal import BrokerController
 internal import BrokerModel
 internal import BrokerPrimitives
 internal import BrokerWire
@@ -56,17 +57,11 @@ extension CreateTopicsRequest: TopicwiseRequest {
     static var paths: TopicPaths<Self, CreatableTopic, CreateTopicsResponse.CreatableTopicResult> {
         TopicPaths(topics: \.topics, name: \.name, answers: \.topics)
     }
-    func refusal(_ error: ErrorCode) -> CreateTopicsResponse {
-        CreateTopicsResponse(topics: topics.map { .init(name: $0.name, errorCode: error) })
-    }
 }
 
 extension CreatePartitionsRequest: TopicwiseRequest {
     static var paths: TopicPaths<Self, CreatePartitionsTopic, CreatePartitionsResponse.CreatePartitionsTopicResult> {
         TopicPaths(topics: \.topics, name: \.name, answers: \.results)
-    }
-    func refusal(_ error: ErrorCode) -> CreatePartitionsResponse {
-        CreatePartitionsResponse(results: topics.map { .init(name: $0.name, errorCode: error) })
     }
 }
 
