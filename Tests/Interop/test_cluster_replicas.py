@@ -344,6 +344,26 @@ def test_a_compacted_replica_that_is_moved_off_a_broker_that_stands_still_and_ba
     assert b"stale" not in segment.read_bytes()
 
 
+def test_a_compacted_replica_whose_move_is_cancelled_and_begun_again_while_it_stands_still_is_copied_anew(cluster):
+    topic = create(cluster, [1], {"cleanup.policy": "compact", "follower.replication.throttled.replicas": "*"})
+    line, segment = CommandLine(cluster[1].executable, cluster[1]), cluster[2].data / f"{topic}-0" / f"{0:020}.log"
+    line.ask("configs", "set", "--broker", 2, "follower.replication.throttled.rate=1000")
+    for key in range(8):
+        put(cluster[1], topic, b"value" + bytes(900_000), b"%d" % key)
+    lead(cluster, topic, [1, 2])
+    until(lambda: segment.exists() and segment.stat().st_size, what="a first batch")
+    cluster[2].freeze()
+    until(lambda: 2 not in [row.id for row in cluster[1].connect().call(METADATA, 9, topics=[]).brokers], 40, what="its fencing")
+    lead(cluster, topic, None)
+    lead(cluster, topic, [1, 2])
+    segment.write_bytes(segment.read_bytes().replace(b"value", b"stale"))
+    cluster[2].process.send_signal(signal.SIGCONT)
+    until(lambda: 2 in [row.id for row in cluster[1].connect().call(METADATA, 9, topics=[]).brokers], 40, what="its return")
+    line.ask("configs", "set", "--topic", topic, "follower.replication.throttled.replicas=")
+    assert end(cluster, topic, {1, 2}) == 8
+    assert b"stale" not in segment.read_bytes()
+
+
 def test_a_backup_brings_no_deleted_key_back_and_a_log_without_its_id_no_deleted_topic(cluster, tmp_path):
     compacted, again = (create(cluster, [1, 2], {"cleanup.policy": policy}) for policy in ("compact", "delete"))
     for topic in (compacted, again):

@@ -342,9 +342,7 @@ package final class ReplicaManager: Sendable {
     private func topicChanged(_ id: TopicID, _ image: MetadataImage, from before: [PartitionImage]) {
         guard let topic = image.topics[id] else { return }
         for (number, (old, new)) in zip(before, topic.partitions).enumerated()
-        where new.addingReplicas.contains(nodeID) && old.replicas.contains(nodeID)
-            && !old.addingReplicas.contains(nodeID)
-        {
+        where new.mayHaveReturned(to: nodeID, since: old) {
             _ = state.withLock { $0.returned.insert(Key(topic: id, partition: PartitionIndex(number))) }
         }
         let known = state.withLock { state in

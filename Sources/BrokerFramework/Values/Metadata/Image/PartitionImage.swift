@@ -79,6 +79,15 @@ public struct PartitionImage: Hashable, Sendable {
 
     package var isLeaderRecovering: Bool { leaderRecoveryState == 1 }
 
+    /// Whether a broker's replica may have been taken away in between, and is being added again.
+    package func mayHaveReturned(to broker: NodeID, since old: Self) -> Bool {
+        guard addingReplicas.contains(broker), old.replicas.contains(broker) else { return false }
+        guard old.addingReplicas.contains(broker) else { return true }
+        // A move that is cancelled and begun again leaves no other trace.
+        return leaderEpoch > old.leaderEpoch && partitionEpoch > old.partitionEpoch + 1
+            && !(isr + eligibleLeaderReplicas + lastKnownEligibleLeaderReplicas).contains(broker)
+    }
+
     var hasEligibleLeaders: Bool { !eligibleLeaderReplicas.isEmpty || !lastKnownEligibleLeaderReplicas.isEmpty }
 
     mutating func clearEligibleLeaders() {
