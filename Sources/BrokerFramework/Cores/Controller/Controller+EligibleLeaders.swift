@@ -1,5 +1,4 @@
 import BrokerMetadata
-import BrokerModel
 import BrokerPrimitives
 package import BrokerWire
 

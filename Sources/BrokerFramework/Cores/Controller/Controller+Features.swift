@@ -1,5 +1,4 @@
 package import BrokerMetadata
-import BrokerModel
 package import BrokerPluginAPI
 package import BrokerPrimitives
 package import BrokerWire

@@ -1,7 +1,6 @@
 package import BrokerMetadata
 package import BrokerModel
 package import BrokerPluginAPI
-internal import BrokerPrimitives
 package import BrokerWire
 
 /// Decides every change of the cluster's metadata.

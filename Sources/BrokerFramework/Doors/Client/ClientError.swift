@@ -1,5 +1,4 @@
 public import BrokerPrimitives
-internal import BrokerWire
 
 /// Why something asked of the client did not happen.
 public struct ClientError: Error, Sendable, CustomStringConvertible {

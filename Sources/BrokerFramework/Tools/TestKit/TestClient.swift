@@ -1,4 +1,3 @@
-internal import BrokerPrimitives
 package import BrokerWire
 package import NIOCore
 

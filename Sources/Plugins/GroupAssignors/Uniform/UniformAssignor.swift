@@ -1,4 +1,3 @@
-import BrokerModel
 public import BrokerPluginAPI
 
 /// Gives all members about as many partitions, and leaves each what it has as far as that goes.

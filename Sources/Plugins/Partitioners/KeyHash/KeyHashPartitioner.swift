@@ -1,6 +1,5 @@
 public import BrokerModel
 public import BrokerPluginAPI
-internal import NIOCore
 
 /// Chooses by the key's hash, as Kafka's Java client does; sticks to a partition for a while where there is no key.
 public struct KeyHashPartitioner: ExplainablePartitioner, Plugin {

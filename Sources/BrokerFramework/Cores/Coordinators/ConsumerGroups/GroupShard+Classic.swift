@@ -1,4 +1,3 @@
-internal import BrokerModel
 internal import BrokerPrimitives
 internal import BrokerWire
 internal import OrderedCollections

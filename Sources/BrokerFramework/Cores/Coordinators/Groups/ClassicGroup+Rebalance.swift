@@ -1,5 +1,4 @@
 internal import BrokerPrimitives
-internal import BrokerWire
 internal import OrderedCollections
 
 extension ClassicGroup {

@@ -1,6 +1,5 @@
 internal import BrokerModel
 internal import BrokerWire
-internal import NIOCore
 internal import OrderedCollections
 
 extension ClassicGroup {

@@ -1,4 +1,3 @@
-import BrokerPrimitives
 package import BrokerWire
 internal import NIOCore
 internal import OrderedCollections

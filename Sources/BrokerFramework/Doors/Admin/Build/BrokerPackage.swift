@@ -1,5 +1,3 @@
-import BrokerPrimitives
-
 /// The package of a broker with the plug-ins of other packages, as far as these are known.
 struct BrokerPackage: Hashable, Sendable {
     /// The name of its executable.

@@ -2,7 +2,6 @@ import ArgumentParser
 import BrokerCLibrary
 import BrokerPluginAPI
 import BrokerPrimitives
-import FileStorage
 
 /// `build`.
 struct BuildCommand: AsyncParsableCommand {

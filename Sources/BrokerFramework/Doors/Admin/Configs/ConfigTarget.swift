@@ -1,7 +1,6 @@
 internal import ArgumentParser
 internal import BrokerClient
 internal import BrokerMetadata
-internal import BrokerModel
 internal import BrokerPluginAPI
 internal import BrokerPrimitives
 

@@ -1,7 +1,6 @@
 import ArgumentParser
 import BrokerClient
 import BrokerModel
-import BrokerPrimitives
 import BrokerWorld
 import NIOCore
 import Synchronization

@@ -1,6 +1,5 @@
 import BrokerCLibrary
 import ArgumentParser
-import BrokerPrimitives
 import BrokerRuntime
 import BrokerWorld
 import Logging

@@ -1,8 +1,6 @@
 internal import BrokerClient
-internal import BrokerModel
 internal import BrokerPluginAPI
 internal import BrokerPrimitives
-internal import NIOCore
 
 /// The topics that `broker dev` begins with, as a file says.
 struct DevTopics: Sendable, Equatable {

@@ -1,5 +1,4 @@
 internal import BrokerClient
-internal import BrokerMetadata
 internal import BrokerNetwork
 internal import BrokerPrimitives
 internal import BrokerRuntime

@@ -1,6 +1,5 @@
 internal import BrokerClient
 internal import BrokerModel
-internal import BrokerPrimitives
 
 /// Where `reset-offsets` takes a group.
 enum OffsetGoal: Hashable, Sendable {

@@ -1,7 +1,6 @@
 import ArgumentParser
 import BrokerModel
 import BrokerPluginAPI
-import BrokerPrimitives
 
 /// `plugins describe`.
 struct DescribePluginCommand: AsyncParsableCommand {

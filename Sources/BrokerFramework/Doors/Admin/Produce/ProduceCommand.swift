@@ -4,7 +4,6 @@ import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
 import NIOCore
-import Synchronization
 
 /// `produce`: writes records from standard input to a topic.
 struct ProduceCommand: AsyncParsableCommand {

@@ -1,7 +1,6 @@
 import ArgumentParser
 import BrokerClient
 import BrokerModel
-import BrokerPrimitives
 
 /// `reassign`: which brokers have the partitions.
 struct ReassignCommand: AsyncParsableCommand {

@@ -3,7 +3,6 @@ import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
-import BrokerPrimitives
 import BrokerRuntime
 import BrokerWire
 import BrokerWorld

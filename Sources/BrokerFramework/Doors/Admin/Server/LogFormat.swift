@@ -1,5 +1,4 @@
 internal import ArgumentParser
-internal import BrokerPrimitives
 internal import Logging
 
 /// The form of the log lines on standard error.

@@ -1,4 +1,3 @@
-internal import ArgumentParser
 internal import BrokerPrimitives
 
 /// What kind of failure ends a command: a word for programs, and the exit code that belongs to it.

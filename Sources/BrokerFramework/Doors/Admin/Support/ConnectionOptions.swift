@@ -1,6 +1,5 @@
 import ArgumentParser
 import BrokerClient
-import BrokerMetadata
 import BrokerPluginAPI
 import BrokerPrimitives
 

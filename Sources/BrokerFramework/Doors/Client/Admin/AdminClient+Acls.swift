@@ -1,5 +1,4 @@
 public import BrokerPluginAPI
-internal import BrokerPrimitives
 internal import BrokerWire
 
 extension AdminClient {

@@ -1,5 +1,4 @@
 public import BrokerModel
-internal import BrokerPrimitives
 public import BrokerWire
 
 /// The cluster as a broker describes it.

@@ -1,5 +1,4 @@
 public import BrokerModel
-internal import BrokerPrimitives
 internal import BrokerWire
 
 /// A place in a partition's log, by what stands there.

@@ -1,5 +1,4 @@
 public import BrokerModel
-internal import BrokerPrimitives
 internal import BrokerWire
 
 /// A partition whose replicas are on their way to other brokers (KIP-455).

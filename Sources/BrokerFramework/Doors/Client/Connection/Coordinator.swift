@@ -1,5 +1,3 @@
-import BrokerModel
-import BrokerPrimitives
 import BrokerWire
 
 /// The way to the coordinator of a group or of a producer's transactions, which moves.

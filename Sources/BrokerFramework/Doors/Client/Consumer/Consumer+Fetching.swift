@@ -1,7 +1,6 @@
 internal import BrokerModel
 internal import BrokerPrimitives
 internal import BrokerWire
-internal import BrokerWorld
 internal import NIOCore
 
 extension Consumer {

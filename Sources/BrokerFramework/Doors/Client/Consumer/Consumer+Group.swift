@@ -1,6 +1,5 @@
 internal import BrokerModel
 internal import BrokerPrimitives
-internal import BrokerWorld
 
 /// Is told what a rebalance does. The rebalance waits for it, so partitions that are revoked are still the consumer's
 /// while it runs, and partitions that are assigned are not read before it is done: commit, or seek, there.

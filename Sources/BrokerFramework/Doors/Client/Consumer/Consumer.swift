@@ -2,7 +2,6 @@ public import BrokerModel
 public import BrokerPluginAPI
 internal import BrokerPrimitives
 internal import BrokerWorld
-internal import NIOCore
 
 /// Reads topics, shared with the other members of its group, or partitions it is told to read.
 ///

@@ -1,4 +1,3 @@
-import BrokerModel
 import BrokerWorld
 
 /// A consumer's place in its group: the member that decides, and what it takes to carry out what it asks for.

@@ -1,4 +1,3 @@
-import BrokerModel
 import BrokerPrimitives
 
 extension GroupMember {

@@ -1,5 +1,4 @@
 public import BrokerPluginAPI
-internal import NIOCore
 
 /// Sends records, gathered into batches per partition.
 ///

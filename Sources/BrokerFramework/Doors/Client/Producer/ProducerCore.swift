@@ -1,5 +1,4 @@
 import BrokerModel
-import BrokerPrimitives
 
 /// Decides what a producer sends, when, and again: pure, given records, answers and the time.
 ///

@@ -1,9 +1,7 @@
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
-import BrokerWire
 import BrokerWorld
-import NIOCore
 import Synchronization
 
 /// Runs a producer's core: feeds it records, answers and the time, and does what it plans.

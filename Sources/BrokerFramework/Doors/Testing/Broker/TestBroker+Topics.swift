@@ -1,9 +1,7 @@
-internal import BrokerController
 internal import BrokerMetadata
 internal import BrokerModel
 internal import BrokerPrimitives
 internal import BrokerRuntime
-internal import BrokerWire
 
 extension TestBroker {
     /// Creates a topic, without a client.

@@ -1,7 +1,6 @@
 public import Authorizers
 internal import BrokerClient
 internal import BrokerMetadata
-internal import BrokerModel
 public import BrokerPluginAPI
 internal import BrokerRuntime
 internal import BrokerWorld

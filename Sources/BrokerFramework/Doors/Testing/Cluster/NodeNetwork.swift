@@ -1,6 +1,4 @@
-internal import BrokerModel
 package import BrokerNetwork
-internal import BrokerPrimitives
 internal import NIOCore
 internal import Synchronization
 

@@ -1,4 +1,3 @@
-internal import BrokerModel
 public import BrokerWire
 internal import Synchronization
 

@@ -1,5 +1,4 @@
 internal import BrokerMetadata
-internal import BrokerModel
 internal import BrokerNetwork
 internal import BrokerPluginAPI
 internal import BrokerPrimitives

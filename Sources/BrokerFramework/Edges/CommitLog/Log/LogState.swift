@@ -1,7 +1,6 @@
 internal import BrokerModel
 internal import BrokerPluginAPI
 internal import BrokerPrimitives
-internal import NIOCore
 
 /// Everything a log knows of itself. Guarded by the log's lock; its methods do no I/O but the append's own write, and
 /// what a write that failed has left to be cut.

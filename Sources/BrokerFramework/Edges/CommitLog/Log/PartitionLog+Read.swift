@@ -1,6 +1,5 @@
 package import BrokerModel
 internal import BrokerPluginAPI
-internal import NIOCore
 internal import Synchronization
 
 /// What a read needs to know, taken under the lock.

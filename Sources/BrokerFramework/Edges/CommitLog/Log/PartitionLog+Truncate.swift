@@ -1,6 +1,5 @@
 package import BrokerModel
 internal import BrokerPluginAPI
-internal import NIOCore
 internal import Synchronization
 
 extension PartitionLog {

@@ -1,7 +1,5 @@
 package import BrokerModel
 internal import BrokerPluginAPI
-internal import NIOCore
-internal import Synchronization
 
 extension PartitionLog {
     /// Shows the batches of sealed segments in order, their checksums checked, until `visit` answers false. May block,

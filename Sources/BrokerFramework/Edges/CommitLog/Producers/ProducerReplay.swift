@@ -1,6 +1,5 @@
 internal import BrokerModel
 internal import BrokerPluginAPI
-internal import NIOCore
 
 /// Restores a partition's producers: the newest usable snapshot, and the batches after it.
 struct ProducerReplay {

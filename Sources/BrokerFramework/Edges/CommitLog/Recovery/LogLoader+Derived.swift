@@ -1,6 +1,5 @@
 internal import BrokerModel
 internal import BrokerPluginAPI
-internal import NIOCore
 
 /// Rows L to N: what follows from the batches, leader epochs and producers.
 extension LogLoader {

@@ -1,6 +1,5 @@
 internal import BrokerModel
 internal import BrokerPluginAPI
-internal import NIOCore
 
 /// Rows B to E and P: bringing the directory in order before any log is read.
 extension LogLoader {

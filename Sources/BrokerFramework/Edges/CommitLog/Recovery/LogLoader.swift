@@ -1,6 +1,5 @@
 internal import BrokerModel
 internal import BrokerPluginAPI
-internal import BrokerPrimitives
 internal import NIOCore
 
 /// Opens a partition's directory: brings it in order, reads what was not flushed, and makes the state of the log.

@@ -1,6 +1,5 @@
 package import BrokerModel
 internal import BrokerPluginAPI
-internal import NIOCore
 
 /// One segment of a log as it is known in memory. Does no I/O.
 struct Segment: Sendable {

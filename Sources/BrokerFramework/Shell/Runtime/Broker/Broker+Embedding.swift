@@ -1,7 +1,6 @@
 import BrokerNetwork
 import BrokerPrimitives
 import NIOCore
-import NIOPosix
 
 /// The inside of a broker, for those who run it in their own process.
 extension Broker {

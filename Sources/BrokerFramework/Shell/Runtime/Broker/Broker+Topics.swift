@@ -1,10 +1,7 @@
-internal import BrokerController
 internal import BrokerMetadata
 public import BrokerModel
-internal import BrokerNetwork
 public import BrokerPrimitives
 internal import BrokerWire
-internal import NIOCore
 
 /// Topics and what is in them, for those who run a broker in their own process. Safe from any task.
 extension Broker {

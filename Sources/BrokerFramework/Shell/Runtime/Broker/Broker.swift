@@ -1,15 +1,8 @@
-internal import BrokerCommitLog
-internal import BrokerController
 public import BrokerMetadata
-internal import BrokerModel
-internal import BrokerNetwork
 public import BrokerPluginAPI
 public import BrokerPrimitives
-internal import BrokerReplication
 package import BrokerWorld
 public import Logging
-internal import NIOCore
-internal import NIOPosix
 internal import Synchronization
 
 /// A broker: everything between its sockets and its files.

@@ -1,7 +1,6 @@
 import BrokerCommitLog
 import BrokerController
 import BrokerMetadata
-import BrokerModel
 import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives

@@ -1,11 +1,9 @@
-import BrokerCommitLog
 import BrokerCoordinators
 import BrokerMetadata
 import BrokerModel
 import BrokerNetwork
 import BrokerPluginAPI
 import BrokerWorld
-import Logging
 import Synchronization
 
 /// What requests work on: the cluster's metadata as this broker knows it, its partitions, and what stands on them.

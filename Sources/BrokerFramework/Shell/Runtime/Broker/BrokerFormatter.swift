@@ -1,7 +1,6 @@
 import BrokerCommitLog
 public import BrokerMetadata
 public import BrokerPluginAPI
-import BrokerPrimitives
 import BrokerWire
 import BrokerWorld
 

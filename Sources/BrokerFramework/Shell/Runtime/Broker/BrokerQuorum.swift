@@ -6,7 +6,6 @@ import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWorld
-import Logging
 import NIOCore
 import NIOPosix
 

@@ -1,10 +1,6 @@
-import BrokerCommitLog
 import BrokerMetadata
 import BrokerNetwork
 import BrokerPluginAPI
-import BrokerPrimitives
-import BrokerWorld
-import Logging
 import NIOCore
 
 /// The listeners for clients, the handlers behind them, and what those keep for connections.

@@ -1,12 +1,9 @@
-import BrokerCommitLog
-import BrokerController
 import BrokerMetadata
 import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 import BrokerWorld
-import Logging
 import NIOCore
 
 /// The listeners of this node's controller, for the other controllers, the brokers and administrators.

@@ -1,7 +1,6 @@
 internal import BrokerCommitLog
 internal import BrokerModel
 internal import BrokerPluginAPI
-internal import BrokerWorld
 
 /// A pass of a record policy over a part of a log that says what would become of it, and touches nothing.
 ///

@@ -1,6 +1,5 @@
 internal import BrokerConsensus
 internal import BrokerController
-internal import BrokerModel
 internal import BrokerNetwork
 internal import BrokerPluginAPI
 internal import BrokerPrimitives

@@ -1,4 +1,3 @@
-import BrokerController
 import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives

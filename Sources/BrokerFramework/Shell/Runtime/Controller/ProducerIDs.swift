@@ -1,4 +1,3 @@
-internal import BrokerController
 import BrokerMetadata
 package import BrokerModel
 package import BrokerPrimitives

@@ -1,4 +1,3 @@
-internal import BrokerController
 package import BrokerPluginAPI
 package import BrokerPrimitives
 package import BrokerWorld

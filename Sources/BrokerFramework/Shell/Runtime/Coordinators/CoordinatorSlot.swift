@@ -1,10 +1,8 @@
-internal import BrokerCommitLog
 internal import BrokerCoordinators
 internal import BrokerModel
 internal import BrokerPrimitives
 internal import BrokerWorld
 internal import DequeModule
-internal import NIOCore
 internal import Synchronization
 
 /// One shard with its log, its parked calls, its lock, and the lane on which its steps take turns.

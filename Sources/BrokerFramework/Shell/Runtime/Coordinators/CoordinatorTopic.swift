@@ -1,5 +1,4 @@
 internal import BrokerConsensus
-internal import BrokerController
 internal import BrokerCoordinators
 package import BrokerMetadata
 internal import BrokerModel

@@ -1,7 +1,6 @@
 import BrokerCommitLog
 package import BrokerModel
 package import BrokerPluginAPI
-import BrokerReplication
 package import NIOCore
 
 /// What a fetch wants of one partition.

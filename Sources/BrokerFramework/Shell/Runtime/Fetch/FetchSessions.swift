@@ -1,8 +1,6 @@
-internal import BrokerModel
 package import BrokerPrimitives
 package import BrokerReplication
 package import BrokerWorld
-internal import Synchronization
 
 /// The fetch sessions of this broker, and the rules by which a fetch continues, begins or ends one.
 package final class FetchSessions: Sendable {

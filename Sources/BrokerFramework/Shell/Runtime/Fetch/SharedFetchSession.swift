@@ -1,4 +1,3 @@
-import BrokerModel
 import BrokerReplication
 import NIOCore
 import Synchronization

@@ -1,4 +1,3 @@
-import BrokerCommitLog
 import BrokerCoordinators
 import BrokerMetadata
 import BrokerModel

@@ -6,7 +6,6 @@ import BrokerPrimitives
 import BrokerReplication
 import BrokerWire
 import BrokerWorld
-import NIOCore
 import Synchronization
 
 /// Reads records; waits for them if there are too few (KIP-227 sessions, KIP-320 truncation detection).

@@ -1,7 +1,5 @@
 import BrokerController
-import BrokerCoordinators
 import BrokerMetadata
-import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire

@@ -1,7 +1,6 @@
 import BrokerCommitLog
 import BrokerCoordinators
 import BrokerMetadata
-import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire

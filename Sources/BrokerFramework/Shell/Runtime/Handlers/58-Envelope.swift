@@ -4,7 +4,6 @@ import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 import NIOCore
-import Synchronization
 
 /// Takes requests that clients have sent to other brokers to this node's controller, with the clients' own rights (KIP-590).
 struct EnvelopeHandler: APIHandler {

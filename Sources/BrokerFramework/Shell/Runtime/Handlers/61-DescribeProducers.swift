@@ -1,9 +1,7 @@
 import BrokerCommitLog
 import BrokerModel
 import BrokerPluginAPI
-import BrokerPrimitives
 import BrokerWire
-import BrokerWorld
 
 /// Tells which idempotent producers a partition remembers, and their open transactions (KIP-664).
 struct DescribeProducersHandler: APIHandler {

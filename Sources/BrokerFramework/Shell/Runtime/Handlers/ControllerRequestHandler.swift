@@ -1,10 +1,8 @@
 import BrokerController
-import BrokerMetadata
 import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
-import Synchronization
 
 /// Takes requests that change the metadata to the controller: CreateTopics, AlterConfigs and all the others.
 struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {

@@ -1,5 +1,4 @@
 package import BrokerMetadata
-internal import BrokerModel
 internal import Synchronization
 
 /// The configuration that holds on this broker now: what it was started with, and what was changed since (KIP-226).

@@ -1,8 +1,6 @@
 package import BrokerMetadata
 package import BrokerModel
-internal import BrokerPrimitives
 internal import BrokerWire
-internal import NIOCore
 
 /// Applies the batches of the metadata log to an image, in order.
 ///

@@ -8,7 +8,6 @@ import BrokerNetwork
 import BrokerPluginAPI
 import BrokerReplication
 import BrokerWorld
-import NIOCore
 import Synchronization
 
 /// Takes the metrics out of the parts of a running broker, when somebody scrapes.

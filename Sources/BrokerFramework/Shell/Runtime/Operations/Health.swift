@@ -1,4 +1,3 @@
-import BrokerMetrics
 import BrokerPrimitives
 
 /// One question about a broker's health, answered.

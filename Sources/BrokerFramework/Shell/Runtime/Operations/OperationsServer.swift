@@ -4,7 +4,6 @@ import BrokerMetrics
 import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
-import BrokerWorld
 import Logging
 import NIOCore
 

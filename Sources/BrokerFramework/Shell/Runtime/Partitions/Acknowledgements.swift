@@ -1,5 +1,4 @@
 import BrokerModel
-import BrokerPrimitives
 import BrokerReplication
 
 /// Those who wait for records of a partition to be as safe as they want them: Kafka's delayed produce.

@@ -1,5 +1,4 @@
 import BrokerModel
-import BrokerPrimitives
 import BrokerWorld
 
 /// What the broker itself appends to a partition: the end of a transaction, or what a router has brought.

@@ -5,7 +5,6 @@ import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 import Logging
-import Synchronization
 
 /// The configs and plug-ins of topics, and how they reach partitions and their logs.
 extension ReplicaManager {

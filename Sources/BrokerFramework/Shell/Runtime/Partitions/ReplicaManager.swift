@@ -5,7 +5,6 @@ package import BrokerModel
 internal import BrokerPluginAPI
 internal import BrokerPrimitives
 internal import BrokerReplication
-internal import BrokerWire
 package import BrokerWorld
 package import Logging
 internal import Synchronization

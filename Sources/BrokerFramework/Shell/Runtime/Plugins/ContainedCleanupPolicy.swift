@@ -1,5 +1,4 @@
 internal import BrokerCommitLog
-internal import BrokerModel
 internal import BrokerPluginAPI
 internal import BrokerPrimitives
 

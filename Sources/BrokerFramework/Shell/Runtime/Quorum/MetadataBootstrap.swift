@@ -1,10 +1,8 @@
 internal import BrokerCommitLog
 package import BrokerConsensus
 internal import BrokerController
-internal import BrokerMetadata
 package import BrokerModel
 package import BrokerPluginAPI
-internal import BrokerPrimitives
 package import BrokerWire
 internal import NIOCore
 

@@ -1,5 +1,4 @@
 internal import BrokerCommitLog
-internal import BrokerController
 internal import BrokerMetadata
 internal import BrokerWire
 

@@ -1,6 +1,5 @@
 package import BrokerCommitLog
 package import BrokerConsensus
-internal import BrokerMetadata
 package import BrokerModel
 package import BrokerPluginAPI
 package import BrokerPrimitives

@@ -1,9 +1,7 @@
 import BrokerConsensus
-import BrokerModel
 import BrokerNetwork
 import BrokerPrimitives
 import BrokerWire
-import NIOCore
 import Synchronization
 
 /// The other replicas of the metadata log, over the network: a connection to each, opened when it is needed.

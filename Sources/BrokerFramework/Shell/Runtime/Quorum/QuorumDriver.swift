@@ -1,6 +1,5 @@
 package import BrokerCommitLog
 package import BrokerConsensus
-internal import BrokerController
 internal import BrokerMetadata
 package import BrokerModel
 internal import BrokerPrimitives

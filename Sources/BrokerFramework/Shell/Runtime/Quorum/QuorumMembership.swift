@@ -1,7 +1,5 @@
-internal import BrokerCommitLog
 package import BrokerConsensus
 internal import BrokerModel
-internal import BrokerPrimitives
 internal import BrokerWire
 internal import NIOCore
 

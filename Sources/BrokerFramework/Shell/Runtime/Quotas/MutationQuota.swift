@@ -1,4 +1,3 @@
-internal import BrokerController
 package import BrokerPrimitives
 internal import Synchronization
 

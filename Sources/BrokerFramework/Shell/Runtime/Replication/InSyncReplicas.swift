@@ -1,4 +1,3 @@
-import BrokerController
 import BrokerMetadata
 import BrokerModel
 import BrokerPrimitives

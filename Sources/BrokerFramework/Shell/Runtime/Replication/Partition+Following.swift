@@ -1,7 +1,6 @@
 import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel
-import BrokerPrimitives
 import BrokerReplication
 import BrokerWire
 import BrokerWorld

@@ -3,7 +3,6 @@ import BrokerMetadata
 import BrokerModel
 import BrokerNetwork
 import BrokerPrimitives
-import BrokerReplication
 import BrokerWire
 import BrokerWorld
 import Logging

@@ -4,7 +4,6 @@ import BrokerNetwork
 import BrokerPrimitives
 import BrokerWorld
 import Logging
-import NIOCore
 import Synchronization
 
 /// What copies the partitions that other brokers lead: a ``ReplicaFetcher`` for each of those brokers.

@@ -3,7 +3,6 @@ import BrokerController
 import BrokerMetadata
 import BrokerModel
 import BrokerPrimitives
-import BrokerReplication
 import BrokerWorld
 import Logging
 import Synchronization

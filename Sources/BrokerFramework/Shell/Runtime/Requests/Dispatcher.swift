@@ -1,5 +1,3 @@
-internal import BrokerMetadata
-internal import BrokerModel
 package import BrokerNetwork
 internal import BrokerPluginAPI
 internal import BrokerPrimitives

@@ -1,7 +1,6 @@
 import BrokerCommitLog
 import BrokerModel
 import BrokerPluginAPI
-import BrokerPrimitives
 import Synchronization
 
 /// What the routers of a topic have in common when they let go of their intakes. Each waits for all partitions of the topic: that is

@@ -1,5 +1,4 @@
 import BrokerModel
-import BrokerPrimitives
 
 /// The bytes that routers hold while they wait. Safe on any thread.
 final class RoutedMemory: Sendable {

@@ -1,5 +1,3 @@
-import BrokerCommitLog
-import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
 import NIOCore

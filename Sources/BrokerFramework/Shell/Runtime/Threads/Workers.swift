@@ -1,4 +1,3 @@
-import NIOCore
 internal import NIOPosix
 
 /// The threads for everything that may block: flushing, deleting, recovering.

@@ -1,6 +1,5 @@
 package import BrokerCoordinators
 package import BrokerMetadata
-internal import BrokerModel
 internal import BrokerPrimitives
 
 /// The coordinator of transactions.

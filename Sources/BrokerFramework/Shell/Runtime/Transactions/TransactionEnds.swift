@@ -1,9 +1,7 @@
-internal import BrokerCommitLog
 package import BrokerCoordinators
 package import BrokerModel
 internal import BrokerNetwork
 package import BrokerPrimitives
-internal import BrokerWorld
 internal import Synchronization
 
 /// Writes the ends of transactions into partitions of this broker. Safe on any thread.

@@ -1,5 +1,4 @@
 public import BrokerModel
-internal import BrokerPrimitives
 public import NIOCore
 
 /// Balances as well as can be, and moves no more partitions than that takes.

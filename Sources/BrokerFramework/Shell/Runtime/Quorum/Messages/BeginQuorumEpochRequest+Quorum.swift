@@ -2,7 +2,6 @@ package import BrokerConsensus
 internal import BrokerModel
 internal import BrokerPrimitives
 package import BrokerWire
-internal import NIOCore
 
 extension BrokerWire.BeginQuorumEpochRequest: QuorumRequest {
     init(_ message: BrokerConsensus.BeginQuorumEpochRequest) {

@@ -1,5 +1,4 @@
 package import BrokerConsensus
-internal import BrokerModel
 internal import BrokerPrimitives
 package import BrokerWire
 
