@@ -49,6 +49,13 @@ struct LogRecoveryTests {
         #expect(try reopen(clean: false, recoveryPoint: 0).gap == 6)
     }
 
+    @Test func `a log that is outdated says so at each start, until it is copied anew`() throws {
+        try written().note(isOutdated: true)
+        for _ in 0..<2 { #expect(try reopen(clean: false).recovery.wasOutdated) }
+        try open(storage, facts: LogRecoveryFacts(wasClean: true, recoveryPoint: 18)).settleGap()
+        #expect(try !reopen(clean: false).recovery.wasOutdated)
+    }
+
     @Test(arguments: [0, 12]) func `F: an index does not make records older than they are`(base: Offset) throws {
         _ = try written()
         let times = try reopen(clean: true).segments().map(\.largestTimestamp)

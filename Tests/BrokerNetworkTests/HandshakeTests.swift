@@ -67,6 +67,22 @@ struct HandshakeTests {
         }
     }
 
+    @Test func `of strangers with one connection each, the one that came first makes room`() async throws {
+        var (config, security) = (NetworkConfig.test(), ListenerSecurity())
+        config.maximumConnections.total = 3
+        security.securityProtocol = .ssl
+        security.encryption = { SlowHandshakes() }
+        try await withServer(TestHandler.echo(), config) { server, _ in
+            let port = try await server.listen(name: "SSL", host: "127.0.0.1", port: 0, security: security)
+            var strangers: [RawConnection] = []
+            for host in [5, 2, 9, 7] {
+                strangers.append(try await RawConnection.open(port: port, from: "127.0.0.\(host)"))
+                while server.connectionCount < min(strangers.count, 3) { await Task.yield() }
+            }
+            #expect(await strangers[0].ends())
+        }
+    }
+
     @Test func `who fills the brokers' own listener keeps nobody out of another`() async throws {
         var config = NetworkConfig.test()
         (config.maximumConnections.total, config.maximumConnections.reserved) = (4, ("INTERNAL", 50))

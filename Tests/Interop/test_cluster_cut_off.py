@@ -59,6 +59,21 @@ def test_a_leader_that_is_cut_off_acknowledges_nothing_alone_at_first(executable
         until(goes_on, 60)
 
 
+def test_a_broker_that_would_not_hear_of_a_missing_replica_keeps_tombstones(executable):
+    with running(under_one_controller(executable, 2, more=PATIENT + "log.cleaner.backoff.ms=100\n")) as (first, second):
+        topic = create({1: first, 2: second}, [2], {
+            "cleanup.policy": "compact", "segment.ms": 100, "delete.retention.ms": 100, "min.cleanable.dirty.ratio": 0})
+        time.sleep(0.6)  # it knows of the other
+        first.freeze()
+        time.sleep(4)  # it has noticed
+        put(second, topic, None, b"deleted")
+        for _ in range(20):
+            time.sleep(0.1)
+            put(second, topic, b"x", b"other")
+        second.kill()
+        assert any(b"deleted" in file.read_bytes() for file in second.data.glob(f"{topic}-0/*.log*") if file.suffix != ".deleted")
+
+
 def test_a_transactional_id_that_is_known_needs_no_controller(executable):
     more = PATIENT + "transaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\ntransaction.state.log.num.partitions=2\n"
     with running(under_one_controller(executable, 2, more=more)) as (first, second):

@@ -90,26 +90,31 @@ final class InFlightBudget: Sendable {
 final class ConnectionCounts: Sendable {
     /// Connections by whose they are.
     private struct Holders {
-        private(set) var all: [String: [ObjectIdentifier: any Channel]] = [:]
+        private(set) var all: [String: (since: Int, channels: [ObjectIdentifier: any Channel])] = [:]
         private(set) var names: [ObjectIdentifier: String] = [:]
+        private var addedCount = 0
 
-        /// Who has most, and how many.
-        var greatest: (count: Int, name: String)? { all.lazy.map { ($1.count, $0) }.max(by: <) }
+        /// Who has most, and how many. Of equals the one who came first: a newcomer must have time to log in.
+        var greatest: (count: Int, name: String)? {
+            all.max { ($0.value.channels.count, $1.value.since) < ($1.value.channels.count, $0.value.since) }
+                .map { ($1.channels.count, $0) }
+        }
 
         mutating func add(_ channel: any Channel, of name: String) {
-            all[name, default: [:]][ObjectIdentifier(channel)] = channel
+            addedCount += 1
+            all[name, default: (addedCount, [:])].channels[ObjectIdentifier(channel)] = channel
             names[ObjectIdentifier(channel)] = name
         }
 
         @discardableResult
         mutating func remove(_ key: ObjectIdentifier) -> (any Channel)? {
             guard let name = names.removeValue(forKey: key) else { return nil }
-            defer { if all[name]?.isEmpty == true { all[name] = nil } }
-            return all[name]?.removeValue(forKey: key)
+            defer { if all[name]?.channels.isEmpty == true { all[name] = nil } }
+            return all[name]?.channels.removeValue(forKey: key)
         }
 
         mutating func evict(oneOf name: String) {
-            guard let key = all[name]?.keys.first, let channel = remove(key) else { return }
+            guard let key = all[name]?.channels.keys.first, let channel = remove(key) else { return }
             channel.eventLoop.execute { channel.closeAbruptly() }
         }
     }
@@ -148,7 +153,8 @@ final class ConnectionCounts: Sendable {
             guard counts.byHost[host, default: 0] < counts.maximum.of(host) else { return false }
             if counts.all.count >= total, counts.strangers.names.count >= 16 || counts.hoarder(of: total) == nil {
                 guard closingCount < 32 else { return false }
-                guard let most = counts.strangers.greatest, most.count > counts.strangers.all[host]?.count ?? 0 else {
+                guard let most = counts.strangers.greatest, most.count > counts.strangers.all[host]?.channels.count ?? 0
+                else {
                     return false
                 }
                 counts.strangers.evict(oneOf: most.name)

@@ -5,6 +5,8 @@ package import BrokerPrimitives
 package enum LogFileName {
     package static let leaderEpochCheckpoint = "leader-epoch-checkpoint"
     package static let partitionMetadata = "partition.metadata"
+    /// Is there while a log from a backup waits to be copied anew. Kafka passes over it.
+    static let outdated = "outdated"
 
     /// What a file of a segment holds; the raw value is the ending of its name.
     package enum Kind: String, Sendable, CaseIterable {

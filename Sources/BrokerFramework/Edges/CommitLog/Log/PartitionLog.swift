@@ -29,6 +29,7 @@ package final class PartitionLog: Sendable {
     let hasDirectory: Atomic<Bool>
     private let committed = Atomic<Offset>(0)
     private let gapOffset: Atomic<Offset>
+    private let isNotedOutdated: Atomic<Bool>
 
     init(partition: TopicPartition, state: consuming LogState, recovery: LogRecoveryReport, hasDirectory: Bool) {
         self.partition = partition
@@ -37,6 +38,7 @@ package final class PartitionLog: Sendable {
         self.state = Mutex(state)
         self.hasDirectory = Atomic(hasDirectory)
         gapOffset = Atomic(recovery.firstGap ?? -1)
+        isNotedOutdated = Atomic(recovery.wasOutdated)
     }
 
     /// Where opening the log found that something may be missing before what follows, until that is settled.
@@ -50,8 +52,19 @@ package final class PartitionLog: Sendable {
         if offset < logEndOffset { gapOffset.store(offset, ordering: .relaxed) }
     }
 
-    /// The log was cut at its gap, to be copied from another replica; or with nobody else what there is counts.
-    package func settleGap() { gapOffset.store(-1, ordering: .relaxed) }
+    /// The log was cut at its gap, to be copied from another replica; or with nobody else what there is counts. May block.
+    package func settleGap() {
+        gapOffset.store(-1, ordering: .relaxed)
+        note(isOutdated: false)
+    }
+
+    /// Tells the next start, which could not see it otherwise, as far as the disk allows. May block.
+    package func note(isOutdated: Bool) {
+        guard isNotedOutdated.exchange(isOutdated, ordering: .relaxed) != isOutdated else { return }
+        let path = directory + "/" + LogFileName.outdated
+        try? isOutdated ? storage.replaceWhole(path, with: ByteBuffer(string: "\n")) : storage.remove(path)
+        if !isOutdated { try? storage.synchronizeDirectory(directory) }
+    }
 
     /// Opens a partition's log, repairing what a crash left (see `LogLoader`). May block.
     ///

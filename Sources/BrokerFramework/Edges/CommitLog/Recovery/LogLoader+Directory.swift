@@ -76,6 +76,7 @@ extension LogLoader {
     mutating func readMetadata() throws(StorageError) {
         foundMetadata = entries.contains { $0.name == LogFileName.partitionMetadata }
         report.lacksTopicID = !foundMetadata
+        report.wasOutdated = entries.contains { $0.name == LogFileName.outdated }
         guard foundMetadata else { return }
         let bytes = try files.storage.readWhole(files.directory + "/" + LogFileName.partitionMetadata, limit: 1 << 16)
         state.topicID = bytes.flatMap(PartitionMetadata.decode)

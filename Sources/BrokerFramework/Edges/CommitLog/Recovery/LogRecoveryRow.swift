@@ -67,6 +67,8 @@ package struct LogRecoveryReport: Hashable, Sendable {
     package var bytesCut: Int64 = 0
     /// Whether there was no `partition.metadata` at all.
     package var lacksTopicID = false
+    /// Whether an earlier start has left a note that the log is to be copied anew.
+    package var wasOutdated = false
     package var damage: [DamagedRange] = []
     /// Where something may be missing, or wrong, that has other records behind it.
     package var firstGap: Offset?

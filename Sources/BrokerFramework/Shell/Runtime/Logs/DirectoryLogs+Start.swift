@@ -103,15 +103,18 @@ extension DirectoryLogs {
                     && !(countedOn + partition.lastKnownEligibleLeaderReplicas).contains(broker)
                 // One that was joined from several has another id, but its broker's last epoch.
                 let isBackup =
-                    (opened.wasClean || opened.wasRestored || wasReplaced)
-                    && (isDamaged || image.brokers[broker]?.epoch != opened.vouchedEpoch)
+                    log.recovery.wasOutdated
+                    || (opened.wasClean || opened.wasRestored || wasReplaced)
+                        && (isDamaged || image.brokers[broker]?.epoch != opened.vouchedEpoch)
                 if (isMoved || isReplaceable && isBackup) && isCompacted(topic)
                     || log.isNameless && (isReplaceable || isLeftOut)
                 {
                     log.openGap(at: log.isNameless ? 0 : log.logStartOffset)
+                    if isBackup, log.gap != nil { log.note(isOutdated: true) }
                     return RecoveredLog(
                         topic.id, name.partition, ends: log.toldEnds(isNeeded: countedOn.isEmpty), isDamaged: isDamaged)
                 }
+                log.note(isOutdated: false)
                 // Or it would pass for the next topic of its name, too. Failing that, the next append writes the id.
                 if log.isNameless { try? log.makeDirectory() }
                 // Where all depends on one other replica, the controller has to know who comes next.

@@ -39,6 +39,12 @@ extension Partition {
 
     var lacksReplicas: Bool { state.withLock { $0.replica.partition.isr.count < $0.replica.partition.replicas.count } }
 
+    /// The same, or this broker would not have heard of it.
+    var mayLackReplicas: Bool {
+        lacksReplicas || standstill.isForsaken.load(ordering: .relaxed)
+            || standstill.mayBeOutdated(at: world.monotonicNanoseconds())
+    }
+
     /// Not counting replicas that are being added.
     var hasOtherCopies: Bool {
         state.withLock { $0.replica.partition.replicas.count - $0.replica.partition.addingReplicas.count > 1 }
