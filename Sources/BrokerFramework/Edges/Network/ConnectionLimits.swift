@@ -172,7 +172,10 @@ final class ConnectionCounts: Sendable {
             guard let channel = counts.strangers.remove(key) else { return true }
             let total = counts.maximum.total(on: listener)
             if counts.served.names.count >= total {
-                guard let hoarder = counts.hoarder(of: total), hoarder != owner else { return false }
+                guard let hoarder = counts.hoarder(of: total), hoarder != owner else {
+                    channel.eventLoop.execute { channel.closeAbruptly() }
+                    return false
+                }
                 counts.served.evict(oneOf: hoarder)
             }
             counts.served.add(channel, of: owner)
