@@ -97,6 +97,20 @@ struct HandshakeTests {
         }
     }
 
+    @Test func `a host that has all it may have as a client still gets into the brokers' own listener`() async throws {
+        var config = NetworkConfig.test()
+        (config.maximumConnections.perHost, config.maximumConnections.reserved) = (1, ("INTERNAL", 50))
+        try await withServer(TestHandler.echo(), config) { server, port in
+            let own = try await server.listen(name: "INTERNAL", host: "127.0.0.1", port: 0)
+            var connections: [RawConnection] = []
+            for port in [port, own] {
+                connections.append(try await RawConnection.open(port: port, sending: framed("x")))
+                #expect(await connections.last?.frame() != nil)
+                #expect(try await RawConnection.open(port: port).ends())
+            }
+        }
+    }
+
     @Test func `who has more than half of all connections gives some up for others, and gets no more`() async throws {
         var config = NetworkConfig.test()
         config.maximumConnections.total = 6

@@ -87,7 +87,7 @@ struct SlowDiskTests {
             await clock.advance(by: .seconds(seconds))
             return standstill.doubts(at: clock.timers.now())
         }
-        _ = standstill.watch(loops, clock.timers, isCutOff: { false }, while: { true })
+        _ = standstill.watch(loops, clock.timers, isCutOff: { false }, hasLeader: { true }, while: { true })
         #expect(await !doubts(after: 5, running: loops))
         let disk = DispatchSemaphore(value: 0)
         loops[1].execute { disk.wait() }
@@ -102,7 +102,8 @@ struct SlowDiskTests {
     @Test func `a broker that has lost the controller holds its offsets back, but not for good`() async {
         let (clock, standstill) = (VirtualClock(start: 0), Standstill())
         let isCutOff = Atomic(false)
-        _ = standstill.watch([], clock.timers, isCutOff: { isCutOff.load(ordering: .relaxed) }, while: { true })
+        _ = standstill.watch(
+            [], clock.timers, isCutOff: { isCutOff.load(ordering: .relaxed) }, hasLeader: { true }, while: { true })
         for (cut, seconds, expected) in [(false, 5, false), (true, 3, true), (false, 2, false), (true, 15, false)] {
             isCutOff.store(cut, ordering: .relaxed)
             await clock.advance(by: .seconds(seconds))

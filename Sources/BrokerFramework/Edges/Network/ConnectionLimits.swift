@@ -119,10 +119,16 @@ final class ConnectionCounts: Sendable {
         }
     }
 
+    /// The brokers' own listener counts apart: those who come through a node's console have that node's address.
+    private struct Origin: Hashable {
+        let host: String
+        let isReserved: Bool
+    }
+
     private struct Counts {
         var maximum: ConnectionMaximum
-        var all: [ObjectIdentifier: any Channel] = [:]
-        var byHost: [String: Int] = [:]
+        var all: [ObjectIdentifier: (channel: any Channel, origin: Origin)] = [:]
+        var byHost: [Origin: Int] = [:]
         /// Those that have not shown yet who they are, by host; and the others, by owner.
         var strangers = Holders()
         var served = Holders()
@@ -137,7 +143,7 @@ final class ConnectionCounts: Sendable {
 
     init(_ maximum: ConnectionMaximum) { counts = Mutex(Counts(maximum: maximum)) }
 
-    var all: [any Channel] { counts.withLock { Array($0.all.values) } }
+    var all: [any Channel] { counts.withLock { $0.all.values.map(\.channel) } }
     var count: Int { counts.withLock { $0.all.count } }
 
     /// From now on holds for connections to come; those that are open stay.
@@ -148,9 +154,10 @@ final class ConnectionCounts: Sendable {
     func open(_ channel: any Channel, from host: String, on listener: String) -> Bool {
         counts.withLock { counts in
             let total = counts.maximum.total(on: listener)
+            let origin = Origin(host: host, isReserved: counts.maximum.reserved?.listener == listener)
             // Those that were evicted count until they are closed.
             let closingCount = counts.all.count - counts.strangers.names.count - counts.served.names.count
-            guard counts.byHost[host, default: 0] < counts.maximum.of(host) else { return false }
+            guard counts.byHost[origin, default: 0] < counts.maximum.of(host) else { return false }
             if counts.all.count >= total, counts.strangers.names.count >= 16 || counts.hoarder(of: total) == nil {
                 guard closingCount < 32 else { return false }
                 guard let most = counts.strangers.greatest, most.count > counts.strangers.all[host]?.channels.count ?? 0
@@ -159,8 +166,8 @@ final class ConnectionCounts: Sendable {
                 }
                 counts.strangers.evict(oneOf: most.name)
             }
-            counts.all[ObjectIdentifier(channel)] = channel
-            counts.byHost[host, default: 0] += 1
+            counts.all[ObjectIdentifier(channel)] = (channel, origin)
+            counts.byHost[origin, default: 0] += 1
             counts.strangers.add(channel, of: host)
             return true
         }
@@ -183,13 +190,13 @@ final class ConnectionCounts: Sendable {
         }
     }
 
-    func close(_ key: ObjectIdentifier, from host: String) {
+    func close(_ key: ObjectIdentifier) {
         counts.withLock { counts in
             counts.strangers.remove(key)
             counts.served.remove(key)
-            counts.all[key] = nil
-            counts.byHost[host, default: 1] -= 1
-            if counts.byHost[host] == 0 { counts.byHost[host] = nil }
+            guard let origin = counts.all.removeValue(forKey: key)?.origin else { return }
+            counts.byHost[origin, default: 1] -= 1
+            if counts.byHost[origin] == 0 { counts.byHost[origin] = nil }
         }
     }
 }

@@ -108,10 +108,11 @@ package final class Handshakes: Sendable {
             context.fireChannelInactive()
         }
 
-        /// As much as is decrypted in one turn.
+        /// Turns go by time, since a byte of new keys takes two hundred times as long as one of records.
         private func nextPiece() -> ByteBuffer? {
             guard let count = waiting.first?.readableBytes else { return nil }
-            return count > 64 << 10 ? waiting[0].readSlice(length: 64 << 10) : waiting.removeFirst()
+            let most = isOver ? 4 << 10 : 64 << 10
+            return count > most ? waiting[0].readSlice(length: most) : waiting.removeFirst()
         }
 
         private func goOn(_ context: ChannelHandlerContext) {
@@ -125,7 +126,11 @@ package final class Handshakes: Sendable {
                     return context.close(promise: nil)
                 }
             }
+            let end = context.eventLoop.now + .microseconds(500)
             if bytes.readableBytes > 0 { decrypt(bytes, context) }
+            while context.eventLoop.now < end, context.channel.isActive, isOver, let piece = nextPiece() {
+                decrypt(piece, context)
+            }
             if waiting.isEmpty { context.fireChannelReadComplete() } else { awaitTurn(context) }
         }
 

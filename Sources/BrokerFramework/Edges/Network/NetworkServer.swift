@@ -144,7 +144,7 @@ package final class NetworkServer: Sendable {
         }
         let key = ObjectIdentifier(channel)
         // Not when the handler sees the connection end: one that fails before it is active is never seen.
-        channel.closeFuture.whenComplete { [counts] _ in counts.close(key, from: host) }
+        channel.closeFuture.whenComplete { [counts] _ in counts.close(key) }
         if let delay = refusal(host) { return refuse(channel, after: delay) }
         let id = nextPeerID.wrappingAdd(1, ordering: .relaxed).oldValue
         return channel.eventLoop.makeCompletedFuture {

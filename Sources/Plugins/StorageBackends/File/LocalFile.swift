@@ -83,6 +83,8 @@ final class LocalFile: StorageFile {
             let result = retrying { fcntl(descriptor.number, F_FULLFSYNC) }
         #else
             let result = retrying { fdatasync(descriptor.number) }
+            // Linux keeps what it could not write, as if it were on the disk: the next start would find it sound.
+            defer { if result == -1 { posix_fadvise(descriptor.number, 0, 0, POSIX_FADV_DONTNEED) } }
         #endif
         guard result != -1 else { throw storageError("fdatasync", path) }
     }

@@ -106,13 +106,11 @@ struct BrokerAssembly {
         let clients = ClientNetwork(basis, listeners, data, quorum)
         shutdown.add { await clients.stop(data) }
         if isBroker {
-            let watch = data.partitions.standstill.watch(threads.loops, threads.timers) {
-                [controller = quorum.controller] in
-                controller.isCutOff
-            } while: {
-                [weak partitions = data.partitions] in
-                partitions?.hasSuccessors == true
-            }
+            let controller = quorum.controller
+            let watch = data.partitions.standstill.watch(
+                threads.loops, threads.timers, isCutOff: { controller.isCutOff },
+                hasLeader: { controller.leader != -1 },
+                while: { [weak partitions = data.partitions] in partitions?.hasSuccessors == true })
             shutdown.add {
                 await data.partitions.handover.run(data.partitions, on: threads.network, leave: life.leave)
                 watch.cancel()

@@ -19,6 +19,9 @@ final class Standstill: Sendable {
     /// Whether it has been cut off for so long that others will have given it up, if they can decide anything.
     let isForsaken = Atomic(false)
 
+    /// Whether it hears of no active controller, be there one or not.
+    let isLeaderless = Atomic(false)
+
     /// How long it takes to catch up with the metadata, in milliseconds.
     private static let catchingUp: Int64 = 3000
 
@@ -56,9 +59,10 @@ final class Standstill: Sendable {
     ///   - matters: whether another broker could lead.
     func watch(
         _ loops: [any EventLoop], _ timers: Timers, isCutOff: @escaping @Sendable () -> Bool,
-        while matters: @escaping @Sendable () -> Bool
+        hasLeader: @escaping @Sendable () -> Bool, while matters: @escaping @Sendable () -> Bool
     ) -> Timers.Timer {
         timers.every(milliseconds: AnswerPulse.intervalMilliseconds) { [self] in
+            isLeaderless.store(!hasLeader(), ordering: .relaxed)
             var isForsaken = false
             defer { self.isForsaken.store(isForsaken, ordering: .relaxed) }
             guard matters() else { return cameRound(timers, nextWithin: .max) }

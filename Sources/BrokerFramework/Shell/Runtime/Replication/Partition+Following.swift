@@ -41,7 +41,7 @@ extension Partition {
 
     /// The same, or this broker would not have heard of it.
     var mayLackReplicas: Bool {
-        lacksReplicas || standstill.isForsaken.load(ordering: .relaxed)
+        lacksReplicas || standstill.isLeaderless.load(ordering: .relaxed)
             || standstill.mayBeOutdated(at: world.monotonicNanoseconds())
     }
 
