@@ -1,5 +1,4 @@
 package import BrokerModel
-internal import BrokerPluginAPI
 
 extension PartitionLog {
     /// Shows the batches of sealed segments in order, their checksums checked, until `visit` answers false. May block,

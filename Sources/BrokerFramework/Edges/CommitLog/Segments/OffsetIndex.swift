@@ -21,26 +21,19 @@ package struct OffsetIndex: Hashable, Sendable {
     /// content is no index.
     package init?(_ bytes: ByteBuffer) {
         guard bytes.readableBytes % Self.entryByteCount == 0 else { return nil }
-        let count = bytes.readableBytes / Self.entryByteCount
-        let decoded: [Entry]? = bytes.withUnsafeReadableBytes { raw in
-            var used = count
+        entries = bytes.withUnsafeReadableBytes { raw in
+            var end = raw.count
             // A batch at position 0 never has an entry, so an empty slot cannot be taken for one.
-            while used > 0 && raw.bigEndian(at: (used - 1) * 8, as: UInt64.self) == 0 { used -= 1 }
-            var entries: [Entry] = []
-            entries.reserveCapacity(used)
-            for index in 0..<used {
-                let entry = Entry(
-                    relativeOffset: raw.bigEndian(at: index * 8), position: raw.bigEndian(at: index * 8 + 4))
-                guard entry.relativeOffset >= 0, entry.position > 0 else { return nil }
-                if let last = entries.last {
-                    guard entry.relativeOffset > last.relativeOffset, entry.position > last.position else { return nil }
-                }
-                entries.append(entry)
+            while end > 0 && raw.bigEndian(at: end - 8, as: UInt64.self) == 0 { end -= 8 }
+            return stride(from: 0, to: end, by: 8).map {
+                Entry(relativeOffset: raw.bigEndian(at: $0), position: raw.bigEndian(at: $0 + 4))
             }
-            return entries
         }
-        guard let decoded else { return nil }
-        entries = decoded
+        var last = Entry(relativeOffset: -1, position: 0)
+        for entry in entries {
+            guard entry.relativeOffset > last.relativeOffset, entry.position > last.position else { return nil }
+            last = entry
+        }
     }
 
     /// The file's content.

@@ -21,31 +21,18 @@ package struct TimeIndex: Hashable, Sendable {
     /// content is no index.
     package init?(_ bytes: ByteBuffer) {
         guard bytes.readableBytes % Self.entryByteCount == 0 else { return nil }
-        let count = bytes.readableBytes / Self.entryByteCount
-        let decoded: [Entry]? = bytes.withUnsafeReadableBytes { raw in
-            func entry(_ index: Int) -> Entry {
-                Entry(
-                    timestamp: Timestamp(raw.bigEndian(at: index * 12)),
-                    relativeOffset: raw.bigEndian(at: index * 12 + 8))
+        entries = bytes.withUnsafeReadableBytes { raw in
+            func entry(at start: Int) -> Entry {
+                Entry(timestamp: Timestamp(raw.bigEndian(at: start)), relativeOffset: raw.bigEndian(at: start + 8))
             }
-            var used = count
-            while used > 0 && entry(used - 1) == Entry(timestamp: 0, relativeOffset: 0) { used -= 1 }
-            var entries: [Entry] = []
-            entries.reserveCapacity(used)
-            for index in 0..<used {
-                let entry = entry(index)
-                guard entry.relativeOffset >= 0 else { return nil }
-                if let last = entries.last {
-                    guard entry.timestamp > last.timestamp, entry.relativeOffset >= last.relativeOffset else {
-                        return nil
-                    }
-                }
-                entries.append(entry)
-            }
-            return entries
+            var end = raw.count
+            while end > 0 && entry(at: end - 12) == Entry(timestamp: 0, relativeOffset: 0) { end -= 12 }
+            return stride(from: 0, to: end, by: 12).map(entry)
         }
-        guard let decoded else { return nil }
-        entries = decoded
+        guard entries.first?.relativeOffset ?? 0 >= 0 else { return nil }
+        for (last, entry) in zip(entries, entries.dropFirst()) {
+            guard entry.timestamp > last.timestamp, entry.relativeOffset >= last.relativeOffset else { return nil }
+        }
     }
 
     /// The file's content.

@@ -1,6 +1,5 @@
 import BrokerMetadata
 import BrokerNetwork
-import BrokerPluginAPI
 import NIOCore
 
 /// The listeners for clients, the handlers behind them, and what those keep for connections.

@@ -1,6 +1,5 @@
 import BrokerMetadata
 import BrokerNetwork
-import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 import BrokerWorld

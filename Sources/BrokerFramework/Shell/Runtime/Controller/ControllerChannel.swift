@@ -1,7 +1,6 @@
 internal import BrokerConsensus
 internal import BrokerController
 internal import BrokerNetwork
-internal import BrokerPluginAPI
 internal import BrokerPrimitives
 internal import BrokerWire
 internal import BrokerWorld

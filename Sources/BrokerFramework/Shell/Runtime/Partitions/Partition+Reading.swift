@@ -1,7 +1,6 @@
 internal import BrokerCommitLog
 internal import BrokerMetadata
 package import BrokerModel
-internal import BrokerPluginAPI
 internal import BrokerPrimitives
 internal import BrokerReplication
 internal import BrokerWorld

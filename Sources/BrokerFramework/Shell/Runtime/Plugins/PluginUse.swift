@@ -1,4 +1,3 @@
-internal import BrokerPluginAPI
 internal import BrokerWorld
 internal import Synchronization
 

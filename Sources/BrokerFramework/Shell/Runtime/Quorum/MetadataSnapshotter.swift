@@ -2,7 +2,6 @@ internal import BrokerCommitLog
 import BrokerConsensus
 internal import BrokerController
 import BrokerMetadata
-internal import BrokerPluginAPI
 import BrokerWorld
 import NIOCore
 
