@@ -435,10 +435,6 @@ def test_a_header_name_of_endless_marks_is_refused(secure):
         assert produce(admin, "t", batch([Record(headers=[(MARKS.encode(), b"")])])).error != 0
 
 
-UPGRADE = (b"GET /console/kafka?node=%d HTTP/1.1\r\nHost: far.example\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
-           b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: x\r\n\r\n")
-
-
 @contextlib.contextmanager
 def console(port, node=1):
     """A page from elsewhere; gives a function that tells whether a request of it is answered."""
@@ -450,7 +446,8 @@ def console(port, node=1):
             return page.recv(10_000)[:1] == b"\x82"
 
     with socket.create_connection(("127.0.0.1", port), 15) as page:
-        page.sendall(UPGRADE % node)
+        page.sendall(b"GET /console/kafka?node=%d HTTP/1.1\r\nHost: far.example\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+                     b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: x\r\n\r\n" % node)
         with contextlib.suppress(ConnectionError):
             page.recv(1000)
         yield answers
@@ -585,14 +582,6 @@ def test_large_logins_count_with_the_length_that_they_announce(secure):
             stranger.write(beginning)
         login(broker, "alice").close()
         assert select.select([stranger.socket for stranger in strangers], [], [], 15)[0], "none was given up"
-
-
-def test_of_pings_that_come_together_only_the_last_is_answered(secure):
-    with socket.create_connection(("127.0.0.1", secure(http_listener="127.0.0.1:0").ready["http"]["port"]), 15) as page:
-        page.sendall(UPGRADE % 1)
-        assert b" 101 " in page.recv(1000)
-        page.sendall(b"".join(bytes([0x89, 0x81, 0, 0, 0, 0, number]) for number in range(100)))
-        assert page.recv(1000) == bytes([0x8A, 1, 99])
 
 
 def test_a_refused_batch_is_not_overtaken_across_a_renewed_login(secure):

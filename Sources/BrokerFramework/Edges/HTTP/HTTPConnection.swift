@@ -91,18 +91,14 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
         let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
         context.writeAndFlush(wrapOutboundOut(.end(nil))).whenComplete { _ in
             let (connection, context) = bound.value
+            connection.isAnswering = false
             guard keepsAlive else { return context.close(promise: nil) }
-            // Not at once: the requests of the same read would all be served in one go.
-            context.eventLoop.assumeIsolated().execute { connection.goOn(context) }
+            if let next = connection.next {
+                connection.next = nil
+                return connection.serve(next, context)
+            }
+            connection.expect(within: connection.limits.idleTime, context)
         }
-    }
-
-    private func goOn(_ context: ChannelHandlerContext) {
-        guard context.channel.isActive else { return }
-        isAnswering = next != nil
-        guard let next = next.take() else { return expect(within: limits.idleTime, context) }
-        // Who sends many at once must not keep a probe waiting.
-        context.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(10)) { self.serve(next, context) }
     }
 
     private func expect(within time: TimeAmount, _ context: ChannelHandlerContext) {

@@ -33,6 +33,7 @@ package final class HTTPServer: Sendable {
     private let door: WebSocketDoor?
     private let listening = Mutex<(any Channel)?>(nil)
     private let open = Mutex(Open())
+    private let shares = HostShares()
 
     /// The connections, and in which order they were last heard of.
     private struct Open {
@@ -102,6 +103,7 @@ package final class HTTPServer: Sendable {
         channel.closeFuture.whenComplete { [self] _ in open.withLock { $0.channels[key] = nil } }
         return channel.eventLoop.makeCompletedFuture {
             try protect(channel)
+            try channel.pipeline.syncOperations.addHandler(shares, position: .first)
             let allowance = NIOLoopBound(RequestAllowance(), eventLoop: channel.eventLoop)
             try channel.pipeline.syncOperations.addHandler(allowance.value)
             var decoding = NIOHTTPDecoderLimitConfiguration()

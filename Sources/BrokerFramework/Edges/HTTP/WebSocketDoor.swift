@@ -62,26 +62,19 @@ private final class WebSocketMessages: ChannelDuplexHandler {
     typealias OutboundIn = ByteBuffer
     typealias OutboundOut = WebSocketFrame
 
-    /// Of many that come at once only the last is answered (RFC 6455, 5.5.3).
-    private var ping: ByteBuffer?
-
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let frame = unwrapInboundIn(data)
         switch frame.opcode {
         // One without bytes would take room in queues that count only those.
         case .binary: if frame.length > 0 { context.fireChannelRead(wrapInboundOut(frame.unmaskedData)) }
-        case .ping: ping = frame.unmaskedData
+        case .ping:
+            // Who does not take the answers gets no more of them.
+            guard context.channel.isWritable else { return context.close(promise: nil) }
+            context.writeAndFlush(
+                wrapOutboundOut(WebSocketFrame(fin: true, opcode: .pong, data: frame.unmaskedData)), promise: nil)
         case .pong: break
         default: context.close(promise: nil)
         }
-    }
-
-    func channelReadComplete(context: ChannelHandlerContext) {
-        context.fireChannelReadComplete()
-        guard let ping = ping.take() else { return }
-        // Who does not take the answers gets no more of them.
-        guard context.channel.isWritable else { return context.close(promise: nil) }
-        context.writeAndFlush(wrapOutboundOut(WebSocketFrame(fin: true, opcode: .pong, data: ping)), promise: nil)
     }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
