@@ -377,3 +377,8 @@ private let closed = ClientError(.connectionClosed, "test")
         #expect(bench.poll() == [])
     }
 }
+
+extension GroupMember {
+    /// Whether the application's partitions are settled for now.
+    var isSettled: Bool { phase == .stable && !needsRejoin }
+}

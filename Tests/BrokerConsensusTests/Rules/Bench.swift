@@ -155,3 +155,8 @@ extension [Effect] {
         sent.compactMap { if case .vote(let request) = $0.request { request } else { nil } }
     }
 }
+
+extension LogShape {
+    /// An empty log.
+    init() { self.init(startOffset: 0, endOffset: 0, epochs: [], snapshots: []) }
+}

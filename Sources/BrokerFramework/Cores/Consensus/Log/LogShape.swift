@@ -66,9 +66,6 @@ package struct LogShape: Hashable, Sendable {
     /// Offsets at or above are not accepted from anyone, so that counting on from one that was never overflows.
     static let offsetLimit = Int64.max - (1 << 33)
 
-    /// An empty log.
-    package init() { self.init(startOffset: 0, endOffset: 0, epochs: [], snapshots: []) }
-
     /// Takes what was found on disk. Epochs and snapshots may come in any order; a snapshot at offset 0 (the bootstrap
     /// checkpoint) is left out, since it is never sent and holds no records of the log; so is one that ends before the log
     /// begins, left over from a crash between a reset of the log and the removal of old snapshots.

@@ -107,9 +107,6 @@ struct GroupMember: Sendable {
         Identity(memberID: memberID, generation: generation, instanceID: settings.groupInstanceID)
     }
 
-    /// Whether the application's partitions are settled for now.
-    var isSettled: Bool { phase == .stable && !needsRejoin }
-
     /// Whether the group is about to go on with this member in a new generation.
     var isRebalancing: Bool {
         switch phase {
