@@ -117,7 +117,7 @@ let frameworkTargets: [Target] = [
             nioPosix, nioTLS,
         ]),
     framework("Edges/Metrics", ["BrokerPrimitives"]),
-    framework("Edges/HTTP", ["BrokerWorld", nioCore, nioPosix, nioHTTP1, nioWebSocket]),
+    framework("Edges/HTTP", [nioCore, nioPosix, nioHTTP1, nioWebSocket]),
 
     framework("Shell/Files", inC: true),
     framework("Shell/PluginTrace", inC: true),
@@ -232,7 +232,7 @@ let testTargets: [Target] = [
             nioCore, nioEmbedded, nioPosix, nioTLS,
         ]),
     tests("BrokerMetrics"),
-    tests("BrokerHTTP", ["BrokerTestKit", "BrokerWorld", nioCore, nioEmbedded]),
+    tests("BrokerHTTP", ["BrokerTestKit", nioCore, nioEmbedded]),
     tests(
         "BrokerRuntime",
         values + [

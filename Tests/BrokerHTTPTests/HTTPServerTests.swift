@@ -57,6 +57,13 @@ struct HTTPServerTests {
         }
     }
 
+    @Test(arguments: [100, 300]) func `hundreds of lines before an answer end the connection`(count: Int) async throws {
+        try await with { port in
+            let answer = try await exchange(port, String(repeating: "\r\n", count: count) + get("/"))
+            #expect(answer.contains(" 200 ") == (count == 100))
+        }
+    }
+
     @Test(arguments: ["POST", "PUT", "DELETE", "OPTIONS"])
     func `other methods are refused with what is allowed`(method: String) async throws {
         try await with { port in

@@ -1,6 +1,5 @@
 package import BrokerMetadata
 package import BrokerModel
-import BrokerPluginAPI
 import BrokerPrimitives
 package import BrokerWire
 

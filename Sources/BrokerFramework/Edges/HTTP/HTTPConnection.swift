@@ -30,6 +30,8 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
     func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        // What still waits when a connection ends is handed on all at once.
+        guard context.channel.isActive else { return }
         switch unwrapInboundIn(data) {
         case .head(let head):
             self.head = head

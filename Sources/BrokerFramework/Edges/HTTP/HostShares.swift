@@ -1,4 +1,3 @@
-internal import BrokerWorld
 import NIOCore
 internal import Synchronization
 
@@ -15,10 +14,13 @@ final class HostShares: ChannelInboundHandler, Sendable {
 
     private func charge(_ context: ChannelHandlerContext, for work: () -> Void) {
         let (host, now) = (context.channel.remoteAddress?.ipAddress, context.eventLoop.now)
-        let (from, begun) = (used.withLock { max($0[host] ?? now, now) }, Machine.threadMilliseconds)
+        let from = used.withLock { max($0[host] ?? now, now) }
         guard from < now + .seconds(4) else { return context.close(promise: nil) }
         work()
-        let until = from + .milliseconds(4 * Int64(Machine.threadMilliseconds - begun))
-        if until > from { used.withLock { $0 = $0.filter { $1 > now }.merging([host: until]) { $1 } } }
+        // By the clock, since a busy machine gives the thread less; but a pause of the process is nobody's fault.
+        let until = from + 4 * min(context.eventLoop.now - now, .milliseconds(100))
+        used.withLock { used in
+            if used.updateValue(until, forKey: host) == nil { used = used.filter { $1 > now } }
+        }
     }
 }

@@ -14,7 +14,8 @@ final class RequestAllowance: ChannelInboundHandler, RemovableChannelHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         // What is not ASCII is rare here, and weighs more: to compare combining marks takes quadratic time.
-        for byte in unwrapInboundIn(data).readableBytesView { left -= byte < 0x80 ? 1 : 64 }
+        // So do lines: all requests that a client has left behind are decoded in one go.
+        for byte in unwrapInboundIn(data).readableBytesView { left -= byte == 0x0A ? 512 : byte < 0x80 ? 1 : 64 }
         guard left >= 0 else { return context.close(promise: nil) }
         context.fireChannelRead(data)
     }

@@ -1,5 +1,3 @@
-internal import BrokerPluginAPI
-
 /// A file system in two images: what processes see, and what has been made durable.
 struct Disk: Sendable {
     struct Inode: Sendable {

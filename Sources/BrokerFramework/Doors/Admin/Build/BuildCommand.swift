@@ -1,6 +1,5 @@
 import ArgumentParser
 import BrokerCLibrary
-import BrokerPluginAPI
 import BrokerPrimitives
 
 /// `build`.

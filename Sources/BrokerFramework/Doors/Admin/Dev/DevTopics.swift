@@ -1,5 +1,4 @@
 internal import BrokerClient
-internal import BrokerPluginAPI
 internal import BrokerPrimitives
 
 /// The topics that `broker dev` begins with, as a file says.

@@ -1,5 +1,4 @@
 public import BrokerModel
-internal import BrokerPluginAPI
 internal import BrokerPrimitives
 internal import BrokerWire
 internal import NIOCore

@@ -1,5 +1,3 @@
-internal import BrokerController
-internal import BrokerModel
 internal import BrokerPrimitives
 internal import BrokerWire
 

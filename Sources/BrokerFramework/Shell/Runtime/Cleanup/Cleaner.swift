@@ -153,6 +153,8 @@ package struct Cleaner: Sendable {
         else { return }
         // It ended early, where the last one did: there is nothing new to go by.
         guard pass.end > view.firstUncleanedOffset || pass.end >= last.nextOffset else { return }
+        // Also the markers that it goes by: a power cut could abort the transaction whose records replace older ones.
+        if !log.activeProducers.isEmpty { try log.flush(now: view.now) }
         guard try partition.logs.checkpoint(log, below: last.nextOffset) else { return }
         var (before, after) = (Int64(0), Int64(0))
         // What policies promise by age goes by whole segments: young ones stay apart.
