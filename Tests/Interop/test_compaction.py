@@ -104,3 +104,18 @@ def test_a_long_compaction_holds_up_neither_flushes_nor_the_stop(start_broker):
         while time.monotonic() < end:
             assert produce(wire, flushed, timeout=15_000).error == 0
     broker.stop()
+
+
+def test_the_marker_by_which_a_value_is_replaced_is_on_the_disk_first(start_broker):
+    broker = start_broker(SOON)
+    name = create_topic(broker, cleanup_policy="compact", segment_bytes=MIB, min_cleanable_dirty_ratio="0.01")
+    producer = confluent_kafka.Producer({"bootstrap.servers": f"{broker.host}:{broker.port}", "transactional.id": name})
+    producer.init_transactions()
+    for sent in ([b"old"], [bytes(600_000), bytes(600_000)]):
+        producer.begin_transaction()
+        for value in sent:
+            producer.produce(name, value, b"key", 0)
+            producer.flush()
+        producer.commit_transaction()
+    until(lambda: "compacted a log" in broker.log(), 20, what="a pass")
+    assert f"{name} 0 5\n" in (broker.data / "recovery-point-offset-checkpoint").read_text()
