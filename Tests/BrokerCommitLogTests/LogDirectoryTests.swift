@@ -14,8 +14,13 @@ struct LogDirectoryTests {
         try first.directory.closeCleanly(brokerEpoch: 12)
         let second = try LogDirectory.open(storage)
         #expect(second.wasClean)
-        #expect(second.previousBrokerEpoch == 12)
-        for seed in 0..<20 { #expect(try !LogDirectory.open(storage.crash(seed: UInt64(seed))).wasClean) }
+        #expect(second.stoppedEpoch == 12)
+        for seed in 0..<20 {
+            let third = try LogDirectory.open(storage.crash(seed: UInt64(seed)))
+            #expect(!third.wasClean && third.stoppedEpoch == 12, "it may still be a backup")
+        }
+        try second.directory.forgetStop()
+        #expect(try LogDirectory.open(storage.crash(seed: 0)).stoppedEpoch == nil)
     }
 
     @Test func `the mark of a clean stop does not vouch for a backup that is put beside it`() throws {
@@ -25,7 +30,7 @@ struct LogDirectoryTests {
         try directory.closeCleanly(brokerEpoch: 12)
         try directory.write(.recoveryPoint, [partition: 10])
         let again = try LogDirectory.open(storage)
-        #expect(!again.wasClean && again.wasRestored && again.previousBrokerEpoch == -1)
+        #expect(!again.wasClean && again.stoppedEpoch == -1)
     }
 
     @Test(arguments: [LogDirectory.Checkpoint.cleaner("compact"), .highWatermark])

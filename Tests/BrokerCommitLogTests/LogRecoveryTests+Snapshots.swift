@@ -23,6 +23,19 @@ extension LogRecoveryTests {
         #expect(try again.append(batch(1, producer: 5, producerEpoch: 0, sequence: 0)).isDuplicate)
     }
 
+    @Test(arguments: [true, false])
+    func `on a full disk a producer is forgotten only to make room`(makesRoom: Bool) throws {
+        let log = try open(storage)
+        try log.append(batch(1, producer: 5, producerEpoch: 0, sequence: 0))
+        try log.roll(now: 0)
+        try log.append(batch(1))
+        storage.inject(.full(from: 1))
+        try log.flush(now: 0)
+        #expect(try log.deleteSegments(below: 1, makesRoom: makesRoom).isEmpty != makesRoom)
+        let again = try reopen(clean: false, recoveryPoint: 0)
+        #expect(try again.append(batch(1, producer: 5, producerEpoch: 0, sequence: 0)).isDuplicate != makesRoom)
+    }
+
     @Test func `each segment keeps its snapshot, so that none before it has to be read`() throws {
         let log = try open(storage)
         for sequence in 0..<6 as Range<Int32> {

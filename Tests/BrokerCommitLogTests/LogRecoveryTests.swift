@@ -49,6 +49,22 @@ struct LogRecoveryTests {
         #expect(try reopen(clean: false, recoveryPoint: 0).gap == 6)
     }
 
+    @Test(arguments: 0..<8 as Range<UInt64>)
+    func `what an fsync has failed to write is on the disk when the next process acknowledges it`(seed: UInt64) throws {
+        var configuration = LogConfiguration()
+        configuration.flushMessages = 1
+        let log = try open(storage, configuration)
+        for number in 0..<8 {
+            try log.append(batch(1, value: 3000))
+            if number < 5 { try log.flush(now: 0) }
+        }
+        storage.inject(.fail(at: 1, .failed))
+        #expect(throws: LogError.self) { try log.flush(now: 0) }
+        let facts = LogRecoveryFacts(wasClean: false, recoveryPoint: 5)
+        #expect(try open(storage, configuration, facts: facts).flush(now: 0) == 8)
+        #expect(try offsets(open(storage.crash(seed: seed), configuration, facts: facts)) == Array(0..<8))
+    }
+
     @Test func `a log that is outdated says so at each start, until it is copied anew`() throws {
         try written().note(isOutdated: true)
         for _ in 0..<2 { #expect(try reopen(clean: false).recovery.wasOutdated) }

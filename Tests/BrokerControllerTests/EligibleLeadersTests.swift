@@ -263,6 +263,10 @@ struct EligibleLeadersTests {
         #expect(try set(4, "1", 0, "2") == .invalidConfig, "all brokers mean the same")
         #expect(try set(4, "", 1, nil) == .invalidConfig)
         #expect(try set(4, "", 0, "2") == .none)
+        let epoch = try partition(cluster).partitionEpoch
+        #expect(try set(2, "t", 0, "3") == .none)
+        #expect(try partition(cluster).eligibleLeaderReplicas == [1], "neither the default nor more end them")
+        #expect(try partition(cluster).partitionEpoch > epoch, "a leader that goes by the old value is refused")
         #expect(try set(2, "t", 0, "1") == .none)
         #expect(try partition(cluster).eligibleLeaderReplicas == [])
         #expect(try partition(cluster).leader == 2)

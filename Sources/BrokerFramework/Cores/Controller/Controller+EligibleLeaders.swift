@@ -27,8 +27,8 @@ extension Controller {
         return records
     }
 
-    /// What a change of `min.insync.replicas` brings with it: with fewer replicas in sync than before records may be committed,
-    /// which those that could have led until now do not have.
+    /// What a change of `min.insync.replicas` brings with it. Where those in sync are enough now, they commit records that those
+    /// which could have led do not have. Elsewhere a new epoch keeps the leader from taking in more until it has heard of the change.
     func consequences(ofMinInSyncReplicas value: String?, on resource: ConfigResource) throws(KafkaError)
         -> [MetadataRecord]
     {
@@ -44,7 +44,12 @@ extension Controller {
         let own = [topic, topic.flatMap { image.topics.intake(of: $0.id) }].compactMap(\.self)
         return partitionChanges(of: resource.kind == .broker ? nil : own) { topic, number, partition in
             guard partition.leader != -1, !partition.eligibleLeaderReplicas.isEmpty else { return nil }
-            return planner.change(number, of: topic) { $0.eligibleLeaderReplicas = [] }
+            if resource.kind == .broker, planner.ownConfig(Self.minInSyncReplicas, of: topic) != nil { return nil }
+            let least = (value ?? image.config(of: Self.allBrokers)[Self.minInSyncReplicas]).flatMap { Int($0) } ?? 1
+            let suffices = partition.isr.count >= partition.requiredInSyncCount(least)
+            return planner.change(number, of: topic, beginsEpoch: !suffices) {
+                if suffices { $0.eligibleLeaderReplicas = [] }
+            }
         }
     }
 }

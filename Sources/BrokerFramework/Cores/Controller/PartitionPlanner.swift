@@ -148,9 +148,13 @@ struct PartitionPlanner {
     }
 
     private func config(_ name: String, of topic: TopicImage) -> String? {
+        ownConfig(name, of: topic) ?? standard(name)
+    }
+
+    func ownConfig(_ name: String, of topic: TopicImage) -> String? {
         // An intake is kept as its topic is.
         let owner = TopicName.owner(ofIntake: topic.name).flatMap { image.topics[$0]?.name }
-        return image.config(of: ConfigResource(.topic, owner ?? topic.name))[name] ?? standard(name)
+        return image.config(of: ConfigResource(.topic, owner ?? topic.name))[name]
     }
 
     private func allowsUnclean(_ topic: TopicImage) -> Bool {

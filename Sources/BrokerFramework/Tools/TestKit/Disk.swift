@@ -3,23 +3,15 @@ struct Disk: Sendable {
     struct Inode: Sendable {
         var volatile: [UInt8] = []
         var durable: [UInt8] = []
-        /// What a failed synchronization left unwritten: nobody writes it any more, unless it is changed.
-        private var givenUp: [UInt8]?
+        /// What a failed synchronization left unwritten: nobody writes it any more, unless it is written anew.
+        var givenUp = RangeSet<Int>()
 
-        init(volatile: [UInt8] = [], durable: [UInt8] = []) {
-            self.volatile = volatile
-            self.durable = durable
-        }
-
-        mutating func giveUp() { givenUp = volatile }
+        mutating func giveUp() { givenUp = RangeSet(volatile.indices) }
 
         mutating func synchronize() {
             let old = durable
             durable = volatile
-            guard let givenUp else { return }
-            for index in volatile.indices where index < givenUp.count && volatile[index] == givenUp[index] {
-                durable[index] = index < old.count ? old[index] : 0
-            }
+            for index in givenUp.ranges.joined() { durable[index] = index < old.count ? old[index] : 0 }
         }
 
         /// The same content, all of it written.
@@ -136,6 +128,7 @@ struct Disk: Sendable {
         let end = offset + bytes.count
         if inodes[number].volatile.count < end { resize(path, to: end) }
         inodes[number].volatile.replaceSubrange(offset..<end, with: bytes)
+        inodes[number].givenUp.remove(contentsOf: offset..<end)
     }
 
     mutating func resize(_ path: String, to size: Int) {
@@ -143,6 +136,7 @@ struct Disk: Sendable {
         let now = inodes[number].volatile.count
         if size < now {
             inodes[number].volatile.removeSubrange(size...)
+            inodes[number].givenUp.remove(contentsOf: size..<now)
         } else {
             inodes[number].volatile += [UInt8](repeating: 0, count: size - now)
         }

@@ -49,10 +49,9 @@ package final class LogDirectory: Sendable {
         package var meta: MetaProperties?
         /// Whether it was left in order. Known once: the mark is gone, durably, when this is returned.
         package var wasClean: Bool
-        /// Whether it had the mark of a clean stop of other content than its own: a backup was put beside that.
-        package var wasRestored: Bool
-        /// The broker epoch of the clean stop; −1 if unknown.
-        package var previousBrokerEpoch: Int64
+        /// The broker epoch of a clean stop that no start has got beyond, be it that some were cut short; nil if there is none.
+        /// −1 if unknown, or if the mark was of other content: a backup was put beside it.
+        package var stoppedEpoch: Int64?
         package var recoveryPoints: [TopicPartition: Offset]
         package var highWatermarks: [TopicPartition: Offset]
         package var logStartOffsets: [TopicPartition: Offset]
@@ -75,6 +74,9 @@ package final class LogDirectory: Sendable {
         package let owned: Set<TopicPartition>
     }
 
+    /// The mark of a clean stop, from when a start has taken it until that has seen whether the directory is a backup.
+    private static let takenMark = ".starting"
+
     package let storage: any StorageBackend
     private let lock: any StorageLock
     private let generation: Mutex<DirectoryGeneration>
@@ -94,17 +96,20 @@ package final class LogDirectory: Sendable {
     ) throws(StorageError) -> Opened {
         let lock: any StorageLock
         if let held { lock = held } else { lock = try self.lock(storage) }
-        var mark = try storage.readWhole(CleanShutdownFile.fileName, limit: 1 << 16).map(CleanShutdownFile.init)
-        if mark != nil {
-            try storage.remove(CleanShutdownFile.fileName)
+        let found = try storage.readWhole(CleanShutdownFile.fileName, limit: 1 << 16)
+        let mark = (found == nil ? try storage.readWhole(takenMark, limit: 1 << 16) : found).map(CleanShutdownFile.init)
+        if found != nil {
+            // Another name may find no room.
+            do { try storage.rename(CleanShutdownFile.fileName, to: takenMark) } catch {
+                try storage.remove(CleanShutdownFile.fileName)
+            }
             try storage.synchronizeDirectory("")
         }
         let entries = try storage.list("")
         var generation = try DirectoryGeneration(among: entries)
         try generation.advance(in: storage)
         let directory = LogDirectory(storage: storage, lock: lock, generation: generation)
-        var wasRestored = false
-        if let checksum = mark?.checksum, try checksum != directory.checksum() { (mark, wasRestored) = (nil, true) }
+        let isOurs = mark?.checksum == nil ? true : try directory.checksum() == mark?.checksum
         let partitions = entries.filter(\.isDirectory).compactMap { PartitionDirectoryName($0.name) }
         var cleanerOffsets: [String: [TopicPartition: Offset]] = [:]
         // A topic may have any name.
@@ -115,10 +120,16 @@ package final class LogDirectory: Sendable {
         return Opened(
             directory: directory,
             meta: try storage.readWhole(MetaProperties.fileName, limit: 1 << 16).flatMap { MetaProperties($0) },
-            wasClean: mark != nil, wasRestored: wasRestored, previousBrokerEpoch: mark?.brokerEpoch ?? -1,
+            wasClean: found != nil && isOurs, stoppedEpoch: mark.map { isOurs ? $0.brokerEpoch : -1 },
             recoveryPoints: try directory.read(.recoveryPoint), highWatermarks: try directory.read(.highWatermark),
             logStartOffsets: try directory.read(.logStart), cleanerOffsets: cleanerOffsets,
             partitions: partitions, owned: Set(partitions.filter { $0.suffix == nil }.map(\.partition)))
+    }
+
+    /// The logs know now what the last clean stop tells of them. Before the broker gets another epoch.
+    package func forgetStop() throws(StorageError) {
+        try storage.remove(Self.takenMark)
+        try storage.synchronizeDirectory("")
     }
 
     /// Takes the lock that a broker holds on its directory.

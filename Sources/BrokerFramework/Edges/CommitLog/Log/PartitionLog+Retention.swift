@@ -43,12 +43,14 @@ extension PartitionLog {
     /// left, and renames their files to `.deleted`. Where there are producers with ids, it takes only what lies before the
     /// last snapshot of them, which the next flush writes. May block.
     ///
+    /// - Parameter makesRoom: whether they go without a snapshot that finds no room. Not where their records live on elsewhere: a
+    ///   producer that is forgotten has its repeats stored again.
     /// - Returns: the files, for `unlink(_:)` after the delay for readers that still use them.
-    package func deleteSegments(below offset: Offset) throws(LogError) -> DeletedFiles {
+    package func deleteSegments(below offset: Offset, makesRoom: Bool = true) throws(LogError) -> DeletedFiles {
         var all = DeletedFiles(paths: [], byteCount: 0)
         while true {
             let some: DeletedFiles
-            do { some = try deleteFewSegments(below: offset) } catch {
+            do { some = try deleteFewSegments(below: offset, makesRoom: makesRoom) } catch {
                 if all.isEmpty { throw error }
                 return all
             }
@@ -59,7 +61,7 @@ extension PartitionLog {
     }
 
     /// Who appends waits meanwhile, on a network thread: there may be thousands of segments.
-    private func deleteFewSegments(below offset: Offset) throws(LogError) -> DeletedFiles {
+    private func deleteFewSegments(below offset: Offset, makesRoom: Bool) throws(LogError) -> DeletedFiles {
         if state.withLock({ $0.sealed.first?.nextOffset ?? .max <= offset }) { try holdPlace() }
         return try writer.withLock { _ throws(LogError) in
             let doomed = try state.withLock { state throws(LogError) -> [Segment] in
@@ -67,7 +69,7 @@ extension PartitionLog {
                 if state.isCleaningStale == true || state.active.file == nil { return [] }
                 // How far producers are is known from their batches, or from a snapshot behind them: batches go when that is
                 // written, or has found no room, which they then make.
-                let isKnown = state.producers.producers.isEmpty || state.snapshotsLackRoom
+                let isKnown = state.producers.producers.isEmpty || makesRoom && state.snapshotsLackRoom
                 let known = isKnown ? .max : state.snapshots.last ?? -1
                 let doomed = state.sealed.prefix(8).prefix { $0.nextOffset <= min(offset, known) }
                 return Array(doomed)

@@ -176,6 +176,7 @@ struct LogLoader: ~Copyable {
             try file.secure()
             break
         }
+        if next == nil, !facts.wasClean, awaitsFlush { try writeAgain(scan.segment, in: file) }
         report.bytesRead += Int64(scan.segment.size)
         readEpochs += scan.epochs.entries
         if let wrong = scan.firstWrongEpoch, !facts.wasClean, scan.segment.nextOffset > facts.recoveryPoint {
@@ -196,6 +197,20 @@ struct LogLoader: ~Copyable {
         }
         scan.segment.aborted = nil
         return (scan.segment, rescued)
+    }
+
+    private var awaitsFlush: Bool { state.configuration.flushMessages == 1 || facts.isAlwaysFlushed }
+
+    /// The last process may have ended within an fsync that failed. Linux keeps such pages as if they were on the disk, and no later
+    /// fsync writes them, or tells of it.
+    private func writeAgain(_ segment: Segment, in file: any StorageFile) throws(StorageError) {
+        guard segment.nextOffset > facts.recoveryPoint else { return }
+        let start = segment.offsetIndex?.position(for: facts.recoveryPoint - segment.baseOffset) ?? 0
+        for position in stride(from: start, to: segment.size, by: 1 << 20) {
+            let piece = try file.read(at: Int64(position), count: min(1 << 20, segment.size - position))
+            // A node on a full disk has to come back.
+            do { try file.write(piece, at: Int64(position)) } catch { if error.passes { return } else { throw error } }
+        }
     }
 
     /// Where records go on behind a break; nil if they do not.
@@ -221,7 +236,6 @@ struct LogLoader: ~Copyable {
     private func isSetAside(
         _ sound: SegmentScan.SoundBatch, behind broken: SegmentScan.Break, _ file: any StorageFile, isLast: Bool
     ) throws(StorageError) -> Bool {
-        let awaitsFlush = state.configuration.flushMessages == 1 || facts.isAlwaysFlushed
         guard !facts.wasClean, awaitsFlush ? isLast : sound.isGuess else { return false }
         // What was rescued is a copy, whose sectors lie elsewhere.
         if sound.isGuess, report.rows.contains(.rescued) { return true }

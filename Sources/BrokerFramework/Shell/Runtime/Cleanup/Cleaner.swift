@@ -107,7 +107,7 @@ package struct Cleaner: Sendable {
     }
 
     private func delete(below offset: Offset, of partition: Partition) throws {
-        let files = try partition.log.deleteSegments(below: offset)
+        let files = try partition.log.deleteSegments(below: offset, makesRoom: !partition.isIntake)
         guard !files.isEmpty else { return }
         logger.info(
             "deleted old segments",

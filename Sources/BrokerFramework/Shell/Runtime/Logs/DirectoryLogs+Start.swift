@@ -77,6 +77,8 @@ extension DirectoryLogs {
             await recover(owned, threads: threads, progress: progress, configuration: configuration)
         }
         let entries = state.withLock { $0.entries }
+        // Where it stays, the next start copies more than it has to.
+        defer { if opened.stoppedEpoch != nil { try? directory.forgetStop() } }
         return missing(image, of: broker)
             + owned.compactMap { name, topic in
                 // What cannot be opened may have everything, or nothing.
@@ -104,8 +106,8 @@ extension DirectoryLogs {
                 // One that was joined from several has another id, but its broker's last epoch.
                 let isBackup =
                     log.recovery.wasOutdated
-                    || (opened.wasClean || opened.wasRestored || wasReplaced)
-                        && (isDamaged || image.brokers[broker]?.epoch != opened.vouchedEpoch)
+                    || (opened.stoppedEpoch != nil || wasReplaced)
+                        && (isDamaged || image.brokers[broker]?.epoch != opened.checkedEpoch)
                 if (isMoved || isReplaceable && isBackup) && isCompacted(topic)
                     || log.isNameless && (isReplaceable || isLeftOut)
                 {
@@ -257,5 +259,7 @@ extension DirectoryLogs {
 
 extension LogDirectory.Opened {
     /// The broker's epoch when it stopped in order; −1 if it did not, or without the checkpoint that shows what is missing since.
-    var vouchedEpoch: Int64 { recoveryPoints.isEmpty ? -1 : previousBrokerEpoch }
+    var checkedEpoch: Int64 { recoveryPoints.isEmpty ? -1 : stoppedEpoch ?? -1 }
+    /// The same if nothing has run on it since.
+    var vouchedEpoch: Int64 { wasClean ? checkedEpoch : -1 }
 }

@@ -466,7 +466,7 @@ package final class DirectoryLogs: Sendable {
         do {
             guard let brokerEpoch else {
                 return opened.wasClean
-                    ? try directory.closeCleanly(brokerEpoch: opened.previousBrokerEpoch) : directory.abandon()
+                    ? try directory.closeCleanly(brokerEpoch: opened.stoppedEpoch ?? -1) : directory.abandon()
             }
             if !isSecured {
                 try directory.storage.synchronizeAll()
