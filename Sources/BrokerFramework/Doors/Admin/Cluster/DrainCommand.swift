@@ -56,7 +56,7 @@ struct DrainCommand: AsyncParsableCommand {
                 plan = try await desk.plan(of: node, brokers: others, balances: false)
                 ReassignmentDesk.show(plan, output)
             }
-            if known.liveBrokers.contains(where: { $0.id == node }) { try await checkHidden(on: node, admin) }
+            try await checkHidden(on: node, admin)
             // With fewer voters fewer make a majority, also when it has stopped.
             if let voter {
                 guard voter.directoryID != .zero else {
@@ -73,8 +73,9 @@ struct DrainCommand: AsyncParsableCommand {
         }
     }
 
-    /// Metadata leaves out the topics that one may not describe; the node itself names all that it has.
+    /// Metadata leaves out the topics that one may not describe; the node itself names all that it has, if it still runs.
     private func checkHidden(on node: NodeID, _ admin: AdminClient) async throws {
+        guard try await admin.describeCluster().liveBrokers.contains(where: { $0.id == node }) else { return }
         let seen = Set(try await admin.listTopics(includingInternal: true).map(\.name))
         let held = try await admin.describeLogDirectories(of: [node]).flatMap(\.replicas).map(\.partition.topic)
         guard let hidden = held.first(where: { !seen.contains($0) && TopicName.owner(ofIntake: $0) == nil }) else {
