@@ -6,6 +6,8 @@ import socketserver
 import threading
 import time
 
+import pytest
+
 from broker import until
 from messages import FIND_COORDINATOR, INIT_PRODUCER_ID
 from talk import produce
@@ -59,12 +61,13 @@ def test_a_leader_that_is_cut_off_acknowledges_nothing_alone_at_first(executable
         until(goes_on, 60)
 
 
-def test_a_broker_that_would_not_hear_of_a_missing_replica_keeps_tombstones(executable):
+@pytest.mark.parametrize("goes", ["freeze", "kill"], ids=["a silent controller", "one that refuses"])
+def test_a_broker_that_would_not_hear_of_a_missing_replica_keeps_tombstones(executable, goes):
     with running(under_one_controller(executable, 2, more=PATIENT + "log.cleaner.backoff.ms=100\n")) as (first, second):
         topic = create({1: first, 2: second}, [2], {
             "cleanup.policy": "compact", "segment.ms": 100, "delete.retention.ms": 100, "min.cleanable.dirty.ratio": 0})
         time.sleep(0.6)  # it knows of the other
-        first.freeze()
+        getattr(first, goes)()
         time.sleep(4)  # it has noticed
         put(second, topic, None, b"deleted")
         for _ in range(20):

@@ -84,6 +84,20 @@ def test_a_drain_names_what_it_cannot_copy_and_a_second_one_adds_no_replica(clus
               what="the end of the move, without any client")
 
 
+def test_a_drain_does_not_wait_for_a_node_that_has_ended_meanwhile(cluster):
+    topic = create(cluster, [1, 2], {"follower.replication.throttled.replicas": "0:3"})
+    commands = CommandLine(cluster[1].executable, cluster[1])
+    commands.ask("configs", "set", "--broker", 3, "follower.replication.throttled.rate=1000")
+    for _ in range(4):
+        put(cluster[1], topic, bytes(900_000))
+    with ThreadPoolExecutor() as threads:
+        drain = threads.submit(commands.fails, "cluster", "drain", 2)
+        until(lambda: commands.rows("reassign", "status"), what="the move")
+        cluster[2].stop()
+        commands.ask("configs", "set", "--topic", topic, "follower.replication.throttled.replicas=")
+        assert "has no partition any more" in drain.result()
+
+
 @pytest.mark.timeout(120)
 def test_a_node_says_that_its_routed_records_wait_until_they_have_arrived(cluster):
     topic = fresh()

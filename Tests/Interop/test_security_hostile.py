@@ -1,5 +1,6 @@
 """What was tried against logins, TLS and ACLs, and must not work again."""
 import contextlib
+import os
 import re
 import select
 import shutil
@@ -192,6 +193,21 @@ def test_who_reads_nothing_over_tls_keeps_nobody_from_reading(secure, authority)
         with reader() as healthy:
             assert len(fetch(healthy, "t", max_bytes=5 << 20, fields={"max_bytes": 5 << 20}).records) == 4 << 20
     assert broker.rss() < 400 << 20
+
+
+def test_who_finds_no_room_over_tls_keeps_no_connection_by_withholding_the_farewell(secure, authority):
+    broker = secure(listeners="PLAINTEXT://127.0.0.1:0,SASL_SSL://127.0.0.1:0", max_connections=8)
+    before = len(os.listdir(f"/proc/{broker.process.pid}/fd"))
+    context = ssl.create_default_context(cafile=authority.certificate)
+    held = []
+    for _ in range(24):
+        held.append(opened := Connection("127.0.0.1", broker.ports["SASL_SSL"], 15))
+        opened.socket = context.wrap_socket(opened.socket, server_hostname="localhost")
+        assert opened.call(HANDSHAKE, 1, mechanism="PLAIN").error == 0
+        opened.send(AUTHENTICATE, 1, auth=b"\0bob\0bob")
+        select.select([opened.socket], [], [], 15)
+    # TLS would wait five seconds.
+    until(lambda: len(os.listdir(f"/proc/{broker.process.pid}/fd")) < before + 12, 2, what="their end")
 
 
 def test_a_user_name_of_endless_marks_is_refused_at_once(secure):
