@@ -38,10 +38,8 @@ struct RunCleanupCommand: AsyncParsableCommand {
                 after += sizes.after
                 guard output == .json else { continue }
                 var out = Output()
-                out.line([
-                    "topic": .string(partition.topic), "partition": .integer(partition.partition),
-                    "bytesBefore": .integer(sizes.before), "bytesAfter": .integer(sizes.after),
-                ])
+                out.line(
+                    partition.json.merged(["bytesBefore": .integer(sizes.before), "bytesAfter": .integer(sizes.after)]))
             }
             guard output == .text else { return }
             var out = Output()

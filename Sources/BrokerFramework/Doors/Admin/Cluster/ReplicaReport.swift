@@ -57,8 +57,9 @@ struct ReplicaReport {
                 "\(id)" + (count.map { " (\(HumanUnits.size($0)) behind)" } ?? "")
             }
             return [
-                topic, "\(partition.index)", partition.leader.map { "\($0)" } ?? "none", list(partition.inSyncReplicas),
-                list(partition.offlineReplicas), late.isEmpty ? nil : late.joined(separator: ", "),
+                topic, "\(partition.index)", partition.leader.map { "\($0)" } ?? "none",
+                partition.inSyncReplicas.sorted().cell, partition.offlineReplicas.sorted().cell,
+                late.isEmpty ? nil : late.joined(separator: ", "),
             ]
         }
         if lacking.count > Self.shownCount { out.line("  … and \(lacking.count - Self.shownCount) more") }
@@ -72,21 +73,16 @@ struct ReplicaReport {
         }
     }
 
-    private func list(_ nodes: [NodeID]) -> String? {
-        nodes.isEmpty ? nil : nodes.sorted().map { "\($0)" }.joined(separator: ",")
-    }
-
     var json: JSONValue {
-        let nodes = { (nodes: [NodeID]) in JSONValue.array(nodes.map(JSONValue.integer)) }
-        return [
+        [
             "count": .integer(partitionCount),
             "lacking": .array(
                 lacking.map { topic, partition in
                     [
                         "topic": .string(topic), "partition": .integer(partition.index),
                         "leader": .optional(partition.leader),
-                        "replicas": nodes(partition.replicas), "inSync": nodes(partition.inSyncReplicas),
-                        "offline": nodes(partition.offlineReplicas),
+                        "replicas": partition.replicas.json, "inSync": partition.inSyncReplicas.json,
+                        "offline": partition.offlineReplicas.json,
                         "catchingUp": .array(
                             lags(topic, partition).map {
                                 ["id": .integer($0.id), "bytesBehind": .optional($0.byteCount)]

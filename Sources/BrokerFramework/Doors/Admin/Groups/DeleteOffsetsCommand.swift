@@ -50,16 +50,13 @@ struct DeleteOffsetsCommand: AsyncParsableCommand {
             // Members subscribe to a topic, not to its partitions.
             var refusedTopics: Set<String> = []
             for partition in partitions {
-                let names: JSONValue = [
-                    "topic": .string(partition.topic), "partition": .integer(partition.partition),
-                ]
                 if case .failure(let error)? = results[partition] {
                     let isNews =
                         error.server != .groupSubscribedToTopic || refusedTopics.insert(partition.topic).inserted
                     let failure = await admin.failure(error, ofGroup: group, topic: partition.topic, connection)
-                    report.add(names, failed: failure, isTold: isNews)
+                    report.add(partition.json, failed: failure, isTold: isNews)
                 } else {
-                    report.add(names, isDone: true, "Forgot the offset of \(partition).")
+                    report.add(partition.json, isDone: true, "Forgot the offset of \(partition).")
                 }
             }
             try report.finish()

@@ -120,20 +120,16 @@ struct DescribeGroupCommand: AsyncParsableCommand {
     private func json(_ group: GroupDescription, _ lags: Lags) -> JSONValue {
         let owners = owners(group)
         let partitions = lags.sorted { $0.key < $1.key }.map { partition, lag -> JSONValue in
-            [
-                "topic": .string(partition.topic), "partition": .integer(partition.partition),
+            partition.json.merged([
                 "committed": .optional(lag.committed?.offset), "metadata": .optional(lag.committed?.metadata),
                 "start": .optional(lag.startOffset), "end": .optional(lag.endOffset), "lag": .optional(lag.lag),
                 "member": .optional(owners[partition]?.id),
-            ]
+            ])
         }
         let members = group.members.map { member -> JSONValue in
-            let assignment = member.assignment?.map { partition -> JSONValue in
-                ["topic": .string(partition.topic), "partition": .integer(partition.partition)]
-            }
-            return [
+            [
                 "id": .string(member.id), "instance": .optional(member.instanceID), "client": .string(member.clientID),
-                "host": .string(member.host), "assignment": assignment.map(JSONValue.array) ?? .null,
+                "host": .string(member.host), "assignment": member.assignment.map { .array($0.map(\.json)) } ?? .null,
             ]
         }
         return [

@@ -62,25 +62,19 @@ struct ReassignmentDesk {
         var copiedByteCount: Int64
         var byteCount: Int64
 
-        private static func ids(_ brokers: [NodeID]) -> String? {
-            brokers.isEmpty ? nil : brokers.map { "\($0)" }.joined(separator: ",")
-        }
-
         var row: [String?] {
             [
-                "\(reassignment.partition)", Self.ids(reassignment.replicas), Self.ids(reassignment.adding),
-                Self.ids(reassignment.removing), HumanUnits.size(copiedByteCount), HumanUnits.size(byteCount),
+                "\(reassignment.partition)", reassignment.replicas.cell, reassignment.adding.cell,
+                reassignment.removing.cell, HumanUnits.size(copiedByteCount), HumanUnits.size(byteCount),
             ]
         }
 
         var json: JSONValue {
-            [
-                "topic": .string(reassignment.partition.topic), "partition": .integer(reassignment.partition.partition),
-                "replicas": .array(reassignment.replicas.map(JSONValue.integer)),
-                "adding": .array(reassignment.adding.map(JSONValue.integer)),
-                "removing": .array(reassignment.removing.map(JSONValue.integer)),
-                "copiedBytes": .integer(copiedByteCount), "bytes": .integer(byteCount),
-            ]
+            reassignment.partition.json.merged([
+                "replicas": reassignment.replicas.json, "adding": reassignment.adding.json,
+                "removing": reassignment.removing.json, "copiedBytes": .integer(copiedByteCount),
+                "bytes": .integer(byteCount),
+            ])
         }
     }
 
@@ -159,22 +153,19 @@ struct ReassignmentDesk {
 
     static func show(_ plan: ReassignmentPlan, _ output: OutputFormat) {
         var out = Output()
-        func ids(_ brokers: [NodeID]) -> String { brokers.map { "\($0)" }.joined(separator: ",") }
         switch output {
         case .json:
             let changes = plan.changes.map { change -> JSONValue in
-                [
-                    "topic": .string(change.partition.topic), "partition": .integer(change.partition.partition),
-                    "before": .array(change.before.map(JSONValue.integer)),
-                    "after": .array(change.after.map(JSONValue.integer)),
+                change.partition.json.merged([
+                    "before": change.before.json, "after": change.after.json,
                     "bytesToCopy": .integer(change.copiedByteCount),
-                ]
+                ])
             }
             out.line(["changes": .array(changes), "bytesToCopy": .integer(plan.copiedByteCount)] as JSONValue)
         case .text where plan.changes.isEmpty: out.line("Everything is where it should be.")
         case .text:
             out.table(plan.changes, ["PARTITION", "NOW", "THEN", "TO COPY"]) { change in
-                ["\(change.partition)", ids(change.before), ids(change.after), HumanUnits.size(change.copiedByteCount)]
+                ["\(change.partition)", change.before.text, change.after.text, HumanUnits.size(change.copiedByteCount)]
             }
             out.line(
                 "\(HumanUnits.count(plan.changes.count, "partition")) to change; "

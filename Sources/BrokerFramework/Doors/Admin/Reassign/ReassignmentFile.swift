@@ -4,12 +4,7 @@ internal import BrokerPrimitives
 /// The file of `kafka-reassign-partitions`, which says where partitions' replicas are to be.
 enum ReassignmentFile {
     static func text(_ changes: [ReassignmentPlan.Change]) -> String {
-        let partitions = changes.map { change -> JSONValue in
-            [
-                "topic": .string(change.partition.topic), "partition": .integer(change.partition.partition),
-                "replicas": .array(change.after.map(JSONValue.integer)),
-            ]
-        }
+        let partitions = changes.map { $0.partition.json.merged(["replicas": $0.after.json]) }
         let file: JSONValue = ["version": .integer(1), "partitions": .array(partitions)]
         return file.description + "\n"
     }

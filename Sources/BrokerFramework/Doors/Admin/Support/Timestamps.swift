@@ -1,5 +1,4 @@
 internal import BrokerModel
-internal import BrokerPrimitives
 
 /// Points in time as people write them, without a calendar library: UTC, and the Gregorian calendar at all times.
 enum Timestamps {
@@ -122,11 +121,4 @@ enum Timestamps {
             return (isEast ? 1 : -1) * (hours * 60 + minutes)
         }
     }
-}
-
-extension JSONValue {
-    static func optional(_ number: (some BinaryInteger)?) -> JSONValue {
-        if let number { .integer(number) } else { .null }
-    }
-    static func milliseconds(_ time: Timestamp?) -> JSONValue { .optional(time?.milliseconds) }
 }

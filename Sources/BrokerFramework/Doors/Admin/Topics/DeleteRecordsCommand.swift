@@ -51,10 +51,7 @@ struct DeleteRecordsCommand: AsyncParsableCommand {
             let bounds = PartitionBounds(partitions: partitions, isolation: .readUncommitted, admin: admin)
             let starts = try await admin.deleteRecords(before: try await bounds.offsets(of: place))
             for (partition, start) in starts.sorted(by: { $0.key < $1.key }) {
-                let json: JSONValue = [
-                    "topic": .string(partition.topic), "partition": .integer(partition.partition),
-                    "startOffset": .integer(start),
-                ]
+                let json = partition.json.merged(["startOffset": .integer(start)])
                 output.line("\(partition) begins at offset \(start) now.", json: json)
             }
         }

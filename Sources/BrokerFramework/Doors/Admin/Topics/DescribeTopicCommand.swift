@@ -72,8 +72,8 @@ struct DescribeTopicCommand: AsyncParsableCommand {
             let end = ends[key]?.offset
             let count = start.flatMap { start in end.map { "\($0 &- start)" } }
             return [
-                "\(partition.index)", partition.leader.map { "\($0)" } ?? "none", list(partition.replicas),
-                list(partition.inSyncReplicas), start.map { "\($0)" }, end.map { "\($0)" }, count,
+                "\(partition.index)", partition.leader.map { "\($0)" } ?? "none", partition.replicas.text,
+                partition.inSyncReplicas.text, start.map { "\($0)" }, end.map { "\($0)" }, count,
             ]
         }
         guard !entries.isEmpty else { return }
@@ -83,8 +83,6 @@ struct DescribeTopicCommand: AsyncParsableCommand {
         }
     }
 
-    private func list(_ nodes: [NodeID]) -> String { nodes.map { "\($0)" }.joined(separator: ",") }
-
     private func json(
         _ topic: TopicMetadata, _ starts: Offsets, _ ends: Offsets, _ entries: [ConfigEntry]?
     ) -> JSONValue {
@@ -93,8 +91,7 @@ struct DescribeTopicCommand: AsyncParsableCommand {
             return [
                 "partition": .integer(partition.index), "leader": .optional(partition.leader),
                 "leaderEpoch": .integer(partition.leaderEpoch),
-                "replicas": .array(partition.replicas.map(JSONValue.integer)),
-                "inSync": .array(partition.inSyncReplicas.map(JSONValue.integer)),
+                "replicas": partition.replicas.json, "inSync": partition.inSyncReplicas.json,
                 "start": .optional(starts[key]?.offset),
                 "end": .optional(ends[key]?.offset),
             ]

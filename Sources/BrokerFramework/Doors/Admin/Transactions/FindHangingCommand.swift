@@ -78,12 +78,11 @@ struct FindHangingCommand: AsyncParsableCommand {
                 "\(producer.transactionStart ?? -1)", Timestamps.format(producer.lastTimestamp),
             ]
         } json: { partition, producer in
-            [
-                "topic": .string(partition.topic), "partition": .integer(partition.partition),
+            partition.json.merged([
                 "producerId": .integer(producer.producerID), "producerEpoch": .integer(producer.producerEpoch),
                 "startOffset": .optional(producer.transactionStart),
                 "lastTimestamp": .milliseconds(producer.lastTimestamp),
-            ]
+            ])
         }
     }
 }

@@ -86,10 +86,7 @@ struct DescribeTransactionCommand: AsyncParsableCommand {
                     "timeoutMs": .integer(found.timeoutMilliseconds),
                     "startTimeMs": .optional(found.started?.milliseconds),
                     "coordinator": .integer(found.coordinator.id),
-                    "partitions": .array(
-                        found.partitions.map {
-                            ["topic": .string($0.topic), "partition": .integer($0.partition)]
-                        }),
+                    "partitions": .array(found.partitions.map(\.json)),
                 ])
             }
         }
