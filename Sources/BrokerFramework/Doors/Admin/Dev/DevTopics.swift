@@ -30,7 +30,7 @@ struct DevTopics: Sendable, Equatable {
     init(_ json: JSONValue, name: String, lines: Lines) throws(CommandFailure) {
         guard case .array(let entries) = json else { throw Self.wrong("\(name) is not a JSON list of topics.") }
         for (index, entry) in entries.enumerated() {
-            guard case .object(let members) = entry, case .string(let topic)? = entry["name"] else {
+            guard case .object(let members) = entry, let topic = entry["name"]?.text else {
                 throw Self.wrong("Topic \(index + 1) in \(name) has no \"name\".")
             }
             let known = ["name", "partitions", "configs", "records"]

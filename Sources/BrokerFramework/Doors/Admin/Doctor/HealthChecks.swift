@@ -48,7 +48,7 @@ enum HealthChecks {
     private static func reasons(_ body: String) -> String {
         let checks = (try? JSONParser.parse(body.utf8))?["checks"]?.elements ?? []
         let details = checks.compactMap { check -> String? in
-            guard check["ok"] == .bool(false), case .string(let detail)? = check["detail"] else { return nil }
+            guard check["ok"] == .bool(false), let detail = check["detail"]?.text else { return nil }
             return detail.hasSuffix(".") ? String(detail.dropLast()) : detail
         }
         return details.joined(separator: "; ")

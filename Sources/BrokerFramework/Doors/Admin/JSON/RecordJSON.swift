@@ -31,7 +31,7 @@ enum RecordJSON {
         }
         var record = ProducerRecord(
             topic: topic, key: try bytes(json["key"], "key"), value: try bytes(value, "value"))
-        if keepsPartition, case .integer(let partition)? = json["partition"] {
+        if keepsPartition, let partition = json["partition"]?.number {
             guard let partition = PartitionIndex(exactly: partition), partition >= 0 else {
                 throw JSONError(reason: "'partition' is out of range")
             }
@@ -60,7 +60,7 @@ enum RecordJSON {
         case nil, .null?: return nil
         case .string(let text)?: return ByteBuffer(string: text)
         case .object(let members)? where members.count == 1 && members[0].name == "base64":
-            guard case .string(let text) = members[0].value, let bytes = Base64.decode(text) else {
+            guard let text = members[0].value.text, let bytes = Base64.decode(text) else {
                 throw JSONError(reason: "the base64 of '\(name)' is none")
             }
             return ByteBuffer(bytes: bytes)
@@ -72,7 +72,7 @@ enum RecordJSON {
     private static func headers(_ value: JSONValue?) throws(JSONError) -> [Record.Header] {
         switch value {
         case nil, .null?: return []
-        case .array(let items)? where items.contains { if case .string = $0 { true } else { false } }:
+        case .array(let items)? where items.contains { $0.text != nil }:
             guard items.count.isMultiple(of: 2) else { throw JSONError(reason: "'headers' has a name without a value") }
             return try (0..<items.count / 2).map { (pair: Int) throws(JSONError) in
                 try header(items[2 * pair], items[2 * pair + 1])
@@ -86,7 +86,7 @@ enum RecordJSON {
     }
 
     private static func header(_ key: JSONValue?, _ value: JSONValue?) throws(JSONError) -> Record.Header {
-        guard case .string(let name)? = key else { throw JSONError(reason: "a header has no key") }
+        guard let name = key?.text else { throw JSONError(reason: "a header has no key") }
         return Record.Header(key: name, value: try bytes(value, "headers"))
     }
 }

@@ -32,28 +32,27 @@ struct ReassignmentThrottle {
                 copied[.follower, default: []] += new.map { "\(partition.partition):\($0)" }
             }
             // Nothing can be added to what names all.
-            let set = try await admin.describeConfigs(ConfigResource(.topic, name), keys: Side.allCases.map(\.replicas))
+            let set = try await admin.describeConfigs(.topic(name), keys: Side.allCases.map(\.replicas))
             copied = copied.filter { side, _ in !set.contains { $0.name == side.replicas && $0.value == "*" } }
             guard !copied.isEmpty else { continue }
             try await admin.alterConfigs(
-                ConfigResource(.topic, name),
+                .topic(name),
                 Dictionary(uniqueKeysWithValues: copied.map { ($0.replicas, .append($1.joined(separator: ","))) }))
         }
         // One that is away copies nothing, and cannot be asked.
         for broker in try await admin.describeCluster().liveBrokers.map(\.id) where brokers.contains(broker) {
             try await admin.alterConfigs(
-                ConfigResource(.broker, "\(broker)"),
-                Dictionary(uniqueKeysWithValues: Side.allCases.map { ($0.rate, .set("\(rate)")) }))
+                .broker(broker), Dictionary(uniqueKeysWithValues: Side.allCases.map { ($0.rate, .set("\(rate)")) }))
         }
     }
 
     /// Takes every such limit away, whoever has set it.
     func end() async throws {
         for topic in try await admin.listTopics(includingInternal: true) {
-            try await clear(ConfigResource(.topic, topic.name), Side.allCases.map(\.replicas))
+            try await clear(.topic(topic.name), Side.allCases.map(\.replicas))
         }
         for broker in try await admin.describeCluster().liveBrokers {
-            try await clear(ConfigResource(.broker, "\(broker.id)"), Side.allCases.map(\.rate))
+            try await clear(.broker(broker.id), Side.allCases.map(\.rate))
         }
     }
 

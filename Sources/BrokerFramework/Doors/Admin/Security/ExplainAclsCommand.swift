@@ -68,7 +68,7 @@ struct ExplainAclsCommand: AsyncParsableCommand {
         var settings = ClusterAcls.Configuration()
         guard let broker = try await admin.describeCluster().liveBrokers.first else { return settings }
         let configs = try await admin.describeConfigs(
-            ConfigResource(.broker, "\(broker.id)"), keys: ["super.users", "allow.everyone.if.no.acl.found"])
+            .broker(broker.id), keys: ["super.users", "allow.everyone.if.no.acl.found"])
         for config in configs {
             switch config.name {
             case "super.users": settings.superUsers = config.value ?? ""

@@ -61,9 +61,7 @@ struct ServerConfiguration {
     }
 
     /// `CLUSTER_ID`, as in Kafka's container images: what a directory is formatted with.
-    static var clusterID: String? {
-        getenv("CLUSTER_ID").map { String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
-    }
+    static var clusterID: String? { Terminal.variable("CLUSTER_ID").flatMap { $0.isEmpty ? nil : $0 } }
 
     /// `KAFKA_LOG_RETENTION_MS` stands for `log.retention.ms`, as in Kafka's container images: `_` for a dot, `__` for
     /// an underscore, `___` for a hyphen. Those write the values into a file, so a backslash means what it means there.
