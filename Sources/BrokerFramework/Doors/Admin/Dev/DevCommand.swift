@@ -95,10 +95,9 @@ struct DevCommand: AsyncParsableCommand {
                 let overrides = overrides.filter {
                     settings["http.listener"] != "off" || !$0.hasPrefix("http.listener=")
                 }
-                let config = try ServerConfiguration(
+                let config = try ServerConfiguration.read(
                     file: nil, data: "(memory)", port: nil,
-                    overrides: DevBroker.defaults + settings.map { "\($0)=\($1)" } + overrides, isEphemeral: true
-                ).config
+                    overrides: DevBroker.defaults + settings.map { "\($0)=\($1)" } + overrides, isEphemeral: true)
                 return (config, try BrokerPlugins(config, logger: logger))
             }, topics: topics, readyFile: readyFile, parent: parent, logger: logger)
         _ = try await untilSignal([.sigterm, .sigint], broker.run) { Machine.end() }

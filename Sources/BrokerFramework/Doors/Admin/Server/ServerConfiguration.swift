@@ -4,17 +4,15 @@ internal import BrokerPluginAPI
 internal import BrokerPrimitives
 
 /// Joins a broker's configuration from file, environment and command line.
-struct ServerConfiguration {
-    let config: BrokerConfig
-
+enum ServerConfiguration {
     /// - Parameter isEphemeral: whether everything is kept in memory, whatever the sources say.
-    init(
+    static func read(
         file: String?, data: String?, port: Int?, http: String? = nil, overrides: [String], isEphemeral: Bool = false
-    ) throws {
+    ) throws -> BrokerConfig {
         var layers = try Self.layers(file: file, data: data, port: port, http: http, overrides: overrides)
         // So that topics and admin clients are told the truth.
         if isEphemeral, AdminPlugins.current[.storage, "memory"] != nil { layers.append(["storage": "memory"]) }
-        config = try BrokerConfig(layers: layers, plugins: AdminPlugins.current)
+        return try BrokerConfig(layers: layers, plugins: AdminPlugins.current)
     }
 
     /// The sources, the later ones over the earlier ones; not judged.

@@ -71,10 +71,9 @@ struct StartCommand: AsyncParsableCommand {
         // The main thread's queue takes a descriptor when it begins, and the process ends if there is none: not once clients
         // may have taken them all.
         await MainActor.run {}
-        let config = try ServerConfiguration(
+        let config = try ServerConfiguration.read(
             file: properties, data: ephemeral ? data ?? "(memory)" : data, port: port, http: http,
-            overrides: overrides, isEphemeral: ephemeral
-        ).config
+            overrides: overrides, isEphemeral: ephemeral)
         if !ephemeral, let directory = config.logDirectories.first { PluginCrashes.record(in: directory) }
         // The first of several is formatted by hand.
         let joins =
