@@ -51,11 +51,8 @@ public enum CommandRunner {
             // Help, a version or completions were asked for.
             root.exit(withError: error)
         case .validationFailure:
-            let failure = CommandFailure(
-                root.message(for: error), kind: .usage, advice: advice(root, arguments))
-            guard !Speech.isJSON else { return Speech.tell(failure) }
-            Speech.tell(failure, usage: usage(root.fullMessage(for: error)))
-            return failure.kind.exitCode
+            let failure = CommandFailure(root.message(for: error), kind: .usage, advice: advice(root, arguments))
+            return Speech.tell(failure, usage: usage(root.fullMessage(for: error)))
         case let code where error is ExitCode: return code.rawValue
         default: return Speech.tell(CommandFailure(root.message(for: error)))
         }

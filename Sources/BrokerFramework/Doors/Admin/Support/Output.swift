@@ -51,14 +51,10 @@ struct Output: ~Copyable {
     ///   cannot be written is dropped.
     init(outlivesReader: Bool = false) { self.outlivesReader = outlivesReader }
 
-    mutating func write(_ text: String) {
-        pending.writeString(text)
-        if pending.readableBytes >= limit { flush() }
-    }
-
     mutating func line(_ text: String) {
         pending.writeString(text)
-        write("\n")
+        pending.writeString("\n")
+        if pending.readableBytes >= limit { flush() }
     }
 
     mutating func line(_ value: JSONValue) { line(value.description) }
