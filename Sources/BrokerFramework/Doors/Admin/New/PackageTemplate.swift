@@ -16,13 +16,14 @@ struct PackageTemplate: Sendable {
     var typeSuffix: String
     var files: [PackageFile]
 
-    private static func all(of folder: String) -> [PackageFile] {
-        EmbeddedFiles.texts(in: "Templates/\(folder)").map { PackageFile(path: $0.path, text: $0.text) }
+    /// The one in a folder of `Templates/`, whose main type is `type` with `suffix` behind it.
+    private static func template(_ folder: String, name: String, type: String, suffix: String) -> PackageTemplate {
+        let files = EmbeddedFiles.texts(in: "Templates/\(folder)").map { PackageFile(path: $0.path, text: $0.text) }
+        return PackageTemplate(name: PackageName(text: name, typeName: type), typeSuffix: suffix, files: files)
     }
 
     /// A broker with plug-ins of its own.
-    static let broker = PackageTemplate(
-        name: PackageName(text: "shop", typeName: "Shop"), typeSuffix: "Broker", files: all(of: "CustomBroker"))
+    static let broker = template("CustomBroker", name: "shop", type: "Shop", suffix: "Broker")
 
     /// A plug-in of that kind; nil where there is none to begin with.
     static func plugin(_ kind: PluginKind) -> PackageTemplate? { plugins[kind] }
@@ -31,24 +32,13 @@ struct PackageTemplate: Sendable {
     static let kinds = plugins.keys.sorted()
 
     private static let plugins: [PluginKind: PackageTemplate] = [
-        .partitioner: PackageTemplate(
-            name: PackageName(text: "regional-vip", typeName: "RegionalVIP"), typeSuffix: "Partitioner",
-            files: all(of: "PartitionerPlugin")),
-        .cleanupPolicy: PackageTemplate(
-            name: PackageName(text: "keep-last", typeName: "KeepLast"), typeSuffix: "Policy",
-            files: all(of: "CleanupPolicyPlugin")),
-        .recordInterceptor: PackageTemplate(
-            name: PackageName(text: "origin-stamp", typeName: "OriginStamp"), typeSuffix: "Interceptor",
-            files: all(of: "InterceptorPlugin")),
-        .codec: PackageTemplate(
-            name: PackageName(text: "quick-gzip", typeName: "QuickGzip"), typeSuffix: "Codec",
-            files: all(of: "CodecPlugin")),
-        .authorizer: PackageTemplate(
-            name: PackageName(text: "rules-file", typeName: "RulesFile"), typeSuffix: "Authorizer",
-            files: all(of: "AuthorizerPlugin")),
-        .storage: PackageTemplate(
-            name: PackageName(text: "one-file", typeName: "OneFile"), typeSuffix: "Storage",
-            files: all(of: "StoragePlugin")),
+        .partitioner: template("PartitionerPlugin", name: "regional-vip", type: "RegionalVIP", suffix: "Partitioner"),
+        .cleanupPolicy: template("CleanupPolicyPlugin", name: "keep-last", type: "KeepLast", suffix: "Policy"),
+        .recordInterceptor: template(
+            "InterceptorPlugin", name: "origin-stamp", type: "OriginStamp", suffix: "Interceptor"),
+        .codec: template("CodecPlugin", name: "quick-gzip", type: "QuickGzip", suffix: "Codec"),
+        .authorizer: template("AuthorizerPlugin", name: "rules-file", type: "RulesFile", suffix: "Authorizer"),
+        .storage: template("StoragePlugin", name: "one-file", type: "OneFile", suffix: "Storage"),
     ]
 
     /// The name, if a package can be made of this template under it.
