@@ -39,7 +39,7 @@ public struct QuotaPolicyExam {
                         again.allSatisfy { $0 == quota }, "two answers for '\(client.principal)'")
                     findings.expect(
                         "who limits nobody without a quota that is set does so",
-                        !(one.needsSetQuotas && set === nothing),
+                        !(one.needsSetQuotas && set.all.isEmpty),
                         "'\(client.principal)' is limited to \(quota.value)")
                 }
                 names(of: one, kind, set, &findings)
@@ -60,10 +60,8 @@ public struct QuotaPolicyExam {
             "200 client ids make \(Set(named).count) of them")
     }
 
-    private final class Quotas: SetQuotas {
+    private struct Quotas: SetQuotas {
         let all: [ClientQuotaEntity: Double]
-
-        init(all: [ClientQuotaEntity: Double]) { self.all = all }
 
         func value(_ kind: ClientQuotaKind, of entity: ClientQuotaEntity) -> Double? { all[entity] }
 

@@ -92,7 +92,7 @@ struct BuildCommand: AsyncParsableCommand {
     private func tell(_ plugins: [JSONValue]) {
         let program = NextSteps.quoted(out.contains("/") ? out : "./" + out)
         let next = NextSteps(
-            [("\(program) start --data ./data", "starts it")]
+            steps: [("\(program) start --data ./data", "starts it")]
                 + plugins.compactMap { $0["name"]?.text }.map { ("\(program) plugins describe \($0)", "how to use it") }
         )
         var answer = Output()

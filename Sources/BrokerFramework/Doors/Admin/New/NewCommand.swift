@@ -45,7 +45,7 @@ struct NewPackageOptions: ParsableArguments {
         let framework = FrameworkLocation.named(in: path, try FrameworkLocation.find(framework))
         let files = template.files(named: name, framework: framework)
         try PackageWriter.write(files, to: path)
-        let next = NextSteps([("cd \(NextSteps.quoted(path))", "")] + next)
+        let next = NextSteps(steps: [("cd \(NextSteps.quoted(path))", "")] + next)
         var out = Output()
         switch output {
         case .text:

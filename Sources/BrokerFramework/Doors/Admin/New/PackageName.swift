@@ -6,12 +6,9 @@ struct PackageName: Hashable, Sendable {
     let text: String
     /// `VipByRegion`.
     let typeName: String
+}
 
-    init(text: String, typeName: String) {
-        self.text = text
-        self.typeName = typeName
-    }
-
+extension PackageName {
     /// - Throws: what to tell the user whose name it cannot be.
     init(_ text: String) throws(CommandFailure) {
         let words = text.split(separator: "-", omittingEmptySubsequences: false)

@@ -3,9 +3,7 @@ import BrokerPrimitives
 /// Commands that a user may want next.
 struct NextSteps {
     /// Each with a word on what it does; empty where the command says it.
-    private let steps: [(command: String, purpose: String)]
-
-    init(_ steps: [(command: String, purpose: String)]) { self.steps = steps }
+    let steps: [(command: String, purpose: String)]
 
     func write(to out: inout Output) {
         out.line("")

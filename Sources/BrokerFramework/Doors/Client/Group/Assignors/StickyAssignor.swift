@@ -67,11 +67,6 @@ struct StickyUserData: Hashable {
     var partitions: [TopicPartition]
     var generation: Int32
 
-    init(partitions: [TopicPartition], generation: Int32) {
-        self.partitions = partitions
-        self.generation = generation
-    }
-
     var encoded: ByteBuffer {
         var buffer = ByteBuffer()
         let topics = partitions.byTopic
@@ -85,7 +80,9 @@ struct StickyUserData: Hashable {
         buffer.writeInteger(generation)
         return buffer
     }
+}
 
+extension StickyUserData {
     /// Nil if the bytes are something else. The first version of the format had no generation.
     init?(decoding bytes: ByteBuffer) {
         var bytes = bytes
