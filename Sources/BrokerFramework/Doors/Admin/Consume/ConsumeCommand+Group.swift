@@ -9,7 +9,9 @@ extension ConsumeCommand {
     /// the session to end.
     func run(in group: String, _ format: RecordFormat) async throws {
         try await connection.withAdmin(topics: [topic], isStream: true) { admin in
-            let ends = try await endsOfTopic(admin)
+            let partitions = try await admin.partitions([], of: topic)
+            let bounds = PartitionBounds(partitions: partitions, isolation: isolation, admin: admin)
+            let ends = exit ? try await bounds.ends() : nil
             var membership = GroupConfiguration(groupID: group)
             // Somebody who looks at a terminal does not wait longer for one that was killed.
             membership.sessionTimeoutMilliseconds = 10_000
@@ -21,7 +23,7 @@ extension ConsumeCommand {
             configuration.offsetReset = from == [.start(.end)] ? .latest : .earliest
             let consumer = Consumer(cluster: admin.cluster, configuration: configuration, codecs: AdminPlugins.codecs)
             let reader = GroupReader(
-                consumer: consumer, group: group, limit: count ?? .max, ends: exit ? ends : nil,
+                consumer: consumer, group: group, limit: count ?? .max, ends: ends,
                 format: output == .json ? nil : format, patience: Patience(connection, mustEnd: exit || count != nil))
             try await consumer.subscribe([topic]) { change in reader.note(change) }
             Interruption.listen()
@@ -32,12 +34,6 @@ extension ConsumeCommand {
             await consumer.close()
             try Interruption.check()
         }
-    }
-
-    private func endsOfTopic(_ admin: AdminClient) async throws -> [TopicPartition: Offset] {
-        let partitions = try await admin.partitions([], of: topic)
-        let bounds = PartitionBounds(partitions: partitions, isolation: isolation, admin: admin)
-        return try await bounds.find(start: .beginning, endsAtEnd: exit).ends
     }
 }
 
