@@ -79,7 +79,7 @@ struct ApplyReassignmentCommand: AsyncParsableCommand {
     @OptionGroup var answer: NoAnswer
     @OptionGroup var connection: ConnectionOptions
 
-    private var rate: Int64? { throttle.flatMap { HumanUnits.bytes($0.hasSuffix("/s") ? String($0.dropLast(2)) : $0) } }
+    private var rate: Int64? { throttle.flatMap(HumanUnits.rate) }
 
     func validate() throws {
         if throttle != nil, rate.map({ $0 > 0 }) != true {

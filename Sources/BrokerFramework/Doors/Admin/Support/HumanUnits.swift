@@ -44,6 +44,9 @@ enum HumanUnits {
         return overflow ? nil : product
     }
 
+    /// Bytes a second of `200MB/s` or `200MB`; nil for anything else.
+    static func rate(_ text: String) -> Int64? { bytes(text.hasSuffix("/s") ? String(text.dropLast(2)) : text) }
+
     /// `604800000` as `7d`, `90000` as `1m30s`.
     static func duration(_ milliseconds: Int64) -> String {
         guard milliseconds > 0 else { return "\(milliseconds)ms" }

@@ -56,9 +56,7 @@ struct CreateTopicCommand: AsyncParsableCommand {
         }
     }
 
-    private var bytesPerSecond: Int64? {
-        throughput.flatMap { HumanUnits.bytes($0.hasSuffix("/s") ? String($0.dropLast(2)) : $0) }
-    }
+    private var bytesPerSecond: Int64? { throughput.flatMap(HumanUnits.rate) }
 
     func run() async throws {
         let needed =
