@@ -42,7 +42,7 @@ private struct GroupSimulation {
     mutating func random(_ range: Range<Int>) -> Int { Int.random(in: range, using: &generator) }
 
     mutating func addApplication() {
-        applications.append(Application(member: GroupMember(settings: MemberBench.settings(assignors: assignors))))
+        applications.append(Application(member: MemberBench(assignors: assignors).member))
         give(applications.count - 1, .subscribed(["t", "u"], followsNewTopics: false))
         after(random(0..<500), applications.count - 1, .poll)
     }

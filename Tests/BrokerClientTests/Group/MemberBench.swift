@@ -16,17 +16,14 @@ struct MemberBench {
     private(set) var lastJoin = JoinGroupRequest()
     private(set) var lastSync = SyncGroupRequest()
 
-    static func settings(
-        instanceID: String? = nil, assignors: [any PartitionAssignor] = [RangeAssignor()]
-    ) -> GroupMember.Settings {
-        GroupMember.Settings(
-            groupID: "g", groupInstanceID: instanceID, sessionTimeoutMilliseconds: 10_000,
-            maximumPollIntervalMilliseconds: 60_000, heartbeatIntervalMilliseconds: 3_000,
-            metadataAgeMilliseconds: 5_000, backoff: backoff, assignors: assignors)
-    }
-
     init(instanceID: String? = nil, assignors: [any PartitionAssignor] = [RangeAssignor()]) {
-        member = GroupMember(settings: Self.settings(instanceID: instanceID, assignors: assignors))
+        var group = GroupConfiguration(groupID: "g")
+        group.groupInstanceID = instanceID
+        group.sessionTimeoutMilliseconds = 10_000
+        group.maximumPollIntervalMilliseconds = 60_000
+        group.heartbeatIntervalMilliseconds = 3_000
+        group.assignors = assignors
+        member = GroupMember(group: group, metadataAgeMilliseconds: 5_000, rack: nil, backoff: backoff)
     }
 
     @discardableResult

@@ -40,13 +40,7 @@ struct GroupSession: Sendable {
         coordinator = Coordinator(of: .group, configuration.groupID, cluster: cluster)
         let shared = cluster.configuration
         member = GroupMember(
-            settings: GroupMember.Settings(
-                groupID: configuration.groupID, groupInstanceID: configuration.groupInstanceID,
-                sessionTimeoutMilliseconds: configuration.sessionTimeoutMilliseconds,
-                maximumPollIntervalMilliseconds: configuration.maximumPollIntervalMilliseconds,
-                heartbeatIntervalMilliseconds: configuration.heartbeatIntervalMilliseconds,
-                metadataAgeMilliseconds: shared.metadataMaximumAgeMilliseconds, rack: rack,
-                backoff: shared.retryBackoff,
-                assignors: configuration.assignors))
+            group: configuration, metadataAgeMilliseconds: shared.metadataMaximumAgeMilliseconds, rack: rack,
+            backoff: shared.retryBackoff)
     }
 }

@@ -14,7 +14,7 @@ extension GroupMember {
     mutating func lookupFailed(_ error: ClientError, now: Int64, random: UInt64, _ effects: inout [Effect]) {
         guard coordinator == .lookedFor else { return }
         failures += 1
-        coordinator = .unknown(notBefore: now.later(by: settings.backoff.wait(afterFailures: failures, random: random)))
+        coordinator = .unknown(notBefore: now.later(by: backoff.wait(afterFailures: failures, random: random)))
         if !error.isRetriable { effects.append(.fail(error)) }
     }
 
@@ -31,7 +31,7 @@ extension GroupMember {
         forgetCoordinator(now: now)
         failures += 1
         guard failures > 1 else { return }
-        let wait = settings.backoff.wait(afterFailures: failures - 1, random: random)
+        let wait = backoff.wait(afterFailures: failures - 1, random: random)
         coordinator = .unknown(notBefore: now.later(by: wait))
     }
 
@@ -46,7 +46,7 @@ extension GroupMember {
         if !error.isRetriable { effects.append(.fail(error)) }
         failures += 1
         phase = .wantsJoin
-        retryAt = now.later(by: settings.backoff.wait(afterFailures: failures, random: random))
+        retryAt = now.later(by: backoff.wait(afterFailures: failures, random: random))
     }
 
     /// The coordinator refused a join or sync.

@@ -80,10 +80,10 @@ extension GroupMember {
             .join(
                 request: request,
                 JoinGroupRequest(
-                    groupID: settings.groupID, sessionTimeoutMs: Int32(clamping: settings.sessionTimeoutMilliseconds),
-                    rebalanceTimeoutMs: Int32(clamping: settings.maximumPollIntervalMilliseconds), memberID: memberID,
-                    groupInstanceID: settings.groupInstanceID, protocolType: ConsumerProtocol.protocolType,
-                    protocols: settings.assignors.compactMap(protocolEntry), reason: rejoinReason)))
+                    groupID: group.groupID, sessionTimeoutMs: Int32(clamping: group.sessionTimeoutMilliseconds),
+                    rebalanceTimeoutMs: Int32(clamping: group.maximumPollIntervalMilliseconds), memberID: memberID,
+                    groupInstanceID: group.groupInstanceID, protocolType: ConsumerProtocol.protocolType,
+                    protocols: group.assignors.compactMap(protocolEntry), reason: rejoinReason)))
     }
 
     private func protocolEntry(_ assignor: any PartitionAssignor) -> JoinGroupRequest.JoinGroupRequestProtocol? {
@@ -91,7 +91,7 @@ extension GroupMember {
             topics: topics,
             userData: assignor.userData(previous: previous.partitions, generation: previous.generation),
             ownedPartitions: owned.byTopic.map { .init(topic: $0, partitions: $1) },
-            generationID: generation, rackID: settings.rack)
+            generationID: generation, rackID: rack)
         // Names of topics that cannot be written do not exist; the coordinator would refuse them all the same.
         guard let metadata = try? ConsumerProtocol.encode(subscription, version: 3) else { return nil }
         return .init(name: assignor.name, metadata: metadata)
@@ -113,7 +113,7 @@ extension GroupMember {
             phase = .wantsJoin
             retryAt = now
             return
-        case let error: return refused(error, "join group '\(settings.groupID)'", now: now, random: random, &effects)
+        case let error: return refused(error, "join group '\(group.groupID)'", now: now, random: random, &effects)
         }
         failures = 0
         memberID = response.memberID
@@ -128,7 +128,7 @@ extension GroupMember {
             leadership = Leadership(members: members, counts: nil)
         } catch {
             let failure = ClientError(
-                .malformedResponse, "a member of group '\(settings.groupID)' sent what is no subscription: \(error)")
+                .malformedResponse, "a member of group '\(group.groupID)' sent what is no subscription: \(error)")
             return stumble(failure, now: now, random: random, &effects)
         }
         // The assignment stands already when a static leader comes back (KIP-814).
@@ -176,10 +176,10 @@ extension GroupMember {
             if leadership.counts == nil { self.leadership?.counts = counts }
             return
         }
-        guard let assignor = settings.assignors.first(where: { $0.name == protocolName }) else {
+        guard let assignor = group.assignors.first(where: { $0.name == protocolName }) else {
             let error = ClientError(
                 .malformedResponse,
-                "group '\(settings.groupID)' uses the assignor '\(protocolName)', which was not offered")
+                "group '\(group.groupID)' uses the assignor '\(protocolName)', which was not offered")
             return stumble(error, now: now, random: random, &effects)
         }
         self.leadership?.counts = counts
@@ -203,8 +203,8 @@ extension GroupMember {
             .sync(
                 request: request,
                 SyncGroupRequest(
-                    groupID: settings.groupID, generationID: generation, memberID: memberID,
-                    groupInstanceID: settings.groupInstanceID, protocolType: ConsumerProtocol.protocolType,
+                    groupID: group.groupID, generationID: generation, memberID: memberID,
+                    groupInstanceID: group.groupInstanceID, protocolType: ConsumerProtocol.protocolType,
                     protocolName: protocolName, assignments: assignments)))
     }
 
@@ -218,7 +218,7 @@ extension GroupMember {
         do { response = try result.get() } catch { return stumble(error, now: now, random: random, &effects) }
         guard response.errorCode == .none else {
             return refused(
-                response.errorCode, "sync with group '\(settings.groupID)'", now: now, random: random, &effects)
+                response.errorCode, "sync with group '\(group.groupID)'", now: now, random: random, &effects)
         }
         lastSign = now
         do throws(WireError) {
@@ -231,7 +231,7 @@ extension GroupMember {
             phase = .received(partitions)
         } catch {
             let failure = ClientError(
-                .malformedResponse, "the leader of group '\(settings.groupID)' sent what is no assignment: \(error)")
+                .malformedResponse, "the leader of group '\(group.groupID)' sent what is no assignment: \(error)")
             stumble(failure, now: now, random: random, &effects)
         }
     }

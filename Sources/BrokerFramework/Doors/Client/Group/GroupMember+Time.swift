@@ -5,7 +5,7 @@ extension GroupMember {
     /// When `ticked` has something to do if nothing else happens; nil for never.
     var wakeAt: Int64? {
         guard phase.isActive else { return nil }
-        var times = [lastPoll.later(by: settings.maximumPollIntervalMilliseconds)]
+        var times = [lastPoll.later(by: group.maximumPollIntervalMilliseconds)]
         switch coordinator {
         case .unknown(let time) where needsCoordinator: times.append(time)
         case .known:
@@ -14,12 +14,12 @@ extension GroupMember {
             if watches { times.append(nextWatch) }
         default: break
         }
-        if beats { times.append(lastSign.later(by: settings.sessionTimeoutMilliseconds)) }
+        if beats { times.append(lastSign.later(by: group.sessionTimeoutMilliseconds)) }
         return times.min()
     }
 
     var nextHeartbeat: Int64 {
-        lastHeartbeat == .min ? .min : lastHeartbeat.later(by: settings.heartbeatIntervalMilliseconds)
+        lastHeartbeat == .min ? .min : lastHeartbeat.later(by: group.heartbeatIntervalMilliseconds)
     }
 
     /// Whether the coordinator has to hear from the member. While it joins and syncs, those requests are the sign.
@@ -50,8 +50,8 @@ extension GroupMember {
                 .heartbeat(
                     request: awaitedHeartbeat ?? 0,
                     HeartbeatRequest(
-                        groupID: settings.groupID, generationID: generation, memberID: memberID,
-                        groupInstanceID: settings.groupInstanceID)))
+                        groupID: group.groupID, generationID: generation, memberID: memberID,
+                        groupInstanceID: group.groupInstanceID)))
         }
         if watches, nextWatch <= now {
             count(&effects)
@@ -72,12 +72,12 @@ extension GroupMember {
     mutating func ticked(isPolling: Bool, now: Int64, _ effects: inout [Effect]) {
         if isPolling { lastPoll = now }
         guard phase.isActive else { return }
-        if now &- lastPoll >= settings.maximumPollIntervalMilliseconds {
+        if now &- lastPoll >= group.maximumPollIntervalMilliseconds {
             // A member that does not poll holds up its partitions. A static one is expected back.
             depart("the longest time between polls is over", &effects)
             return lose(keepsID: false)
         }
-        if beats, now &- lastSign >= settings.sessionTimeoutMilliseconds {
+        if beats, now &- lastSign >= group.sessionTimeoutMilliseconds {
             // The coordinator has not answered for so long that it is somewhere else, or has given the member up: the
             // one that is found now will tell.
             lastSign = now

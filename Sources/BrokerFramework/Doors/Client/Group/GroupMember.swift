@@ -8,23 +8,6 @@ import BrokerWire
 /// The application's partitions change only while it polls, or leaves: whatever it was given by a poll is its own until
 /// the next one. Everything else goes on whether it polls or not, up to the longest time between polls.
 struct GroupMember: Sendable {
-    struct Settings: Sendable {
-        var groupID: String
-        var groupInstanceID: String?
-        var sessionTimeoutMilliseconds: Int64
-        /// The longest time between polls, and how long the group waits for a member that has to join again.
-        var maximumPollIntervalMilliseconds: Int64
-        var heartbeatIntervalMilliseconds: Int64
-        /// How often it is looked whether topics have changed.
-        var metadataAgeMilliseconds: Int64
-        var rack: String?
-        var backoff: Backoff
-        /// The most wanted one first.
-        var assignors: [any PartitionAssignor]
-
-        var isCooperative: Bool { assignors.allSatisfy(\.isCooperative) }
-    }
-
     enum Phase: Equatable {
         /// Nothing is subscribed to.
         case idle
@@ -54,7 +37,11 @@ struct GroupMember: Sendable {
         case known
     }
 
-    let settings: Settings
+    let group: GroupConfiguration
+    /// How often it is looked whether topics have changed.
+    let metadataAgeMilliseconds: Int64
+    let rack: String?
+    let backoff: Backoff
     var phase: Phase = .idle
     var coordinator: Coordinator = .unknown(notBefore: .min)
     /// Empty until the coordinator has given one.
@@ -104,7 +91,7 @@ struct GroupMember: Sendable {
     }
 
     var identity: Identity {
-        Identity(memberID: memberID, generation: generation, instanceID: settings.groupInstanceID)
+        Identity(memberID: memberID, generation: generation, instanceID: group.groupInstanceID)
     }
 
     /// Whether the group is about to go on with this member in a new generation.
@@ -171,7 +158,7 @@ struct GroupMember: Sendable {
                 effects.append(.lose(owned))
                 owned = []
             }
-            effects.append(.fail(Self.explained(.fencedInstanceId, "group '\(settings.groupID)'")))
+            effects.append(.fail(Self.explained(.fencedInstanceId, "group '\(group.groupID)'")))
         default: break
         }
     }
@@ -179,7 +166,8 @@ struct GroupMember: Sendable {
     /// Before joining an application gives up everything, or, if the member is cooperative, what it does not want.
     private mutating func prepare(_ effects: inout [Effect]) {
         let wanted = Set(topics)
-        let gone = isLost || !settings.isCooperative ? owned : owned.filter { !wanted.contains($0.topic) }
+        let isCooperative = group.assignors.allSatisfy(\.isCooperative)
+        let gone = isLost || !isCooperative ? owned : owned.filter { !wanted.contains($0.topic) }
         guard !gone.isEmpty else {
             isLost = false
             phase = .wantsJoin
@@ -223,14 +211,13 @@ struct GroupMember: Sendable {
             guard let counts = leadership.counts else { return true }
             return leadership.topics.contains { counts[$0] == nil }
         }
-        return isMissing ?? false
-            ? min(settings.metadataAgeMilliseconds, settings.backoff.limitMilliseconds)
-            : settings.metadataAgeMilliseconds
+        return isMissing ?? false ? min(metadataAgeMilliseconds, backoff.limitMilliseconds) : metadataAgeMilliseconds
     }
 
     private mutating func leave(_ effects: inout [Effect]) {
         depart("the consumer was closed", &effects)
-        var fresh = GroupMember(settings: settings)
+        var fresh = GroupMember(
+            group: group, metadataAgeMilliseconds: metadataAgeMilliseconds, rack: rack, backoff: backoff)
         // Late answers must not be taken for those of a new membership.
         fresh.nextRequest = nextRequest
         if coordinator == .known { fresh.coordinator = .known }
@@ -239,11 +226,11 @@ struct GroupMember: Sendable {
 
     /// Tells the coordinator, unless the member is static and expected back.
     mutating func depart(_ reason: String, _ effects: inout [Effect]) {
-        guard !memberID.isEmpty, settings.groupInstanceID == nil else { return }
+        guard !memberID.isEmpty, group.groupInstanceID == nil else { return }
         effects.append(
             .leave(
                 LeaveGroupRequest(
-                    groupID: settings.groupID, memberID: memberID, members: [.init(memberID: memberID, reason: reason)])
+                    groupID: group.groupID, memberID: memberID, members: [.init(memberID: memberID, reason: reason)])
             ))
     }
 }
