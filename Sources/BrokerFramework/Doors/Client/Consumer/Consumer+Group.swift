@@ -104,12 +104,7 @@ extension Consumer {
         let held = partitions.keys.sorted()
         if !held.isEmpty {
             hold(held)
-            if group.member.isLost {
-                await tell(.lost(held))
-            } else {
-                await commitBeforeRevoking(held)
-                await tell(.revoked(held))
-            }
+            await giveUp(held, isLost: group.member.isLost)
         }
         if self.group?.term == group.term { endSubscription() }
     }
@@ -129,6 +124,12 @@ extension Consumer {
     func hold(_ held: [TopicPartition]) {
         withdraw(held)
         for partition in held { partitions[partition]?.holdCount += 1 }
+    }
+
+    /// Tells the application that partitions go; commits first, unless they are lost.
+    func giveUp(_ partitions: [TopicPartition], isLost: Bool) async {
+        if !isLost { await commitBeforeRevoking(partitions) }
+        await tell(isLost ? .lost(partitions) : .revoked(partitions))
     }
 
     func commitBeforeRevoking(_ partitions: [TopicPartition]) async {

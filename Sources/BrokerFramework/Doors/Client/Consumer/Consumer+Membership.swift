@@ -128,12 +128,7 @@ extension Consumer {
     private func handOver(_ partitions: [TopicPartition], isLost: Bool) {
         hold(partitions)
         inTerm { consumer, isCurrent in
-            if isLost {
-                await consumer.tell(.lost(partitions))
-            } else {
-                await consumer.commitBeforeRevoking(partitions)
-                await consumer.tell(.revoked(partitions))
-            }
+            await consumer.giveUp(partitions, isLost: isLost)
             guard isCurrent(consumer) else { return }
             consumer.drop(partitions)
             consumer.step(.handedOver)
