@@ -14,14 +14,8 @@ public struct StickyAssignor: PartitionAssignor {
     }
 
     public func assign(_ group: GroupSubscription) -> [String: [TopicPartition]] {
-        var balancer = StickyBalancer(
-            group,
-            claims: group.members.map { member in
-                let told = member.userData.flatMap(StickyUserData.init(decoding:))
-                return (told?.partitions ?? [], told?.generation ?? -1)
-            })
-        balancer.balance()
-        return balancer.assignment
+        let told = group.members.map { $0.userData.flatMap(StickyUserData.init(decoding:)) }
+        return StickyBalancer(group, claims: told.map { ($0?.partitions ?? [], $0?.generation ?? -1) }).assignment
     }
 }
 
@@ -43,8 +37,7 @@ public struct CooperativeStickyAssignor: PartitionAssignor {
     }
 
     public func assign(_ group: GroupSubscription) -> [String: [TopicPartition]] {
-        var balancer = StickyBalancer(group, claims: group.members.map { ($0.owned, Self.generation(of: $0)) })
-        balancer.balance()
+        let balancer = StickyBalancer(group, claims: group.members.map { ($0.owned, Self.generation(of: $0)) })
         var owners: [TopicPartition: Set<String>] = [:]
         for member in group.members {
             for partition in member.owned { owners[partition, default: []].insert(member.id) }

@@ -24,6 +24,7 @@ struct StickyBalancer {
         held = Array(repeating: [:], count: group.members.count)
         load = Array(repeating: 0, count: group.members.count)
         settle(claims)
+        balance()
     }
 
     /// The youngest generation is right; where two claim the same in one generation, neither is.
@@ -51,7 +52,7 @@ struct StickyBalancer {
         return assignment
     }
 
-    mutating func balance() {
+    private mutating func balance() {
         var free: [(topic: String, partition: PartitionIndex, takers: [Int])] = []
         for (topic, count, members) in topics {
             let takers = Set(members)
