@@ -85,22 +85,20 @@ struct NodeSecurity: Sendable {
         return provider
     }
 
-    /// The mechanisms that clients of a listener may use.
+    /// The mechanisms that clients of a listener may use, with their options.
     private static func mechanisms(
         for listener: String, _ config: BrokerConfig, _ plugins: BrokerPlugins
-    ) throws(PluginError) -> [String: any SASLMechanism] {
+    ) throws(PluginError) -> [String: (any SASLMechanism, options: [String: String])] {
         let names = ConfigDefinition.items(of: config.text("sasl.enabled.mechanisms", listener: listener) ?? "")
         guard !names.isEmpty else { throw .reject("sasl.enabled.mechanisms is empty: nobody could log in.") }
-        var mechanisms: [String: any SASLMechanism] = [:]
+        var mechanisms: [String: (any SASLMechanism, options: [String: String])] = [:]
         for name in names.map({ $0.uppercased() }) {
             let mechanism = try mechanism(name, "sasl.enabled.mechanisms", plugins)
             // What is not configured well is told now, not to the first client.
             let nobody = AuthenticationContext(listener: listener, host: "", localHost: "", localPort: 0)
-            _ = try mechanism.server(
-                for: SASLContext(
-                    connection: nobody, time: .min,
-                    options: try config.loginOptions(listener: listener, mechanism: name)))
-            mechanisms[name] = mechanism
+            let options = try config.loginOptions(listener: listener, mechanism: name)
+            _ = try mechanism.server(for: SASLContext(connection: nobody, time: .min, options: options))
+            mechanisms[name] = (mechanism, options)
         }
         return mechanisms
     }
@@ -147,14 +145,17 @@ struct NodeSecurity: Sendable {
             var security = ListenerSecurity()
             security.securityProtocol = try Self.securityProtocol(of: name, config)
             if let encryption = servers[name] { security.encryption = { encryption.endpoint } }
-            let mechanisms =
-                (security.securityProtocol.usesSASL ? try Self.mechanisms(for: name, config, plugins) : [:])
-                .map { name, mechanism in
-                    (name, (mechanism, containment.use(.saslMechanism, name.lowercased(), topic: nil)))
+            var mechanisms: [String: ServerLogins.Offer] = [:]
+            if security.securityProtocol.usesSASL {
+                for (name, (mechanism, options)) in try Self.mechanisms(for: name, config, plugins) {
+                    mechanisms[name] = (
+                        mechanism, options, containment.use(.saslMechanism, name.lowercased(), topic: nil)
+                    )
                 }
+            }
             let logins = ServerLogins(
-                config, listener: name, mechanisms: Dictionary(uniqueKeysWithValues: mechanisms), metadata: metadata,
-                tokenSecrets: plugins.tokenSecrets, world: world, timers: timers, logger: logger)
+                config, mechanisms: mechanisms, metadata: metadata, tokenSecrets: plugins.tokenSecrets, world: world,
+                timers: timers, logger: logger)
             security.logins = mechanisms.isEmpty ? nil : logins
             security.turnedAway = { logins.complain($0, $1) }
             return security

@@ -12,12 +12,13 @@ import NIOCore
 /// Lets clients log in: SaslHandshake agrees on a mechanism, SaslAuthenticate carries its messages (KIP-43, KIP-152), again when
 /// the login is over (KIP-368).
 struct ServerLogins: LoginHandler {
+    /// A mechanism that may be used. Its options are read once: they may name thousands of users.
+    typealias Offer = (mechanism: any SASLMechanism, options: [String: String], use: PluginUse)
+
     let maximumFrameByteCount: Int
     let threads = TaskThreads(count: max(2, System.coreCount / 2))
     private let config: BrokerConfig
-    private let mechanisms: [String: (mechanism: any SASLMechanism, use: PluginUse)]
-    /// Of each mechanism, read once: they may name thousands of users.
-    private let options: [String: Result<[String: String], PluginError>]
+    private let mechanisms: [String: Offer]
     private let metadata: MetadataCache
     private let tokenSecrets: (any DelegationTokenSecrets)?
     private let world: World
@@ -27,19 +28,11 @@ struct ServerLogins: LoginHandler {
 
     /// - Parameter mechanisms: those that may be used, by name.
     init(
-        _ config: BrokerConfig, listener: String, mechanisms: [String: (mechanism: any SASLMechanism, use: PluginUse)],
-        metadata: MetadataCache, tokenSecrets: (any DelegationTokenSecrets)?, world: World, timers: Timers,
-        logger: Logger
+        _ config: BrokerConfig, mechanisms: [String: Offer], metadata: MetadataCache,
+        tokenSecrets: (any DelegationTokenSecrets)?, world: World, timers: Timers, logger: Logger
     ) {
         self.config = config
         self.mechanisms = mechanisms
-        options = Dictionary(
-            uniqueKeysWithValues: mechanisms.keys.map { name in
-                (
-                    name,
-                    Result { () throws(PluginError) in try config.loginOptions(listener: listener, mechanism: name) }
-                )
-            })
         self.metadata = metadata
         self.tokenSecrets = tokenSecrets
         self.world = world
@@ -63,19 +56,15 @@ struct ServerLogins: LoginHandler {
         guard case .supported(let key, let header)? = try? RequestPreamble.decode(consuming: &body) else {
             return refuse("it does not speak Kafka's protocol", connection)
         }
-        let version = header.requestApiVersion
+        func decode<Request: WireRequest>(_: Request.Type) -> Request? {
+            try? Request.decode(consuming: &body, version: header.requestApiVersion, isUntrusted: true, isHurried: true)
+        }
         switch key {
         case .saslHandshake:
-            guard
-                let request = try? SaslHandshakeRequest.decode(
-                    consuming: &body, version: version, isUntrusted: true, isHurried: true)
-            else { break }
+            guard let request = decode(SaslHandshakeRequest.self) else { break }
             return handshake(request, header, connection, &progress)
         case .saslAuthenticate:
-            guard
-                let request = try? SaslAuthenticateRequest.decode(
-                    consuming: &body, version: version, isUntrusted: true, isHurried: true)
-            else { break }
+            guard let request = decode(SaslAuthenticateRequest.self) else { break }
             guard let exchange = progress.exchange else {
                 let answer = SaslAuthenticateResponse(
                     errorCode: .illegalSaslState, errorMessage: "SaslHandshake must come first.")
@@ -104,34 +93,30 @@ struct ServerLogins: LoginHandler {
             return .refusal(Self.frame(response, header))
         }
         // Who logs in anew does so in the same way.
-        guard let (mechanism, use) = mechanisms[request.mechanism],
+        guard let (mechanism, options, use) = mechanisms[request.mechanism],
             connection.login.map({ $0.mechanism == request.mechanism }) ?? true
         else {
             response.errorCode = .unsupportedSaslMechanism
             complain("it wants the mechanism \(request.mechanism.excerpt), which is not offered", connection)
             return .refusal(Self.frame(response, header))
         }
-        do throws(PluginError) {
-            let hash = ScramHash.allCases.first { $0.mechanism == request.mechanism }
-            var context = SASLContext(
-                connection: connection, time: world.wallTime(),
-                options: try options[request.mechanism]?.get() ?? [:]
-            ) { [metadata] user in
-                hash.flatMap { metadata.image.scram[user, $0] }
-            } token: { id in
-                self.token(id)
-            }
-            context.now = world.wallTime
-            let outcome = use.call(fault: \.fault) { () throws(PluginError) in try mechanism.server(for: context) }
-            if case .failure(let error) = outcome { throw error }
-            guard case .answer(let server) = outcome else {
-                return refuse("\(request.mechanism) cannot be begun: it failed before", connection)
-            }
+        let hash = ScramHash.allCases.first { $0.mechanism == request.mechanism }
+        var context = SASLContext(connection: connection, time: world.wallTime(), options: options) { [metadata] user in
+            hash.flatMap { metadata.image.scram[user, $0] }
+        } token: { id in
+            self.token(id)
+        }
+        context.now = world.wallTime
+        let outcome = use.call(fault: \.fault) { () throws(PluginError) in try mechanism.server(for: context) }
+        switch outcome {
+        case .answer(let server):
             progress.exchange = .init(
                 mechanism: request.mechanism, server: server, isBare: header.requestApiVersion == 0,
                 deadline: world.monotonicMilliseconds + 60_000)
-        } catch { return refuse("\(request.mechanism) cannot be begun: \(error.message)", connection) }
-        return Self.frame(response, header).map { .answer($0) } ?? .refusal(nil)
+            return Self.frame(response, header).map { .answer($0) } ?? .refusal(nil)
+        case .failure(let error): return refuse("\(request.mechanism) cannot be begun: \(error.message)", connection)
+        case .badAnswer, .off: return refuse("\(request.mechanism) cannot be begun: it failed before", connection)
+        }
     }
 
     private func token(_ id: String) -> DelegationToken? {
