@@ -11,20 +11,11 @@ package struct HandlerTable: Sendable {
     }
 
     /// Indexed by the APIs' numbers.
-    private var routes: [Route?] = []
-    private let now: @Sendable () -> Int64
+    private(set) var routes: [Route?] = []
+    /// Monotonic nanoseconds, on the clock of the connections.
+    let now: @Sendable () -> Int64
+    /// The versions of an API to serve, out of those its handler has; nil for none.
     let limit: @Sendable (APIKey, ClosedRange<Int16>) -> ClosedRange<Int16>?
-
-    /// - Parameters:
-    ///   - now: monotonic nanoseconds, on the clock of the connections.
-    ///   - limit: the versions of an API to serve, out of those its handler has; nil for none.
-    package init(
-        now: @escaping @Sendable () -> Int64,
-        limit: @escaping @Sendable (APIKey, ClosedRange<Int16>) -> ClosedRange<Int16>? = { $1 }
-    ) {
-        self.now = now
-        self.limit = limit
-    }
 
     package mutating func add<Handler: APIHandler>(_ handler: Handler) {
         let key = Handler.Request.apiKey
