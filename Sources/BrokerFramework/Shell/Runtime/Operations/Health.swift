@@ -1,4 +1,4 @@
-import BrokerPrimitives
+package import BrokerPrimitives
 
 /// One question about a broker's health, answered.
 package struct HealthCheck: Hashable, Sendable {
@@ -30,20 +30,14 @@ package struct HealthCheck: Hashable, Sendable {
 package struct HealthReport: Hashable, Sendable {
     package var checks: [HealthCheck]
     /// Figures that go with the answer.
-    package var figures: [Figure] = []
-
-    package struct Figure: Hashable, Sendable {
-        package var name: String
-        package var value: Int64
-    }
+    package var figures: [JSONValue.Member] = []
 
     package var isOK: Bool { checks.allSatisfy(\.isOK) }
 
     /// The report as JSON. Checks that are fine are told only if `isVerbose`.
     package func json(isVerbose: Bool) -> String {
         let status = !isOK ? "unavailable" : checks.contains { $0.verdict == .degraded } ? "degraded" : "ok"
-        var members = [JSONValue.Member(name: "status", value: .string(status))]
-        members += figures.map { .init(name: $0.name, value: .integer($0.value)) }
+        var members = [JSONValue.Member(name: "status", value: .string(status))] + figures
         let told = isVerbose ? checks : checks.filter { $0.verdict != .ok }
         if !told.isEmpty {
             let rows = told.map { check -> JSONValue in
@@ -72,9 +66,9 @@ extension HealthReport {
         return HealthReport(
             checks: [HealthCheck("started", isOK: progress.phase >= .started, detail)],
             figures: [
-                Figure(name: "partitionsToRecover", value: Int64(progress.partitionCount)),
-                Figure(name: "partitionsRecovered", value: Int64(progress.recoveredCount)),
-                Figure(name: "bytesRecovered", value: progress.recoveredByteCount),
+                .init(name: "partitionsToRecover", value: .integer(progress.partitionCount)),
+                .init(name: "partitionsRecovered", value: .integer(progress.recoveredCount)),
+                .init(name: "bytesRecovered", value: .integer(progress.recoveredByteCount)),
             ])
     }
 
