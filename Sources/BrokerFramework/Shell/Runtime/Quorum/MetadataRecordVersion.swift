@@ -12,43 +12,38 @@ package enum MetadataRecordVersion {
 
     /// The record's framed encoding, without what the version cannot say.
     package static func encode(_ record: MetadataRecord, metadataVersion: Int16) throws(WireError) -> ByteBuffer {
-        var record = record
-        let version = adapt(&record, to: metadataVersion)
+        let (record, version) = adapted(record, to: metadataVersion)
         return try record.encodeFramed(version: version)
     }
 
-    private static func adapt(_ record: inout MetadataRecord, to level: Int16) -> Int16 {
+    private static func adapted(_ record: MetadataRecord, to level: Int16) -> (MetadataRecord, version: Int16) {
         switch record {
         case .registerBroker(var broker):
-            if level >= cordonedDirectories { return 4 }
+            if level >= cordonedDirectories { return (record, 4) }
             broker.cordonedLogDirs = nil
             if level < directories { broker.logDirs = [] }
-            record = .registerBroker(broker)
-            return level >= directories ? 3 : 1
+            return (.registerBroker(broker), level >= directories ? 3 : 1)
         case .brokerRegistrationChange(var change):
-            if level >= cordonedDirectories { return 3 }
+            if level >= cordonedDirectories { return (record, 3) }
             change.cordonedLogDirs = nil
             if level < directories { change.logDirs = [] }
-            record = .brokerRegistrationChange(change)
-            return level >= directories ? 2 : 1
+            return (.brokerRegistrationChange(change), level >= directories ? 2 : 1)
         case .partition(var partition):
             if level < eligibleLeaders {
                 partition.eligibleLeaderReplicas = nil
                 partition.lastKnownElr = nil
             }
             if level < directories { partition.directories = [] }
-            record = .partition(partition)
-            return level >= eligibleLeaders ? 2 : level >= directories ? 1 : 0
+            return (.partition(partition), level >= eligibleLeaders ? 2 : level >= directories ? 1 : 0)
         case .partitionChange(var change):
             if level < eligibleLeaders {
                 change.eligibleLeaderReplicas = nil
                 change.lastKnownElr = nil
             }
             if level < directories { change.directories = nil }
-            record = .partitionChange(change)
-            return level >= eligibleLeaders ? 2 : level >= directories ? 1 : 0
+            return (.partitionChange(change), level >= eligibleLeaders ? 2 : level >= directories ? 1 : 0)
         default:
-            return type(of: record.content).validVersions.upperBound
+            return (record, type(of: record.content).validVersions.upperBound)
         }
     }
 }
