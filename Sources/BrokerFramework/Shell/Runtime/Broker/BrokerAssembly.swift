@@ -1,6 +1,7 @@
 import BrokerCommitLog
 import BrokerController
 import BrokerMetadata
+import BrokerMetrics
 import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
@@ -266,10 +267,10 @@ struct BrokerAssembly {
         _ operations: Operations, of basis: BrokerBasis, _ data: BrokerData, _ quorum: BrokerQuorum,
         _ clients: ClientNetwork
     ) {
-        BrokerCollectors(
+        let collectors = BrokerCollectors(
             cluster: basis.cluster, config: config, data: data, quorum: quorum, clients: clients,
-            containment: basis.directory.containment
-        ).register(in: operations.metrics)
+            containment: basis.directory.containment)
+        operations.metrics.add(collectors.collect)
         operations.requireReady { [groups = data.groups] in groups.health("groups") }
         operations.requireReady { [transactions = data.transactions] in transactions.health("transactions") }
         operations.requireReady { [containment = basis.directory.containment] in containment.health }

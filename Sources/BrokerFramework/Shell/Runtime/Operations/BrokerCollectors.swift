@@ -19,22 +19,20 @@ struct BrokerCollectors: Sendable {
     let clients: ClientNetwork
     let containment: PluginContainment
 
-    func register(in registry: MetricsRegistry) {
-        registry.add { page in collectTraffic(into: &page) }
-        registry.add { page in for api in clients.requests { api.collect(into: &page) } }
-        registry.add { page in collectCluster(into: &page) }
-        registry.add { page in collectLogs(into: &page) }
-        registry.add { page in collectGroups(into: &page) }
-        registry.add { page in collectPlugins(into: &page) }
-        registry.add { page in
-            page.add(.brokerInfo, of: [cluster.clusterID, "\(cluster.nodeID)"], 1)
-            page.add(.coordinatorMemory, of: ["groups"], data.groupMemory.ratio)
-            page.add(.coordinatorMemory, of: ["transactions"], data.transactionMemory.ratio)
-            page.add(.fetchSessions, clients.sessions.count)
-            page.add(.parkedFetches, of: ["Fetch"], clients.parked.count)
-            page.add(.connectionCount, clients.server.connectionCount)
-            page.add(.connectionsMade, clients.server.acceptedCount)
-        }
+    func collect(into page: inout MetricsPage) {
+        collectTraffic(into: &page)
+        for api in clients.requests { api.collect(into: &page) }
+        collectCluster(into: &page)
+        collectLogs(into: &page)
+        collectGroups(into: &page)
+        collectPlugins(into: &page)
+        page.add(.brokerInfo, of: [cluster.clusterID, "\(cluster.nodeID)"], 1)
+        page.add(.coordinatorMemory, of: ["groups"], data.groupMemory.ratio)
+        page.add(.coordinatorMemory, of: ["transactions"], data.transactionMemory.ratio)
+        page.add(.fetchSessions, clients.sessions.count)
+        page.add(.parkedFetches, of: ["Fetch"], clients.parked.count)
+        page.add(.connectionCount, clients.server.connectionCount)
+        page.add(.connectionsMade, clients.server.acceptedCount)
     }
 
     // MARK: Plug-ins
