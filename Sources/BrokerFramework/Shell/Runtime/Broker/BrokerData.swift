@@ -117,13 +117,13 @@ struct BrokerData: Sendable {
                 else { return }
                 acls.aclsChanged(adding: Array(delta.addedAcls), removing: Array(delta.removedAcls))
             },
-            { [watch] delta, image in watch.metadataChanged(delta, image) },
-            { [channels] delta, image in channels.metadataChanged(delta, image) },
-            { [config] delta, image in config.metadataChanged(delta, image) },
-            { [quotas] delta, image in quotas.metadataChanged(delta, image) },
-            { [partitions] delta, image in partitions.metadataChanged(delta, image) },
-            { [groups] delta, image in groups.metadataChanged(delta, image) },
-            { [transactions] delta, image in transactions.metadataChanged(delta, image) },
+            watch.metadataChanged,
+            channels.metadataChanged,
+            config.metadataChanged,
+            quotas.metadataChanged,
+            partitions.metadataChanged,
+            groups.metadataChanged,
+            transactions.metadataChanged,
         ]
     }
 

@@ -30,7 +30,8 @@ struct ControllerNetwork: Sendable {
         table.add(QuorumRequestHandler<EndQuorumEpochRequest>(controller: controller))
         table.add(QuorumRequestHandler<FetchRequest>(controller: controller))
         table.add(QuorumRequestHandler<FetchSnapshotRequest>(controller: controller))
-        table.add(DescribeQuorumHandler(controller: controller, isForClients: false))
+        let describeQuorum = DescribeQuorumHandler(controller: controller, isForClients: false)
+        table.add(describeQuorum)
         table.add(BrokerRequestHandler<BrokerRegistrationRequest>(controller: controller))
         table.add(BrokerRequestHandler<BrokerHeartbeatRequest>(controller: controller))
         table.add(BrokerRequestHandler<AlterPartitionRequest>(controller: controller))
@@ -45,9 +46,7 @@ struct ControllerNetwork: Sendable {
         envelopes.add(ListPartitionReassignmentsRequest.self) { [metadata] request, _, rights, then in
             then(ListPartitionReassignmentsHandler.answer(request, rights, metadata.image))
         }
-        envelopes.add(DescribeQuorumRequest.self) { [controller] request, version, rights, then in
-            DescribeQuorumHandler(controller: controller, isForClients: false).answer(request, version, rights, then)
-        }
+        envelopes.add(DescribeQuorumRequest.self, describeQuorum.answer)
         table.add(envelopes)
         table.add(DescribeConfigsHandler(metadata: metadata, config: basis.config))
         table.add(DescribeAclsHandler(metadata: metadata, keepsAcls: basis.keepsAcls))

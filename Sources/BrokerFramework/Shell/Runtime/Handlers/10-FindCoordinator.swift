@@ -25,12 +25,9 @@ struct FindCoordinatorHandler: APIHandler {
         in transactionTopic: CoordinatorTopic, metadata: MetadataCache, endpoints: Endpoints
     ) {
         kinds = [
-            Self.group: Kind(
-                topic: groupTopic, whenReady: { groups.whenReady($0, then: $1) },
-                action: { .group(.describe, $0) }),
+            Self.group: Kind(topic: groupTopic, whenReady: groups.whenReady, action: { .group(.describe, $0) }),
             Self.transaction: Kind(
-                topic: transactionTopic, whenReady: { transactions.whenReady($0, then: $1) },
-                action: { .transaction(.describe, $0) }),
+                topic: transactionTopic, whenReady: transactions.whenReady, action: { .transaction(.describe, $0) }),
         ]
         self.metadata = metadata
         self.endpoints = endpoints
