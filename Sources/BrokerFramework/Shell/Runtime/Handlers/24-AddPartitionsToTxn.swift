@@ -48,12 +48,12 @@ struct AddPartitionsToTxnHandler: APIHandler {
         let wanted = Wanted(
             transactionalID: request.v3AndBelowTransactionalID, producerID: request.v3AndBelowProducerID,
             producerEpoch: request.v3AndBelowProducerEpoch, topics: request.v3AndBelowTopics)
+        @Sendable func respond(_ verdict: TransactionGate.Verdict) {
+            let results = Self.results(wanted.topics) { verdict($0).told(in: call.version, fencesSince: 2) }
+            call.respond(AddPartitionsToTxnResponse(resultsByTopicV3AndBelow: results))
+        }
         guard call.rights.allows(.transaction(.write, wanted.transactionalID)) else {
-            return call.respond(
-                AddPartitionsToTxnResponse(
-                    resultsByTopicV3AndBelow: Self.results(request.v3AndBelowTopics) { _ in
-                        .transactionalIdAuthorizationFailed
-                    }))
+            return respond { _ in .transactionalIdAuthorizationFailed }
         }
         func refusal(of partition: TopicPartition) -> ErrorCode? {
             guard call.rights.allows(.topic(.write, partition.topic)), !TopicName.isInternal(partition.topic) else {
@@ -61,13 +61,7 @@ struct AddPartitionsToTxnHandler: APIHandler {
             }
             return isThere(partition) ? nil : .unknownTopicOrPartition
         }
-        decide(wanted, for: call, unless: refusal) { code in
-            call.respond(
-                AddPartitionsToTxnResponse(
-                    resultsByTopicV3AndBelow: Self.results(request.v3AndBelowTopics) {
-                        code($0).told(in: call.version, fencesSince: 2)
-                    }))
-        }
+        decide(wanted, for: call, unless: refusal, respond)
     }
 
     private func isThere(_ partition: TopicPartition) -> Bool { metadata.image.topics.partition(partition) != nil }
