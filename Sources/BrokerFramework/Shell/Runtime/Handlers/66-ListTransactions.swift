@@ -5,6 +5,8 @@ import BrokerWire
 
 /// Lists the transactional ids that this broker coordinates (KIP-664).
 struct ListTransactionsHandler: APIHandler {
+    private typealias Listed = ListTransactionsResponse.TransactionState
+
     let coordinator: TransactionCoordinator
 
     static var waitsForShards: Bool { true }
@@ -15,7 +17,7 @@ struct ListTransactionsHandler: APIHandler {
         response.unknownStateFilters = request.stateFilters.filter { !names.contains($0) }
         do throws(KafkaError) {
             let found = try list(request)
-            func toDescribe(_ transaction: ListTransactionsResponse.TransactionState) -> AuthorizableAction {
+            func toDescribe(_ transaction: Listed) -> AuthorizableAction {
                 .transaction(.describe, transaction.transactionalID)
             }
             let rights = call.rights { found.map(toDescribe) }
@@ -27,12 +29,10 @@ struct ListTransactionsHandler: APIHandler {
         call.respond(response)
     }
 
-    private func list(
-        _ request: ListTransactionsRequest
-    ) throws(KafkaError) -> [ListTransactionsResponse.TransactionState] {
+    private func list(_ request: ListTransactionsRequest) throws(KafkaError) -> [Listed] {
         let (states, producers) = (Set(request.stateFilters), Set(request.producerIDFilters))
         let found = try coordinator.askAll { shard, now in
-            shard.transactions.compactMap { id, transaction -> ListTransactionsResponse.TransactionState? in
+            shard.transactions.compactMap { id, transaction -> Listed? in
                 guard states.isEmpty || states.contains(transaction.state.name),
                     producers.isEmpty || producers.contains(transaction.producerID)
                 else { return nil }
@@ -47,9 +47,7 @@ struct ListTransactionsHandler: APIHandler {
         return found.flatMap { $0 }
     }
 
-    private static func matching(
-        _ text: String, among all: [ListTransactionsResponse.TransactionState]
-    ) throws(KafkaError) -> [ListTransactionsResponse.TransactionState] {
+    private static func matching(_ text: String, among all: [Listed]) throws(KafkaError) -> [Listed] {
         guard !text.isEmpty else { return all }
         // A pattern may take long. Nobody's transaction waits for it, but other requests wait for the thread.
         var matcher = NameMatcher(try NamePattern(text))
