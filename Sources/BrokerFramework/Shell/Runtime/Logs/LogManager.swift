@@ -187,19 +187,19 @@ package final class LogManager: Sendable {
         let isKnown = known?.logDirectories.map { $0 == owner.directoryID } == [true]
         let isCurrent = isKnown && known?.epoch == main.opened.vouchedEpoch
         let wasReplaced = !isKnown && known?.logDirectories.isEmpty == false
-        var lost = await main.recover(
-            image, of: owner.nodeID, isCurrent: isCurrent, wasReplaced: wasReplaced, threads: workers,
-            progress: progress,
-            isCompacted: isCompacted, configuration: configuration)
+        func recover(_ logs: DirectoryLogs) async -> [RecoveredLog] {
+            await logs.recover(
+                image, of: owner.nodeID, isCurrent: isCurrent, wasReplaced: wasReplaced,
+                threads: logs.threads ?? workers, progress: progress, isCompacted: isCompacted,
+                configuration: configuration)
+        }
+        var lost = await recover(main)
         let topics = Dictionary(grouping: image.topics.all) { chosen(by: $0) }
         for (name, topics) in topics {
             guard let name else { continue }
             let (logs, isPersistent) = (try? logs(in: name), !choice.isFleeting(name))
             if isPersistent, let logs {
-                lost += await logs.recover(
-                    image, of: owner.nodeID, isCurrent: isCurrent, wasReplaced: wasReplaced,
-                    threads: logs.threads ?? workers, progress: progress,
-                    isCompacted: isCompacted, configuration: configuration)
+                lost += await recover(logs)
                 if logs.opened.wasClean { continue }
             }
             // What was not told above is empty, whatever it held before. Of the broker's own directory the controller knows that.
