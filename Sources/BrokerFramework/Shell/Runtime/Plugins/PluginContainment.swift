@@ -70,9 +70,7 @@ package final class PluginContainment: Sendable {
         let key = Key(kind: kind, name: name)
         return state.withLock { state in
             if let monitor = state.monitors[key] { return monitor }
-            let monitor = PluginMonitor(
-                kind: kind, name: name, budget: .standard(kind), isQuarantined: quarantined.contains(key),
-                trace: PluginTrace("\(kind.rawValue) \(name)"), world: world)
+            let monitor = PluginMonitor(kind: kind, name: name, isQuarantined: quarantined.contains(key), world: world)
             state.monitors[key] = monitor
             return monitor
         }

@@ -60,14 +60,12 @@ package final class PluginMonitor: Sendable {
 
     private var stripe: Stripe { stripes[PluginTrace.thread & 7] }
 
-    init(
-        kind: PluginKind, name: String, budget: PluginBudget, isQuarantined: Bool, trace: PluginTrace, world: World
-    ) {
+    init(kind: PluginKind, name: String, isQuarantined: Bool, world: World) {
         self.kind = kind
         self.name = name
-        self.budget = budget
+        budget = .standard(kind)
         self.isQuarantined = isQuarantined
-        self.trace = trace
+        trace = PluginTrace("\(kind.rawValue) \(name)")
         self.world = world
     }
 

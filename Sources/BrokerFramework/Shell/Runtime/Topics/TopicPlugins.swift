@@ -65,15 +65,12 @@ package struct TopicPlugins: Sendable {
         }
         if !links.isEmpty { interceptors = InterceptorChain(links: links) }
         self.partitionCount = partitionCount
-        addPartitioner(&maker, mode, partitionCount, lookup)
+        addPartitioner(&maker, mode, lookup)
         problems = maker.problems
         made = maker.made
     }
 
-    private mutating func addPartitioner(
-        _ maker: inout Maker, _ mode: PartitionerMode,
-        _ partitionCount: @escaping @Sendable () -> PartitionIndex, _ lookup: ConfigLookup
-    ) {
+    private mutating func addPartitioner(_ maker: inout Maker, _ mode: PartitionerMode, _ lookup: ConfigLookup) {
         let unverified = mode == .route ? "records wait" : "records are not held against it"
         guard let name = lookup(PluginKind.partitioner.prefix),
             let (partitioner, use, _) = maker.make(
