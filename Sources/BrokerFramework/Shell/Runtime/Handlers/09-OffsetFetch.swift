@@ -163,10 +163,7 @@ extension OffsetFetchRequest {
     /// The one group that versions before 8 ask about.
     fileprivate var single: OffsetFetchRequestGroup {
         OffsetFetchRequestGroup(
-            groupID: groupID,
-            topics: topics.map { topics in
-                topics.map { .init(name: $0.name, partitionIndexes: $0.partitionIndexes) }
-            })
+            groupID: groupID, topics: topics?.map { .init(name: $0.name, partitionIndexes: $0.partitionIndexes) })
     }
 }
 

@@ -23,10 +23,8 @@ struct EndTxnHandler: APIHandler {
         // Only where the epochs are used up somebody else goes on.
         guard request.producerEpoch >= .max - 1 else { return end(request, fresh: -1, call) }
         producerIDs.next { [self] result in
-            switch result {
-            case .success(let fresh): end(request, fresh: fresh, call)
-            case .failure: call.respond(.failure(.coordinatorNotAvailable))
-            }
+            guard case .success(let fresh) = result else { return call.respond(.failure(.coordinatorNotAvailable)) }
+            end(request, fresh: fresh, call)
         }
     }
 
