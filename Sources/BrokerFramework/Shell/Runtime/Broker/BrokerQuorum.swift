@@ -169,14 +169,13 @@ extension BrokerConfig {
             }
             return VoterSet(try bootstrapVoters(listener: endpoint.name))
         }
-        var voters: [Voter] = []
-        for text in texts {
+        let voters = try texts.map { text throws(BrokerStartError) in
             let parts = text.split(separator: "@", maxSplits: 1)
             guard parts.count == 2, let id = Int32(parts[0]), let found = Endpoint("\(endpoint.name)://\(parts[1])")
             else {
                 throw BrokerStartError("'\(text)' in controller.quorum.voters is not of the form id@host:port.")
             }
-            voters.append(Voter(key: ReplicaKey(id: id), endpoints: [found]))
+            return Voter(key: ReplicaKey(id: id), endpoints: [found])
         }
         guard !isController || voters.contains(where: { $0.key.id == nodeID }) else {
             throw BrokerStartError(
@@ -199,14 +198,12 @@ extension BrokerConfig {
                 "A broker that is no controller must know where the controllers are: set "
                     + "controller.quorum.bootstrap.servers=host:port,… or controller.quorum.voters=id@host:port,….")
         }
-        var voters: [Voter] = []
-        for (number, address) in addresses.enumerated() {
+        return try addresses.enumerated().map { number, address throws(BrokerStartError) in
             guard let found = Endpoint("\(listener)://\(address)") else {
                 throw BrokerStartError(
                     "'\(address)' in controller.quorum.bootstrap.servers is not of the form host:port.")
             }
-            voters.append(Voter(key: ReplicaKey(id: -2 - Int32(number)), endpoints: [found]))
+            return Voter(key: ReplicaKey(id: -2 - Int32(number)), endpoints: [found])
         }
-        return voters
     }
 }
