@@ -118,7 +118,7 @@ final class QuorumSimulation: @unchecked Sendable {
             snapshotPolicy: .init(byteCountBetween: 2000, intervalMilliseconds: 0, retentionByteCount: 6000),
             peers: nodes.count == 1 ? nil : life, world: world)
         let containment = PluginContainment(world: world, logger: logger)
-        let controller = ControllerDriver(
+        let driven = QuorumController(
             eventLoop: loop, quorum: quorum,
             metadata: MetadataPublisher(log: log, subscribers: [{ [self] in heard($0, $1, by: life) }]),
             settings: Controller.Settings(config: try Self.config.get()),
@@ -131,6 +131,7 @@ final class QuorumSimulation: @unchecked Sendable {
                 _ = timers.schedule(afterMilliseconds: chance(20) ? Int64(random.number(1...5000)) : 0, work)
             },
             world: world, timers: timers, logger: logger)
+        let controller = ControllerDriver(driven)
         try controller.start()
         life.controller = controller
     }

@@ -91,12 +91,12 @@ struct BrokerQuorum: Sendable {
                 controlPlane: threads.controlPlane, named: named,
                 heartbeatTimeout: max(2000, config.long("broker.session.timeout.ms") / 2))
             let controller = ControllerDriver(
-                eventLoop: loop, quorum: quorum,
-                metadata: MetadataPublisher(
-                    log: log, schemas: settings.config.schemas, subscribers: [first] + data.subscribers),
-                settings: settings, bootstrapRecords: bootstrap,
-                policyReview: policyReview, channel: channel,
-                watch: data.watch, workers: threads.workers, world: world, timers: timers, logger: logger)
+                QuorumController(
+                    eventLoop: loop, quorum: quorum,
+                    metadata: MetadataPublisher(
+                        log: log, schemas: settings.config.schemas, subscribers: [first] + data.subscribers),
+                    settings: settings, bootstrapRecords: bootstrap, policyReview: policyReview, channel: channel,
+                    watch: data.watch, workers: threads.workers, world: world, timers: timers, logger: logger))
             peers.whenAnswered { [weak controller] in controller?.answered($0, $1) }
             quorum.whenHeard = data.watch.heard
             data.watch.whenGone { [weak controller] in controller?.isGone($0) }

@@ -5,9 +5,9 @@ package import BrokerModel
 internal import BrokerPluginAPI
 package import BrokerPrimitives
 package import BrokerWire
-package import BrokerWorld
+internal import BrokerWorld
 package import Logging
-package import NIOCore
+internal import NIOCore
 internal import Synchronization
 
 /// The controller on a thread of its own: decides one change after the other while this node leads the metadata quorum,
@@ -28,26 +28,13 @@ package final class ControllerDriver: Sendable {
     private let settings: Controller.Settings
     private let world: World
 
-    /// Must be called on `eventLoop`, whose thread may block and is the controller's alone.
-    ///
-    /// - Parameters:
-    ///   - channel: the way to the active controller where that is another node; nil if there is no other.
-    ///   - watch: notices when the processes of brokers end; nil to go by their silence alone.
-    ///   - workers: where snapshots are encoded.
-    package init(
-        eventLoop: any EventLoop, quorum: QuorumDriver, metadata: MetadataPublisher, settings: Controller.Settings,
-        bootstrapRecords: [MetadataRecord], policyReview: TopicPolicyReview, channel: ControllerChannel? = nil,
-        watch: BrokerWatch? = nil, workers: any WorkThreads, world: World, timers: Timers, logger: Logger
-    ) {
-        self.eventLoop = eventLoop
-        self.channel = channel
-        self.timers = timers
-        self.settings = settings
-        self.world = world
-        let controller = QuorumController(
-            eventLoop: eventLoop, quorum: quorum, metadata: metadata, settings: settings,
-            bootstrapRecords: bootstrapRecords, policyReview: policyReview, channel: channel, watch: watch,
-            workers: workers, world: world, timers: timers, logger: logger)
+    /// Must be called on the controller's event loop, whose thread may block and is the controller's alone.
+    init(_ controller: QuorumController) {
+        eventLoop = controller.eventLoop
+        channel = controller.channel
+        timers = controller.timers
+        settings = controller.settings
+        world = controller.world
         status = controller.status
         self.controller = NIOLoopBound(controller, eventLoop: eventLoop)
     }

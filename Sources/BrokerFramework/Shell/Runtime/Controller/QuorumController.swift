@@ -15,21 +15,22 @@ internal import Synchronization
 ///
 /// Decisions that arrive together share one flush.
 final class QuorumController {
-    private let eventLoop: any EventLoop
+    let eventLoop: any EventLoop
     private let quorum: QuorumDriver
     private let metadata: MetadataPublisher
-    private let settings: Controller.Settings
+    let settings: Controller.Settings
     private let bootstrapRecords: [MetadataRecord]
     private let policyReview: TopicPolicyReview
     private let workers: any WorkThreads
-    private let timers: Timers
+    let world: World
+    let timers: Timers
     private let logger: Logger
     let status = ControllerStatus()
     private let remarks: RateLimit
     private var generator: World.Generator
     /// While this node leads.
     private var active: ActiveController?
-    private let channel: ControllerChannel?
+    let channel: ControllerChannel?
     private let watch: BrokerWatch?
     private var isFlushScheduled = false
     /// What clients want decided.
@@ -43,13 +44,16 @@ final class QuorumController {
     private var hasBroker = false
     private var whenJoined: [(KafkaError?) -> Void] = []
     private var whenStopped: (() -> Void)?
-    private let now: @Sendable () -> Int64
 
-    /// - Parameter bootstrapRecords: what the metadata of a new cluster begins with.
+    /// - Parameters:
+    ///   - bootstrapRecords: what the metadata of a new cluster begins with.
+    ///   - channel: the way to the active controller where that is another node; nil if there is no other.
+    ///   - watch: notices when the processes of brokers end; nil to go by their silence alone.
+    ///   - workers: where snapshots are encoded.
     init(
         eventLoop: any EventLoop, quorum: QuorumDriver, metadata: MetadataPublisher, settings: Controller.Settings,
-        bootstrapRecords: [MetadataRecord], policyReview: TopicPolicyReview, channel: ControllerChannel?,
-        watch: BrokerWatch?, workers: any WorkThreads, world: World, timers: Timers, logger: Logger
+        bootstrapRecords: [MetadataRecord], policyReview: TopicPolicyReview, channel: ControllerChannel? = nil,
+        watch: BrokerWatch? = nil, workers: any WorkThreads, world: World, timers: Timers, logger: Logger
     ) {
         self.eventLoop = eventLoop
         self.quorum = quorum
@@ -60,12 +64,14 @@ final class QuorumController {
         self.channel = channel
         self.watch = watch
         self.workers = workers
+        self.world = world
         self.timers = timers
         self.logger = logger
         remarks = RateLimit(1, world)
         generator = world.generator
-        now = { world.monotonicMilliseconds }
     }
+
+    private func now() -> Int64 { world.monotonicMilliseconds }
 
     /// Comes back with what this node has. A sole voter leads when this returns.
     func start() throws {
