@@ -272,6 +272,20 @@ struct EligibleLeadersTests {
         #expect(try partition(cluster).leader == 2)
     }
 
+    @Test func `a topic that turns to a default which is lowered in the same request loses those rights`() throws {
+        var cluster = try cluster()
+        try cluster.commit([.config(.setting("min.insync.replicas", to: "2", of: ConfigResource(.broker, "")))])
+        for broker: NodeID in [3, 1] { try cluster.commit(cluster.controller.fence(broker)) }
+        let request = IncrementalAlterConfigsRequest(resources: [
+            .init(
+                resourceType: 2, resourceName: "t",
+                configs: [.init(name: "min.insync.replicas", configOperation: 1, value: nil)]),
+            .init(resourceType: 4, resourceName: "", configs: [.init(name: "min.insync.replicas", value: "1")]),
+        ])
+        _ = try cluster.decide { controller, _ in controller.alterConfigs(request) { _ in nil } }
+        #expect(try partition(cluster).eligibleLeaderReplicas == [])
+    }
+
     @Test func `fewer replicas in sync for a topic end those rights in its intake, too`() throws {
         var cluster = try cluster()
         let routing: [MetadataRecord] = [

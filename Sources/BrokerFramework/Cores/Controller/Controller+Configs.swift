@@ -48,7 +48,7 @@ extension Controller {
                 return nil
             } catch { return error }
         }
-        return Decision(records: records, reply: request.response(errors))
+        return Decision(records: records + consequences(of: records), reply: request.response(errors))
     }
 
     /// What makes no sense whatever the resource is.
@@ -208,9 +208,10 @@ extension Controller {
         if let conflict = conflict(next, of: resource) { throw KafkaError(.invalidConfig, conflict) }
         let names = Set(current.keys).union(next.keys).sorted()
         let changed = names.filter { current[$0] != next[$0] }
-        let records = changed.map { MetadataRecord.config(.setting($0, to: next[$0], of: resource)) }
-        guard changed.contains(Self.minInSyncReplicas) else { return records }
-        return try records + consequences(ofMinInSyncReplicas: next[Self.minInSyncReplicas], on: resource)
+        if changed.contains(Self.minInSyncReplicas) {
+            try checkMinInSyncReplicas(next[Self.minInSyncReplicas], on: resource)
+        }
+        return changed.map { .config(.setting($0, to: next[$0], of: resource)) }
     }
 
     private func checkMode(of definition: ConfigDefinition, for resource: ConfigResource) throws(KafkaError) {

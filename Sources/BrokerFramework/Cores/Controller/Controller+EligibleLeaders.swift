@@ -27,29 +27,29 @@ extension Controller {
         return records
     }
 
-    /// What a change of `min.insync.replicas` brings with it. Where those in sync are enough now, they commit records that those
-    /// which could have led do not have. Elsewhere a new epoch keeps the leader from taking in more until it has heard of the change.
-    func consequences(ofMinInSyncReplicas value: String?, on resource: ConfigResource) throws(KafkaError)
-        -> [MetadataRecord]
-    {
-        guard usesEligibleLeaders else { return [] }
-        if resource.kind == .broker, !resource.name.isEmpty || value == nil {
-            throw KafkaError(
-                .invalidConfig,
-                "All brokers must have the same min.insync.replicas, set for the whole cluster, while "
-                    + "\(BrokerFeatures.eligibleLeaders) is on.")
+    func checkMinInSyncReplicas(_ value: String?, on resource: ConfigResource) throws(KafkaError) {
+        guard usesEligibleLeaders, resource.kind == .broker, !resource.name.isEmpty || value == nil else { return }
+        throw KafkaError(
+            .invalidConfig,
+            "All brokers must have the same min.insync.replicas, set for the whole cluster, while "
+                + "\(BrokerFeatures.eligibleLeaders) is on.")
+    }
+
+    /// What changes of `min.insync.replicas` bring with them, all together. Where those in sync are enough now, they commit records that
+    /// those which could have led do not have. Elsewhere the new epoch keeps a leader from taking in more until it has heard of it.
+    func consequences(of changes: [MetadataRecord]) -> [MetadataRecord] {
+        var (next, delta, isConcerned) = (self, MetadataDelta(), false)
+        for case .config(let change) in changes where usesEligibleLeaders && change.name == Self.minInSyncReplicas {
+            try? next.image.apply(.config(change), to: &delta)
+            isConcerned = true
         }
-        let planner = PartitionPlanner(self)
-        let topic = image.topics[resource.name]
-        let own = [topic, topic.flatMap { image.topics.intake(of: $0.id) }].compactMap(\.self)
-        return partitionChanges(of: resource.kind == .broker ? nil : own) { topic, number, partition in
-            guard partition.leader != -1, !partition.eligibleLeaderReplicas.isEmpty else { return nil }
-            if resource.kind == .broker, planner.ownConfig(Self.minInSyncReplicas, of: topic) != nil { return nil }
-            let least = (value ?? image.config(of: Self.allBrokers)[Self.minInSyncReplicas]).flatMap { Int($0) } ?? 1
-            let suffices = partition.isr.count >= partition.requiredInSyncCount(least)
-            return planner.change(number, of: topic, beginsEpoch: !suffices) {
-                if suffices { $0.eligibleLeaderReplicas = [] }
-            }
+        guard isConcerned else { return [] }
+        let (before, after) = (PartitionPlanner(self), PartitionPlanner(next))
+        return partitionChanges { topic, number, partition in
+            guard partition.leader != -1, !partition.eligibleLeaderReplicas.isEmpty,
+                before.minInSyncReplicas(of: topic) != after.minInSyncReplicas(of: topic)
+            else { return nil }
+            return after.change(number, of: topic, beginsEpoch: true)
         }
     }
 }

@@ -148,13 +148,13 @@ struct PartitionPlanner {
     }
 
     private func config(_ name: String, of topic: TopicImage) -> String? {
-        ownConfig(name, of: topic) ?? standard(name)
-    }
-
-    func ownConfig(_ name: String, of topic: TopicImage) -> String? {
         // An intake is kept as its topic is.
         let owner = TopicName.owner(ofIntake: topic.name).flatMap { image.topics[$0]?.name }
-        return image.config(of: ConfigResource(.topic, owner ?? topic.name))[name]
+        return image.config(of: ConfigResource(.topic, owner ?? topic.name))[name] ?? standard(name)
+    }
+
+    func minInSyncReplicas(of topic: TopicImage) -> Int {
+        config("min.insync.replicas", of: topic).flatMap { Int($0) } ?? 1
     }
 
     private func allowsUnclean(_ topic: TopicImage) -> Bool {
@@ -171,8 +171,7 @@ struct PartitionPlanner {
 
     /// Whether some replicas are enough to commit a record that no other one has.
     private func suffice(_ replicas: [NodeID], _ partition: PartitionImage, _ topic: TopicImage) -> Bool {
-        let configured = config("min.insync.replicas", of: topic).flatMap { Int($0) } ?? 1
-        return replicas.count >= partition.requiredInSyncCount(configured)
+        replicas.count >= partition.requiredInSyncCount(minInSyncReplicas(of: topic))
     }
 
     /// While fewer are in sync than `min.insync.replicas`, nothing is committed: whoever was in sync before still has all of it.
