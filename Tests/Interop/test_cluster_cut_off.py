@@ -1,6 +1,7 @@
 """What a broker does that does not reach its controller."""
 import contextlib
 import select
+import signal
 import socket
 import socketserver
 import threading
@@ -9,7 +10,9 @@ import time
 import pytest
 
 from broker import until
-from messages import FIND_COORDINATOR, INIT_PRODUCER_ID
+from command_line import CommandLine
+from messages import FIND_COORDINATOR, INIT_PRODUCER_ID, METADATA, PRODUCE
+from records import batch
 from talk import produce
 from test_cluster import start_together
 from test_cluster_replicas import create, put, under_one_controller
@@ -75,6 +78,29 @@ def test_a_broker_that_would_not_hear_of_a_missing_replica_keeps_tombstones(exec
             put(second, topic, b"x", b"other")
         second.kill()
         assert any(b"deleted" in file.read_bytes() for file in second.data.glob(f"{topic}-0/*.log*") if file.suffix != ".deleted")
+
+
+def test_a_deposed_leader_acknowledges_nothing_because_fewer_replicas_are_enough_now(executable):
+    with running(under_one_controller(executable, 2, 3)) as (first, old, new), old.connect(60) as waiting:
+        commands = CommandLine(executable, first)
+        topic = create({1: first}, [2, 3], {"min.insync.replicas": 2})
+        put(old, topic, b"x")
+
+        def partition():
+            with first.connect() as wire:
+                return wire.call(METADATA, 9, topics=[{"name": topic}]).topics[0].partitions[0]
+
+        new.freeze()
+        waiting.send(PRODUCE, 9, acks=-1, timeout=60_000, topics=[{"name": topic, "partitions": [{"index": 0, "records": batch()}]}])
+        until(lambda: partition().isr == [2], 30)
+        time.sleep(0.5)  # it has heard of that
+        old.freeze()
+        new.process.send_signal(signal.SIGCONT)
+        until(lambda: partition().leader == 3, 30)
+        commands.ask("configs", "set", "--topic", topic, "min.insync.replicas=1")
+        old.process.send_signal(signal.SIGCONT)
+        with contextlib.suppress(Closed):
+            assert waiting.receive(PRODUCE, 9)[1].topics[0].partitions[0].error != 0
 
 
 def test_a_transactional_id_that_is_known_needs_no_controller(executable):

@@ -176,7 +176,8 @@ extension ReplicaManager {
             state.settings[topic.id] = settings
             return topic.partitions.indices.compactMap { number in
                 let key = Key(topic: topic.id, partition: PartitionIndex(number))
-                return state.partitions[key] ?? state.followed[key]
+                // One that is about to hear that another leads would commit with fewer replicas what that one lacks.
+                return (topic.partitions[number].leader == nodeID ? state.partitions[key] : nil) ?? state.followed[key]
             }
         }
         let configuration = configuration(settings)
