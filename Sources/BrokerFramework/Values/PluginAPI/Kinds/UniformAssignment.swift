@@ -22,10 +22,17 @@ extension GroupAssignmentRequest {
             let (left, right) = (subscribers[$0.topicID]?.count ?? 0, subscribers[$1.topicID]?.count ?? 0)
             return (left, $0.topicID, $0.partition) < (right, $1.topicID, $1.partition)
         }
+        func hasFewer(_ left: Int, _ right: Int) -> Bool { (counts[left], left) < (counts[right], right) }
+        // Both lines are in that order: who has taken one has no fewer than who took one before.
+        var (readers, waiting, served): ([Int], ArraySlice<Int>, ArraySlice<Int>) = ([], [], [])
         for partition in open {
-            guard let index = subscribers[partition.topicID]?.min(by: { (counts[$0], $0) < (counts[$1], $1) }) else {
-                continue
-            }
+            guard let wanted = subscribers[partition.topicID] else { continue }
+            if wanted != readers { (waiting, served) = (wanted.sorted(by: hasFewer)[...], []) }
+            readers = wanted
+            let takesAgain =
+                waiting.isEmpty || !served.isEmpty && hasFewer(served[served.startIndex], waiting[waiting.startIndex])
+            let index = takesAgain ? served.removeFirst() : waiting.removeFirst()
+            served.append(index)
             assignment[members[index].id, default: []].insert(partition)
             counts[index] += 1
         }
@@ -61,15 +68,24 @@ extension GroupAssignmentRequest {
         _ assignment: inout [String: Set<AssignablePartition>], _ counts: inout [Int], _ subscribers: [TopicID: [Int]]
     ) {
         var moved = true
+        // Other groups wait meanwhile: about a second. What is left uneven then is for the next rebalance.
+        var comparisons = 50_000_000
         // Along a chain of subscriptions it could go on for thousands of rounds.
         for _ in 0..<20 where moved {
             moved = false
+            // How many the reader of a topic had who had fewest, when it was last looked for.
+            var fewest: [TopicID: Int] = [:]
             for giver in members.indices.sorted(by: { (counts[$1], $0) < (counts[$0], $1) }) where counts[giver] > 1 {
                 let own = (assignment[members[giver].id] ?? [])
                     .sorted { ($0.topicID, $0.partition) < ($1.topicID, $1.partition) }
-                for partition in own {
-                    let taker = subscribers[partition.topicID]?.min { (counts[$0], $0) < (counts[$1], $1) }
-                    guard let taker, counts[giver] - counts[taker] > 1 else { continue }
+                for partition in own where counts[giver] - fewest[partition.topicID, default: 0] > 1 {
+                    let readers = subscribers[partition.topicID] ?? []
+                    comparisons -= readers.count
+                    guard comparisons >= 0, let taker = readers.min(by: { (counts[$0], $0) < (counts[$1], $1) }) else {
+                        return
+                    }
+                    fewest[partition.topicID] = counts[taker]
+                    guard counts[giver] - counts[taker] > 1 else { continue }
                     assignment[members[giver].id]?.remove(partition)
                     assignment[members[taker].id, default: []].insert(partition)
                     counts[giver] -= 1
