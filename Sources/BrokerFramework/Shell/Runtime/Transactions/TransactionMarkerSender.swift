@@ -14,11 +14,11 @@ package final class TransactionMarkerSender: Sendable {
     private let ends: TransactionEnds
     private let channels: BrokerChannels
     private let threads: any WorkThreads
-    /// How many markers have had no first answer yet.
+    /// How many markers wait for an answer.
     private let underWayCount = Atomic(0)
     /// Beyond so many an owner's transactions end one after the other, as wide ones do: others' would wait behind all of them.
     private static let mostUnderWay = 2_000
-    private let turns = TurnsByName()
+    private let (turns, retryTurns) = (TurnsByName(), TurnsByName())
     /// Further attempts take turns: they may go on for as long as a partition is offline.
     private let retries: SideLane
     /// A transaction with more partitions is wide.
@@ -29,30 +29,37 @@ package final class TransactionMarkerSender: Sendable {
         retries = SideLane(threads)
     }
 
-    package func send(_ errand: Errand) {
-        let count = errand.wanted.partitions.count
-        let isWide = count > Self.mostNarrow
-        guard isWide || underWayCount.load(ordering: .relaxed) > Self.mostUnderWay else { return begin(errand, nil) }
-        _ = turns.wait(for: errand.wanted.owner, mostWaiting: .max) { [self] turn in
+    package func send(_ errand: Errand) { admit(errand, errand.wanted.partitions, after: 0) }
+
+    /// - Parameter pause: since the last attempt, in milliseconds; 0 for the first.
+    private func admit(_ errand: Errand, _ partitions: Set<TopicPartition>, after pause: Int64) {
+        let isWide = partitions.count > Self.mostNarrow
+        guard isWide || underWayCount.load(ordering: .relaxed) > Self.mostUnderWay else {
+            return begin(errand, partitions, nil, after: pause)
+        }
+        // An owner's transactions that can end do not wait for those that cannot.
+        _ = (pause == 0 ? turns : retryTurns).wait(for: errand.wanted.owner, mostWaiting: .max) { [self] turn in
             // Not on an event loop: each may have to be opened, or to get its directory.
             (isWide ? threads.runLong : threads.run) { [self] in
                 guard let renewed = errand.renewed else { return }
-                begin(renewed, turn)
+                begin(renewed, partitions, turn, after: pause)
                 // A partition that does not answer holds the others up only as long as 5,000 markers a second would.
-                _ = ends.partitions.timers.schedule(afterMilliseconds: Int64(10 + count / 5)) { [weak turn] in
+                _ = ends.partitions.timers.schedule(afterMilliseconds: Int64(10 + partitions.count / 5)) {
+                    [weak turn] in
                     turn?.end()
                 }
             }
         }
     }
 
-    private func begin(_ errand: Errand, _ turn: TurnsByName.Turn?) {
-        let partitions = errand.wanted.partitions
+    private func begin(
+        _ errand: Errand, _ partitions: Set<TopicPartition>, _ turn: TurnsByName.Turn?, after pause: Int64
+    ) {
         underWayCount.add(partitions.count, ordering: .relaxed)
         send(errand, to: partitions) { [self] rest in
             underWayCount.subtract(partitions.count, ordering: .relaxed)
             turn?.end()
-            finish(errand, rest, pause: Self.shortestPause)
+            finish(errand, rest, pause: min(max(pause * 2, Self.shortestPause), Self.longestPause))
         }
     }
 
@@ -116,7 +123,7 @@ package final class TransactionMarkerSender: Sendable {
         _ = ends.partitions.timers.schedule(afterMilliseconds: pause) { [weak self] in
             self?.retries.inTurn { [weak self] in
                 guard let self, let renewed = errand.renewed else { return }
-                send(renewed, to: rest) { self.finish(renewed, $0, pause: min(pause * 2, Self.longestPause)) }
+                admit(renewed, rest, after: pause)
             }
         }
     }
