@@ -4,7 +4,7 @@ import pytest
 
 from broker import partition_directory
 from conftest import create_topic
-from messages import DELETE_TOPICS, PRODUCE
+from messages import API_VERSIONS, DELETE_TOPICS, PRODUCE
 from records import Record, batch, read_batches
 from talk import (INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER, end_offset, fetch, produce, producer_id)
 
@@ -160,6 +160,16 @@ def test_a_batch_does_not_overtake_a_first_one_that_is_split(connection, topic, 
     assert produce(connection, name, numbered(identity, 201)).error == NOT_ENOUGH_REPLICAS
     parts = [numbered(identity, first, 10) for first in range(0, 200, 10)] + [numbered(identity, 200)]
     assert [produce(connection, name, records).base_offset for records in parts] == list(range(0, 201, 10))
+
+
+def test_librdkafka_may_send_a_batch_again_that_has_overtaken_another(connection, topic, ours):
+    """It would take a new epoch, and store again what has had no answer."""
+    if not ours:
+        pytest.skip("a choice of this broker")
+    connection.call(API_VERSIONS, 3, software_name="librdkafka", software_version="2")
+    name, (identity, _) = topic(), producer_id(connection)
+    errors = [produce(connection, name, numbered(identity, number)).error for number in (0, 2, 1, 2, 9, 9)]
+    assert errors == [0, NOT_ENOUGH_REPLICAS, 0, 0, NOT_ENOUGH_REPLICAS, OUT_OF_ORDER_SEQUENCE_NUMBER]
 
 
 def test_a_repeat_reports_the_time_of_the_first(connection, topic):

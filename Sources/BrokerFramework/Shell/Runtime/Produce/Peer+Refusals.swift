@@ -27,9 +27,23 @@ extension Peer {
                 }
             }
             return try partition.append(batch, room: &room)
-        } catch {
+        } catch var error {
+            if error.code == .outOfOrderSequenceNumber, isLibrdkafka, isFirstOutOfOrder(batch, in: partition) {
+                error = PartitionError(
+                    .notEnoughReplicas, "A batch of the producer before this one is missing; send both again.")
+            }
             if !error.lacksRoom { noteRefusal(Self.place(of: batch, in: partition), with: error.code) }
             throw error
+        }
+    }
+
+    /// When a leader falls silent, librdkafka can send a batch to the next before the one that has timed out. If it hears what is wrong
+    /// with that, it takes a new epoch, and numbers anew what is stored already.
+    private func isFirstOutOfOrder(_ batch: ProducedBatch, in partition: Partition) -> Bool {
+        guard let place = Self.place(of: batch, in: partition) else { return false }
+        return outOfOrder.withLock { known in
+            if known.count >= Self.maximumRefusalCount { known = [] }
+            return known.insert(place.own).inserted
         }
     }
 
