@@ -42,7 +42,10 @@ package final class SideThreads: WorkThreads {
             guard !state.isStopped else { return nil }
             let hasPlace = state.owned[owner] != nil
             state.owned[owner, default: []].append(work)
-            if hasPlace { addRunnerIfThereIsRoom(&state) }
+            if hasPlace {
+                state.begunCount += 1
+                addRunnerIfThereIsRoom(&state)
+            }
             return hasPlace
         }
         if hasPlace == nil { run(work) } else if hasPlace == false { takeTurn(of: owner) }
