@@ -83,7 +83,7 @@ def test_a_broker_that_would_not_hear_of_a_missing_replica_keeps_tombstones(exec
 def test_a_deposed_leader_acknowledges_nothing_because_fewer_replicas_are_enough_now(executable):
     with running(under_one_controller(executable, 2, 3)) as (first, old, new), old.connect(60) as waiting:
         commands = CommandLine(executable, first)
-        topic = create({1: first}, [2, 3], {"min.insync.replicas": 2})
+        topic = create({1: first, 2: old, 3: new}, [2, 3], {"min.insync.replicas": 2})
         put(old, topic, b"x")
 
         def partition():
