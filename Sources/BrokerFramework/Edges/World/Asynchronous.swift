@@ -9,41 +9,47 @@ package func asynchronously(_ work: @escaping @Sendable () async -> Void) {
 
 /// Threads for tasks that must not keep others waiting, however many they are. They are there while there is work.
 package final class TaskThreads: TaskExecutor {
-    private let state: Mutex<(jobs: CircularBuffer<UnownedJob>, unusedCount: Int)>
+    private typealias Line = CircularBuffer<@Sendable () -> Void>
 
+    private struct State {
+        var begun = Line()
+        var new = Line()
+        var unusedCount: Int
+    }
+
+    private let state: Mutex<State>
     private let turns = TurnsByName()
 
-    package init(count: Int) { state = Mutex(([], count)) }
+    package init(count: Int) { state = Mutex(State(unusedCount: count)) }
 
-    /// Runs `work` as a task on these threads. Owners take turns to begin theirs.
+    /// Runs `work` as a task on these threads. Owners take turns to begin theirs, while none that has begun can go on: or each of its
+    /// steps would wait for all that they have.
     package func run(for owner: String, _ work: @escaping @Sendable () async -> Void) {
-        _ = turns.wait(for: owner, mostWaiting: .max) { [self] turn in
-            Task(executorPreference: self) {
-                turn.end()
-                await work()
-            }
-        }
+        turns.hand({ Task(executorPreference: self) { await work() } }, of: owner) { self.add($0, to: \.new) }
     }
 
     package func enqueue(_ job: consuming ExecutorJob) {
         let job = UnownedJob(job)
+        add({ job.runSynchronously(on: self.asUnownedTaskExecutor()) }, to: \.begun)
+    }
+
+    private func add(_ step: @escaping @Sendable () -> Void, to line: WritableKeyPath<State, Line>) {
         let getsThread = state.withLock { state in
-            state.jobs.append(job)
+            state[keyPath: line].append(step)
             guard state.unusedCount > 0 else { return false }
             state.unusedCount -= 1
             return true
         }
         guard getsThread else { return }
         // Unlike the global queues, one of its own always gets a thread.
-        DispatchQueue(label: "tasks").async { [self] in
-            while let job = next() { job.runSynchronously(on: asUnownedTaskExecutor()) }
-        }
+        DispatchQueue(label: "tasks").async { [self] in while let step = next() { step() } }
     }
 
-    private func next() -> UnownedJob? {
+    private func next() -> Line.Element? {
         state.withLock { state in
-            if state.jobs.isEmpty { state.unusedCount += 1 }
-            return state.jobs.popFirst()
+            let step = state.begun.popFirst() ?? state.new.popFirst()
+            if step == nil { state.unusedCount += 1 }
+            return step
         }
     }
 }

@@ -86,6 +86,10 @@ actor ProviderKeys {
             let unusualCount = zip(bytes, bytes.dropFirst()).count { $0 >= 0x80 || $0 == escape && $1 == u }
             guard !bytes.contains(0), unusualCount <= 128 else { throw TokenClaims.refusal("it cannot be read") }
             guard type == JWTHeader.self else { return try JSONDecoder().decode(type, from: text) }
+            // It is read again for each key that is tried, and thousands of items take longer than a signature.
+            guard bytes.count(where: Array(",[{".utf8).contains) <= 64 else {
+                throw TokenClaims.refusal("it cannot be read")
+            }
             let found = try JSONDecoder().decode(Header.self, from: text)
             var header = JWTHeader()
             (header.alg, header.kid) = (found.alg, found.kid)
