@@ -125,6 +125,7 @@ def wrong(issuer):
         "for somebody else": issuer.token("alice", aud="shop"),
         "for nobody": issuer.token("alice", aud=None),
         "expired": issuer.token("alice", exp=now - 60),
+        "with a header of many items": issuer.token("alice", {"alg": "RS256", "kid": "one", "x": [[]] * 100}),
         "for readers who know more": issuer.token("alice", {"alg": "RS256", "kid": "one", "crit": ["x"], "x": 1}),
         "signed in another way than it says": issuer.token("alice", {"alg": "RS512", "kid": "one"}),
         "without a beginning": issuer.token("alice", iat=None),

@@ -80,8 +80,9 @@ package final class ReplicaManager: Sendable {
     private let lanes = UnfairMutex<[TopicID: [PartitionIndex: SideLane]]>([:])
     /// Held by the router that works on one.
     let largeBatches = Mutex<Void>(())
-    /// How much memory routers hold while they wait.
-    let routed = RoutedMemory()
+    /// The bytes that routers hold, and their requests to other brokers.
+    let (routed, placing) = (TopicShares(limit: 128 << 20), TopicShares(limit: 512))
+    let placingTurns = TurnsByName()
     /// As of the last round: strangers may ask.
     let isRoutingStalled = Atomic(false)
     /// Whether routers may work.

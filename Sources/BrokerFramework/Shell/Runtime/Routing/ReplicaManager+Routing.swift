@@ -95,9 +95,27 @@ extension ReplicaManager {
     func deliver(_ batch: RoutedBatch, of topic: TopicID, then: @escaping @Sendable (PartitionError?) -> Void) {
         let leader = metadata.image.topics.partition(batch.partition, of: topic)?.leader ?? -1
         if leader == nodeID || leader == -1 { return take(batch, of: topic, then: then) }
+        if placing.hasRoom(for: topic) { return send(batch, of: topic, to: leader, then: then) }
+        // All that brokers ask of each other would wait behind thousands. So topics take turns, one request each until there is room.
+        _ = placingTurns.wait(for: "\(topic) \(leader)", mostWaiting: .max) { [self] turn in
+            workers.run { [self] in
+                send(batch, of: topic, to: leader) { error in
+                    turn.end()
+                    then(error)
+                }
+                if placing.hasRoom(for: topic) { turn.end() }
+            }
+        }
+    }
+
+    private func send(
+        _ batch: RoutedBatch, of topic: TopicID, to leader: NodeID, then: @escaping @Sendable (PartitionError?) -> Void
+    ) {
+        placing.hold(1, for: topic)
         let request = PlaceRecordsRequest(
             topicID: topic, partitionIndex: batch.partition, records: .bytes(batch.bytes))
-        channels.ask(request, of: leader, about: [metadata.image.topics[topic]?.name ?? ""]) { answer in
+        channels.ask(request, of: leader, about: [metadata.image.topics[topic]?.name ?? ""]) { [placing] answer in
+            placing.hold(-1, for: topic)
             guard let answer else {
                 return then(
                     PartitionError(.networkException, "Broker \(leader), which leads a partition, does not answer."))

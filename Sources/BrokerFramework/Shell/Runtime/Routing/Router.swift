@@ -67,8 +67,8 @@ final class Router: Sendable {
     private static let readByteCount = 128 << 10
     /// What decompresses to more is brought on its way by one router after the other, so that little of it is in memory.
     private static let quickByteCount = 4 << 20
-    /// A batch on its way counts for so many bytes at least: each may be a request, and all must be answered in time.
-    private static let leastWeight = 8 << 10
+    /// A batch on its way counts for so many bytes at least, with what waits for it.
+    private static let leastWeight = 1 << 10
     private static let pauseMilliseconds: Int64 = 200
     /// For so many milliseconds producers may repeat a batch whose answer was lost. A replica that is made meanwhile learns from the
     /// intake what they have sent.

@@ -1,0 +1,24 @@
+import BrokerPrimitives
+import Testing
+
+@testable import BrokerRuntime
+
+struct TopicSharesTests {
+    @Test func `a topic that takes all it can leaves room for another`() {
+        let (memory, greedy, other) = (
+            TopicShares(limit: 128 << 20), KafkaUUID(high: 0, low: 1), KafkaUUID(high: 0, low: 2)
+        )
+        while memory.hasRoom(for: greedy) { memory.hold(1 << 20, for: greedy) }
+        #expect(memory.hasRoom(for: other))
+        memory.hold(-1 << 20, for: greedy)
+        #expect(memory.hasRoom(for: greedy))
+    }
+
+    @Test func `a topic that holds nothing goes on where others hold all, up to twice the limit`() {
+        let (shares, greedy, other) = (TopicShares(limit: 10), KafkaUUID(high: 0, low: 1), KafkaUUID(high: 0, low: 2))
+        shares.hold(19, for: greedy)
+        #expect(shares.hasRoom(for: other) && !shares.hasRoom(for: greedy))
+        shares.hold(1, for: greedy)
+        #expect(!shares.hasRoom(for: other))
+    }
+}
