@@ -285,8 +285,7 @@ final class Router: Sendable {
             return true
         }
         // Each is written when those before it are carried out. Their records may be gone again, and a replica that was made since does not
-        // know that it had them. One broker alone may have lost them with its power, and knows exactly which, but for those up to
-        // a rest: that is from when it had company.
+        // know that it had them. One broker alone may have lost them with its power, and knows which; a rest is from before it was alone.
         let isAlone = partitions?.hasCompany != true
         decisions.removeFirst(decisions.lastIndex { !isAlone || $0.decision.offsets.isEmpty } ?? 0)
         state.withLock { ($0.position, $0.decisions, $0.backlog.byteCount) = (start, decisions, byteCount) }
