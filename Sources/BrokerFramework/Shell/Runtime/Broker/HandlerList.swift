@@ -121,8 +121,8 @@ struct HandlerList {
                 CleanupRequestHandler<Request>(
                     partitions: partitions, cleaner: data.cleaner, threads: threads, desk: desk))
         }
-        add(PlanCleanupRequest.self, threads.side, questions)
-        add(ExplainCleanupRequest.self, threads.side, questions)
+        add(PlanCleanupRequest.self, threads.dryRuns, questions)
+        add(ExplainCleanupRequest.self, threads.dryRuns, questions)
         add(RunCleanupRequest.self, threads.cleaning, work)
     }
 

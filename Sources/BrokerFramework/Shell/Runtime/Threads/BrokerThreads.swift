@@ -30,6 +30,8 @@ struct BrokerThreads: Sendable {
     let replicas: any WorkThreads
     /// For cleanup policies, whose rounds may take hours.
     let cleaning: any WorkThreads
+    /// For finding out what they would do, which takes many seconds.
+    let dryRuns: any WorkThreads
 
     /// Whether the event loops go on without this broker.
     let areShared: Bool
@@ -51,14 +53,16 @@ struct BrokerThreads: Sendable {
         let make: () -> any WorkThreads = { [workers] in
             hooks.eventLoop == nil ? SideThreads() as any WorkThreads : workers
         }
-        (side, groups, transactions, inquiries) = (make(), make(), make(), make())
+        (side, groups, transactions, inquiries, dryRuns) = (make(), make(), make(), make(), make())
         (controlSide, copying, replicas, cleaning) = (make(), make(), make(), make())
         areShared = hooks.eventLoop != nil
         opened = hooks.opened
     }
 
     /// All but the event loops and the workers.
-    var pools: [any WorkThreads] { [side, controlSide, inquiries, transactions, groups, copying, replicas, cleaning] }
+    var pools: [any WorkThreads] {
+        [side, controlSide, inquiries, transactions, groups, copying, replicas, cleaning, dryRuns]
+    }
 
     /// How this broker speaks to other nodes, on its own threads.
     ///
