@@ -36,6 +36,16 @@ struct UpdateFeaturesTests {
         }.errorCode
     }
 
+    @Test func `who could lead before eligible leaders were off cannot when they are on again`() throws {
+        var cluster = try cluster()
+        var partition = PartitionRecord(partitionID: 0, topicID: id(7), replicas: [1, 2], isr: [1], leader: 1)
+        partition.eligibleLeaderReplicas = [2]
+        try cluster.commit([.topic(TopicRecord(name: "t", topicID: id(7))), .partition(partition)])
+        #expect(try cluster.topic("t").partitions[0].eligibleLeaderReplicas == [2])
+        #expect(try update(&cluster, ("eligible.leader.replicas.version", 1)) == .none)
+        #expect(try cluster.topic("t").partitions[0].eligibleLeaderReplicas == [])
+    }
+
     @Test func `a level is raised, and lowered only when that is asked for`() throws {
         var cluster = try cluster()
         #expect(try update(&cluster, ("some.version", 2)) == .none)

@@ -27,6 +27,14 @@ extension Controller {
         return records
     }
 
+    /// While the feature was off, nobody saw to it that those from before still have every record.
+    var forgettingEligibleLeaders: [MetadataRecord] {
+        let planner = PartitionPlanner(self)
+        return partitionChanges { topic, number, partition in
+            partition.eligibleLeaderReplicas.isEmpty ? nil : planner.change(number, of: topic)
+        }
+    }
+
     func checkMinInSyncReplicas(_ value: String?, on resource: ConfigResource) throws(KafkaError) {
         guard usesEligibleLeaders, resource.kind == .broker, !resource.name.isEmpty || value == nil else { return }
         throw KafkaError(

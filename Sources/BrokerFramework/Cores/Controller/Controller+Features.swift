@@ -31,7 +31,7 @@ extension Controller {
                 let record = FeatureLevelRecord(name: update.feature, featureLevel: update.maxVersionLevel)
                 records.append(.featureLevel(record))
                 if update.feature == BrokerFeatures.eligibleLeaders, update.maxVersionLevel > 0 {
-                    records += sharedMinInSyncReplicas
+                    records += sharedMinInSyncReplicas + forgettingEligibleLeaders
                 }
             }
             if !request.validateOnly { decision.records = records }
