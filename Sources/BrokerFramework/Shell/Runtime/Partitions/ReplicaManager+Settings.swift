@@ -181,7 +181,13 @@ extension ReplicaManager {
             }
         }
         let configuration = configuration(settings)
+        let isLowered = settings.config.minInSyncReplicas < previous?.config.minInSyncReplicas ?? 0
         for partition in partitions {
+            // Those that were in sync before this news may be enough now, and are so no more.
+            let assignment = topic.partitions[Int(partition.topic.partition)]
+            if isLowered, assignment.leader == nodeID, partition.replica.role == .leader {
+                partition.assigned(assignment)
+            }
             partition.reconfigure(settings)
             guard let threads = partition.logs.threads else {
                 partition.log.reconfigure(configuration)
