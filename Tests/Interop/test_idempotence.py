@@ -170,6 +170,13 @@ def test_librdkafka_may_send_a_batch_again_that_has_overtaken_another(connection
     name, (identity, _) = topic(), producer_id(connection)
     errors = [produce(connection, name, numbered(identity, number)).error for number in (0, 2, 1, 2, 9, 9)]
     assert errors == [0, NOT_ENOUGH_REPLICAS, 0, 0, NOT_ENOUGH_REPLICAS, OUT_OF_ORDER_SEQUENCE_NUMBER]
+    for name in topic(), topic(partitioner_mode="route"):
+        identity, _ = producer_id(connection)
+        errors = [produce(connection, name, numbered(identity, number)).error for number in (1, 0, 1, 2)]
+        assert errors == [NOT_ENOUGH_REPLICAS, 0, 0, 0], "it would report the first as delivered"
+        identity, _ = producer_id(connection)
+        errors = [produce(connection, name, numbered(identity, number)).error for number in (7, 7, 8)]
+        assert errors == [NOT_ENOUGH_REPLICAS, 0, 0], "one that was forgotten goes on"
 
 
 def test_a_repeat_reports_the_time_of_the_first(connection, topic):

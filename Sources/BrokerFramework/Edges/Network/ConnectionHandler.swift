@@ -125,7 +125,9 @@ final class ConnectionHandler: ChannelInboundHandler {
             known.loginEnd.store(session.end ?? .max, ordering: .relaxed)
             return true
         }
-        if let guest = login?.guest { peer.software.withLock { $0 = guest.software.withLock { $0 } } }
+        if let guest = login?.guest {
+            peer.isLibrdkafka.store(guest.isLibrdkafka.load(ordering: .relaxed), ordering: .relaxed)
+        }
         self.peer = peer
         writer.owner = peer.owner
         accumulator.maximumFrameByteCount = limits.maximumFrameByteCount

@@ -57,16 +57,14 @@ package final class Peer: Sendable {
     /// The address and port by which the client reached this process.
     package let localHost: String
     package let localPort: Int
-    /// The client's software and its version, once it has told them (KIP-511).
-    package let software = Mutex("")
-    /// Whether that is librdkafka, which those who wrap it tell in the name or the version.
-    package var isLibrdkafka: Bool { software.withLock { $0.contains("rdkafka") || $0.hasPrefix("confluent-kafka") } }
+    /// Whether it has told of that library as its software, or of one that is built on it (KIP-511).
+    package let isLibrdkafka = Atomic(false)
     /// What comes behind batches that it was refused lately: hashes of producer, partition and sequence number.
     package let refusals = Mutex<Set<Int>>([])
     /// For how many more requests those are kept; 0 if there are none.
     package let refusalLifetime = Atomic<Int>(0)
-    /// The same hashes of its batches that were out of order.
-    package let outOfOrder = Mutex<Set<Int>>([])
+    /// The same hashes of its batches that were sent back since they may have overtaken another.
+    package let sentBack = Mutex<Set<Int>>([])
     /// The hash of the partition for which its last fetch without a session had no room; 0 if there was none.
     package let passedOver = Atomic<Int>(0)
     /// Whether the connection is gone, for other threads than its own.

@@ -314,6 +314,11 @@ package final class PartitionLog: Sendable {
         state.withLock { $0.producers[producer]?.hasPassed(epoch: epoch, sequence: sequence) ?? false }
     }
 
+    /// Whether only one sequence number will do for a producer's next batch.
+    package func knowsSequence(of producer: ProducerID) -> Bool {
+        state.withLock { $0.producers[producer]?.maySkipAhead == false }
+    }
+
     /// Takes whatever a router brings next for new.
     package func forget(_ router: ProducerID) { state.withLock { $0.producers.forget(router) } }
 

@@ -98,7 +98,9 @@ struct OffsetFetchHandler: APIHandler {
         } catch {
             answer.errorCode = error.code
             // librdkafka looks for the coordinator anew, but asks it only about what it is told is undecided: it would never read.
-            if error.code == .notCoordinator || error.code == .coordinatorNotAvailable, call.peer.isLibrdkafka {
+            if error.code == .notCoordinator || error.code == .coordinatorNotAvailable,
+                call.peer.isLibrdkafka.load(ordering: .relaxed)
+            {
                 answer.topics = topics(wanted.topics ?? [], nil, metadata.image, call)
                 answer.hide({ _ in true }, metadata.image)
             }

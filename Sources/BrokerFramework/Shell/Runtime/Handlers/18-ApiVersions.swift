@@ -24,9 +24,9 @@ struct ApiVersionsHandler: APIHandler {
             response.errorCode = .invalidRequest
             return call.respond(response)
         }
-        // Kept as long as the connection: a client could send names of any length.
-        let software = "\(request.clientSoftwareName.prefix(60)) \(request.clientSoftwareVersion.prefix(60))"
-        call.peer.software.withLock { $0 = software }
+        let software = request.clientSoftwareName.prefix(60)
+        call.peer.isLibrdkafka.store(
+            software.contains("rdkafka") || software.hasPrefix("confluent-kafka"), ordering: .relaxed)
         response.apiKeys = served.sorted { $0.key.rawValue < $1.key.rawValue }.map { key, versions in
             // librdkafka turns compression off where Produce does not reach back to 0, so Kafka says it does
             // (KAFKA-18659).

@@ -26,24 +26,37 @@ extension Peer {
                         .notEnoughReplicas, "The producer's batch before this one was refused; send both again.")
                 }
             }
-            return try partition.append(batch, room: &room)
-        } catch var error {
-            if error.code == .outOfOrderSequenceNumber, isLibrdkafka, isFirstOutOfOrder(batch, in: partition) {
-                error = PartitionError(
-                    .notEnoughReplicas, "A batch of the producer before this one is missing; send both again.")
-            }
+            guard isLibrdkafka.load(ordering: .relaxed) else { return try partition.append(batch, room: &room) }
+            return try appendInOrder(batch, to: partition, room: &room)
+        } catch {
             if !error.lacksRoom { noteRefusal(Self.place(of: batch, in: partition), with: error.code) }
             throw error
         }
     }
 
-    /// When a leader falls silent, librdkafka can send a batch to the next before the one that has timed out. If it hears what is wrong
-    /// with that, it takes a new epoch, and numbers anew what is stored already.
-    private func isFirstOutOfOrder(_ batch: ProducedBatch, in partition: Partition) -> Bool {
-        guard let place = Self.place(of: batch, in: partition) else { return false }
-        return outOfOrder.withLock { known in
-            if known.count >= Self.maximumRefusalCount { known = [] }
-            return known.insert(place.own).inserted
+    /// When the leader changes, librdkafka can send a batch before the one that it has yet to repeat. So one that may have overtaken
+    /// another is sent back, once. Told that it is out of order, librdkafka would take a new epoch and number anew what is stored already.
+    private func appendInOrder(
+        _ batch: ProducedBatch, to partition: Partition, room: inout Int
+    ) throws(PartitionError) -> AppendedBatch {
+        func sendBack() throws(PartitionError) {
+            guard let place = Self.place(of: batch, in: partition) else { return }
+            let isFirst = sentBack.withLock { known in
+                if known.count >= Self.maximumRefusalCount { known = [] }
+                return known.insert(place.own).inserted
+            }
+            if isFirst {
+                throw PartitionError(.notEnoughReplicas, "A batch of the producer before this one may be missing.")
+            }
+        }
+        if let bytes = batch.bytes, let header = try? RecordBatch(bytes).header, header.baseSequence > 0,
+            !partition.knowsSequence(of: header.producerID)
+        {
+            try sendBack()
+        }
+        do { return try partition.append(batch, room: &room) } catch {
+            if error.code == .outOfOrderSequenceNumber { try sendBack() }
+            throw error
         }
     }
 

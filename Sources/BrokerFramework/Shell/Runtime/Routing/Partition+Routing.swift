@@ -6,6 +6,12 @@ import Synchronization
 
 /// What clients send here while the topic's partitioner chooses, or chose until lately.
 extension Partition {
+    /// Whether only one sequence number will do for a producer's next batch, here or in the intake.
+    func knowsSequence(of producer: ProducerID) -> Bool {
+        log.knowsSequence(of: producer)
+            || settings.hasIntake && (try? router())?.intake.log.knowsSequence(of: producer) == true
+    }
+
     /// Hands over what a client sent to whom it may concern: the topic's partitioner.
     func route(_ admitted: BatchAdmission.Admitted) throws(PartitionError) -> AppendedBatch {
         let router = try router()
