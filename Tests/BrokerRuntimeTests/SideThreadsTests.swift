@@ -52,14 +52,17 @@ struct SideThreadsTests {
         await threads.stop()
     }
 
-    @Test func `what takes long is done though there is always something short`() async {
+    @Test func `what takes long is done beside another, though there is always something short`() async {
         let threads = SideThreads()
         @Sendable func goOn(_ end: DispatchSemaphore) {
             if end.wait(timeout: .now()) == .timedOut { threads.run { goOn(end) } }
         }
         let end = DispatchSemaphore(value: 0)
         for _ in 0..<8 { threads.run { goOn(end) } }
+        let gate = DispatchSemaphore(value: 0)
+        threads.runLong { gate.wait() }
         await withCheckedContinuation { continuation in threads.runLong { continuation.resume() } }
+        gate.signal()
         for _ in 0..<8 { end.signal() }
         await threads.idle()
         await threads.stop()

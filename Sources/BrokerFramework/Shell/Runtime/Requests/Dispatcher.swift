@@ -244,7 +244,14 @@ package final class Dispatcher: FrameHandler {
         let threads = Handler.waitsForShards ? inquiries : side
         // A follower of some hundred busy partitions must not wait behind clients. What is huge would hold up heartbeats.
         if isKnown, arrival.byteCount <= 1 << 20 { return threads.runFirst(work) }
-        largeRequests.hand(work, of: owner, to: threads.runLong)
+        guard arrival.byteCount > 256 << 10 else { return largeRequests.hand(work, of: owner, to: threads.runLong) }
+        // Each may take seconds: an owner has one thread for them, whatever it asks for.
+        _ = largeRequests.wait(for: "huge \(Handler.waitsForShards) \(arrival.peer.owner)", mostWaiting: .max) { turn in
+            threads.runLong {
+                work()
+                turn.end()
+            }
+        }
     }
 
     /// What carries a request out when its turn has come, unless its client has left.

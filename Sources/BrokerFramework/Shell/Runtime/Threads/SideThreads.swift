@@ -126,9 +126,7 @@ package final class SideThreads: WorkThreads {
             // The last runner is for other nodes, unless one is at their work already.
             let room = Self.runnerLimit + state.stuckCount - (state.runnerCount - state.firstCount)
             let isSpare = room < 0
-            // One is always at what takes long, or small requests could keep it from ever being done.
-            let mayTakeLong = !isSpare && (state.longCount == 0 || state.queue.isEmpty && state.firstQueue.isEmpty)
-            if mayTakeLong, state.longCount < Self.longLimit + state.stuckCount, let work = state.longQueue.popFirst() {
+            if !isSpare, state.longCount < Self.longLimit + state.stuckCount, let work = state.longQueue.popFirst() {
                 (state.longCount, kind) = (state.longCount + 1, .long)
                 return work
             }
