@@ -14,6 +14,16 @@ struct UniformAssignmentTests {
         #expect(shares.values.joined().map(\.partition).sorted() == [0, 1, 2, 3])
     }
 
+    @Test func `subscribers are those who have the topic, however many subscribe alike`() {
+        let topics = (0..<4).map { TopicID(high: 1, low: $0) }
+        let sets = (0..<16).map { bits in Set(topics.indices.filter { bits >> $0 & 1 == 1 }.map { topics[$0] }) }
+        let members = (0..<100).map {
+            GroupAssignmentMember(id: "\($0)", instanceID: nil, rack: nil, topics: sets[$0 * 7 % 16], partitions: [])
+        }
+        let found = GroupAssignmentRequest(members: members, partitionCounts: [:]).subscribers
+        for topic in topics { #expect(found[topic] == members.indices.filter { members[$0].topics.contains(topic) }) }
+    }
+
     @Test(.timeLimit(.minutes(5)))
     func `thousands of members share a wide topic without each being asked for each partition`() {
         let (wide, small) = (TopicID(high: 1, low: 1), TopicID(high: 1, low: 2))

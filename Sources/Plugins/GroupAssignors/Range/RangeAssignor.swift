@@ -12,15 +12,14 @@ public struct RangeGroupAssignor: GroupAssignor, Plugin {
         var assignment: [String: Set<AssignablePartition>] = [:]
         // By what static members keep through restarts, so that they keep their partitions, too.
         let members = request.members.sorted { ($0.instanceID ?? "", $0.id) < ($1.instanceID ?? "", $1.id) }
-        for (topic, count) in request.partitionCounts {
-            let readers = members.filter { $0.topics.contains(topic) }
-            guard !readers.isEmpty else { continue }
+        for (topic, readers) in GroupAssignmentRequest(members: members, partitionCounts: [:]).subscribers {
+            let count = request.partitionCounts[topic] ?? 0
             let (share, rest) = count.quotientAndRemainder(dividingBy: readers.count)
             var next = 0
-            for (number, reader) in readers.enumerated() {
+            for (number, reader) in readers.prefix(count).enumerated() {
                 let end = next + share + (number < rest ? 1 : 0)
                 for partition in next..<end {
-                    assignment[reader.id, default: []].insert(
+                    assignment[members[reader].id, default: []].insert(
                         AssignablePartition(topicID: topic, partition: PartitionIndex(partition)))
                 }
                 next = end

@@ -48,6 +48,28 @@ public struct GroupAssignmentRequest: Hashable, Sendable {
         }
     }
 
+    /// Who subscribes to each topic: indices of ``members``, ascending. Computed anew each time, and much faster than by asking every
+    /// member about every topic.
+    public var subscribers: [TopicID: [Int]] {
+        // As a rule many have one set between them: those are compared at once, where a hash would go through all of it.
+        var (alike, last): ([[Int]], [[Int]: Int]) = ([], [:])
+        for (index, member) in members.enumerated() {
+            let sign = [member.topics.count, member.topics.first.hashValue]
+            if let known = last[sign], members[alike[known][0]].topics == member.topics {
+                alike[known].append(index)
+            } else {
+                last[sign] = alike.count
+                alike.append([index])
+            }
+        }
+        var kinds: [TopicID: [Int]] = [:]
+        for (kind, indices) in alike.enumerated() {
+            for topic in members[indices[0]].topics { kinds[topic, default: []].append(kind) }
+        }
+        let lists = Dictionary(uniqueKeysWithValues: Set(kinds.values).map { ($0, $0.flatMap { alike[$0] }.sorted()) })
+        return kinds.compactMapValues { lists[$0] }
+    }
+
     /// What is wrong with an answer to this request, as the rest of a sentence that begins with "it". Nil if nothing is.
     public func problem(with answer: [String: Set<AssignablePartition>]) -> String? {
         var owners: [AssignablePartition: String] = [:]

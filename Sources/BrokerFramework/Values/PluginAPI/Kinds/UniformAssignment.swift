@@ -7,15 +7,7 @@ extension GroupAssignmentRequest {
         let isHomogeneous = members.allSatisfy { $0.topics == members[0].topics }
         var assignment = keptPartitions(isHomogeneous: isHomogeneous)
         let taken = Set(assignment.values.joined())
-        var subscribers: [TopicID: [Int]] = [:]
-        if isHomogeneous {
-            let all = Array(members.indices)
-            for topic in members.first?.topics ?? [] { subscribers[topic] = all }
-        } else {
-            for index in members.indices {
-                for topic in members[index].topics { subscribers[topic, default: []].append(index) }
-            }
-        }
+        let subscribers = subscribers
         var counts = members.map { assignment[$0.id]?.count ?? 0 }
         // Who has the fewest takes the next one. Topics that few could read come first: the others can still make good for them.
         let open = partitions.filter { !taken.contains($0) }.sorted {
