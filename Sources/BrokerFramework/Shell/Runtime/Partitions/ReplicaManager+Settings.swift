@@ -3,6 +3,7 @@ import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
+import BrokerReplication
 import BrokerWire
 import Logging
 
