@@ -77,15 +77,26 @@ extension DirectoryLogs {
             await recover(owned, threads: threads, progress: progress, configuration: configuration)
         }
         let entries = state.withLock { $0.entries }
-        // Where it stays, the next start copies more than it has to.
-        defer { if opened.stoppedEpoch != nil { try? directory.forgetStop() } }
+        let (hasStop, isFormer) = (opened.stoppedEpoch != nil, image.brokers[broker]?.epoch != opened.checkedEpoch)
+        defer {
+            // Where it stays, the next start copies more than it has to.
+            if hasStop, !state.withLock({ $0.entries.values.contains(where: \.isOutdated) }) {
+                try? directory.forgetStop()
+            }
+        }
         return missing(image, of: broker)
             + owned.compactMap { name, topic in
+                let partition = topic.partitions[Int(name.partition)]
+                let countedOn = partition.isr + partition.eligibleLeaderReplicas
+                let isMoved = partition.addingReplicas.contains(broker) && !countedOn.contains(broker)
+                let isLedByOther = partition.leader != -1 && partition.leader != broker
                 // What cannot be opened may have everything, or nothing.
                 guard let log = entries[name]?.log else {
+                    let isOutdated =
+                        (isMoved || isLedByOther && (hasStop || wasReplaced) && isFormer) && isCompacted(topic)
+                    state.withLock { $0.entries[name]?.isOutdated = isOutdated }
                     return RecoveredLog(topic.id, name.partition, ends: [.unknown], isDamaged: true)
                 }
-                let partition = topic.partitions[Int(name.partition)]
                 let wasFlushed = log.logEndOffset <= opened.recoveryPoints[name] ?? 0
                 if !opened.wasClean, partition.replicas.count > 1 || !wasFlushed { cutEmptyEnd(of: log) }
                 // Who removes the checkpoints makes what cleaning has left out look like a loss.
@@ -93,21 +104,16 @@ extension DirectoryLogs {
                     opened.recoveryPoints.isEmpty && isCompacted(topic) && log.recovery.damage.isEmpty
                 let ends = log.ends(upTo: min(isCleaned ? .max : log.recovery.firstGap ?? .max, log.logEndOffset))
                 if partition.replicas.count > 1 { cutDamagedEnd(of: log) } else { sealGap(of: log) }
-                let countedOn = partition.isr + partition.eligibleLeaderReplicas
                 let isDamaged = isShort(name, endingAt: ends[0].offset)
                 // Nobody kept tombstones and markers for a log from before a move away, or for a backup; and what a power cut has
                 // left without its topic's id may be another topic's of that name. It is copied anew when a leader answers, so no
                 // election must count on its records.
-                let isMoved = partition.addingReplicas.contains(broker) && !countedOn.contains(broker)
-                let isReplaceable = (!wasInOrder || isDamaged) && partition.leader != -1 && partition.leader != broker
+                let isReplaceable = (!wasInOrder || isDamaged) && isLedByOther
                 let isLeftOut =
                     !wasInOrder && !countedOn.isEmpty
                     && !(countedOn + partition.lastKnownEligibleLeaderReplicas).contains(broker)
                 // One that was joined from several has another id, but its broker's last epoch.
-                let isBackup =
-                    log.recovery.wasOutdated
-                    || (opened.stoppedEpoch != nil || wasReplaced)
-                        && (isDamaged || image.brokers[broker]?.epoch != opened.checkedEpoch)
+                let isBackup = log.recovery.wasOutdated || (hasStop || wasReplaced) && (isDamaged || isFormer)
                 if (isMoved || isReplaceable && isBackup) && isCompacted(topic)
                     || log.isNameless && (isReplaceable || isLeftOut)
                 {

@@ -26,9 +26,13 @@ package final class DirectoryLogs: Sendable {
         var leaves: PartitionDirectoryName.Suffix?
         /// Whether the checkpoints were to forget it before that: once for all that wait, and not for each that is made anew.
         var isForgotten = false
+        /// Whether the start would have had it copied anew, and could not open it.
+        var isOutdated = false
 
         /// Whether the next start may trust it without reading.
-        var isInOrder: Bool { log.map { $0.isClosed && $0.gap == nil } ?? facts.wasClean || leaves != nil }
+        var isInOrder: Bool {
+            log.map { $0.isClosed && $0.gap == nil } ?? (facts.wasClean && !isOutdated) || leaves != nil
+        }
 
         /// The high watermark for the checkpoint.
         var committed: Offset? { leaves == nil ? log?.highWatermark ?? highWatermark : nil }
@@ -124,6 +128,10 @@ package final class DirectoryLogs: Sendable {
             configuration: configuration, facts: entry.facts, now: world.wallTime())
         guard log.topicID == entry.topicID else { throw .closed }
         log.highWatermark = min(entry.highWatermark ?? 0, log.logEndOffset)
+        if entry.isOutdated {
+            log.openGap(at: log.logStartOffset)
+            log.note(isOutdated: log.gap != nil)
+        }
         entry.log = log
         entry.cleaned = entry.cleaned.mapValues { min($0, log.logEndOffset) }
         return log
