@@ -328,8 +328,9 @@ struct OffsetTests {
         #expect(bench.log.isEmpty)
     }
 
-    @Test func `a transaction gathers only so many offsets under names that are costly to hash`() {
-        let (bench, name) = (GroupBench(), String(repeating: "é", count: 250))
+    @Test(arguments: [String(repeating: "é", count: 250), String(repeating: "g", count: 8_000)])
+    func `a transaction gathers only so many offsets under names that are costly to hash`(name: String) {
+        let bench = GroupBench()
         for number in 0..<4_300 { _ = bench.commit("g\(number)", 1, by: 7) }
         #expect(bench.committed(bench.commit(name, 1, by: 7)) == .invalidCommitOffsetSize)
         #expect(bench.committed(bench.commit(name, 1, by: 8)) == ErrorCode.none)

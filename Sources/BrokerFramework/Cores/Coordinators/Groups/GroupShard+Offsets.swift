@@ -58,7 +58,7 @@ extension GroupShard {
         let weight = name.count > 64 && !request.groupID.isASCII ? 16 : 1
         // The end of a transaction, or of a group, takes all that has gathered in one step.
         let ofTransaction = transaction.map { offsetCount(ofTransactionBy: $0.producerID) } ?? 0
-        let gathered = name.count > 64 ? max(offsets[request.groupID]?.count ?? 0, ofTransaction) : 0
+        let gathered = name.count * weight > 256 ? max(offsets[request.groupID]?.count ?? 0, ofTransaction) : 0
         guard max(count, gathered / 8) * name.count * weight <= GroupSettings.maximumRepeatedNameByteCount else {
             return .invalidCommitOffsetSize
         }
