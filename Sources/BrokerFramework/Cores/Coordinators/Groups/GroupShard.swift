@@ -88,7 +88,7 @@ package struct GroupShard: CoordinatorShard {
         if let index = writers.index(forKey: offset.group) { offset.group = writers.keys[index] }
         let before = undecided[producer, default: [:]].updateValue((value, undecidedCount), forKey: offset)
         account(key, from: before?.value.metadata, to: value.metadata)
-        if before != nil { removeWriter(producer, of: offset) }
+        if before != nil { removeWriters(of: offset) { $0.producer == producer } }
         writers[offset.group, default: [:]][offset.partition, default: []].append((producer, undecidedCount))
     }
 
@@ -98,7 +98,7 @@ package struct GroupShard: CoordinatorShard {
     package mutating func replayEnd(ofTransactionBy producer: ProducerID, commits: Bool) {
         guard let decided = undecided.removeValue(forKey: producer) else { return }
         for (offset, entry) in decided {
-            removeWriter(producer, of: offset)
+            removeWriters(of: offset) { $0.producer == producer }
             account(offset.key, from: entry.value.metadata, to: nil)
         }
         guard commits else { return }
@@ -114,14 +114,15 @@ package struct GroupShard: CoordinatorShard {
         for producer in older ?? [] {
             account(offset.key, from: undecided[producer]?.removeValue(forKey: offset)?.value.metadata, to: nil)
             undecided[producer]?.trim()
-            removeWriter(producer, of: offset)
         }
+        if older?.isEmpty == false { removeWriters(of: offset) { $0.order < order } }
     }
 
-    private mutating func removeWriter(_ producer: ProducerID, of offset: UndecidedOffset) {
+    private mutating func removeWriters(
+        of offset: UndecidedOffset, where goes: ((producer: ProducerID, order: Int)) -> Bool
+    ) {
         let (group, partition) = (offset.group, offset.partition)
-        guard let index = writers[group]?[partition]?.firstIndex(where: { $0.producer == producer }) else { return }
-        writers[group]?[partition]?.remove(at: index)
+        writers[group]?[partition]?.removeAll(where: goes)
         if writers[group]?[partition]?.isEmpty == true { writers[group]?[partition] = nil }
         if writers[group]?.isEmpty == true { writers[group] = nil }
     }
