@@ -95,7 +95,7 @@ def test_a_drain_does_not_wait_for_a_node_that_has_ended_meanwhile(cluster):
         until(lambda: commands.rows("reassign", "status"), what="the move")
         cluster[2].stop()
         commands.ask("configs", "set", "--topic", topic, "follower.replication.throttled.replicas=")
-        assert "has no partition any more" in drain.result()
+        assert "controller.quorum.voters" in drain.result(), "only its vote is left"
 
 
 @pytest.mark.timeout(120)

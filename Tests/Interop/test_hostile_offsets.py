@@ -26,15 +26,16 @@ def test_offsets_are_forgotten_a_batch_at_a_time(start_broker):
     assert broker.peak_rss() - before < 100 * MIB
 
 
-def test_offsets_of_an_open_transaction_are_loaded_with_one_copy_of_the_name(start_broker):
+def test_offsets_of_open_transactions_are_loaded_with_one_copy_of_the_name(start_broker):
     broker = start_broker(ONE_SHARD)
     topic = create_topic(broker, partitions=len(PARTITIONS))
     serving(broker, "first")
     with broker.connect(timeout=120) as wire:
         until(lambda: wire.call(FIND_COORDINATOR, 3, key="x", type=1).error == 0, what="a coordinator")
-        producer = until(lambda: (found := wire.call(INIT_PRODUCER_ID, 4, transactional_id="x")).error == 0 and found)
         for group in GROUPS:
-            answer = wire.call(TXN_OFFSET_COMMIT, 5, transactional_id="x", group=group, producer_id=producer.producer_id,
+            name = group[:2]
+            producer = until(lambda: (found := wire.call(INIT_PRODUCER_ID, 4, transactional_id=name)).error == 0 and found)
+            answer = wire.call(TXN_OFFSET_COMMIT, 5, transactional_id=name, group=group, producer_id=producer.producer_id,
                                epoch=producer.producer_epoch, topics=[{"name": topic, "partitions": PARTITIONS}])
             assert {row.error for row in answer.topics[0].partitions} == {0}
     before = broker.rss()
