@@ -36,6 +36,28 @@ struct SlowDiskTests {
         await broker.stop()
     }
 
+    @Test(.timeLimit(.minutes(2))) func `topics take turns at being flushed`() async throws {
+        let broker = try await TestBroker().start(["background.threads": "1"])
+        let client = try await TestClient(broker)
+        var all: [Partition] = []
+        for (topic, count) in [("wide", 20), ("narrow", 1)] as [(String, Int32)] {
+            try await client.create(topic, partitions: count)
+            for number in 0..<count {
+                _ = try await broker.produce(to: topic, partition: number, key: "k", value: "v")
+                all.append(try broker.partitions.leading(topic, number))
+            }
+        }
+        let (workers, hold) = (broker.parts.threads.workers, DispatchSemaphore(value: 0))
+        workers.run { hold.wait() }
+        for partition in all { partition.flusher.flush(partition, upTo: 1) }
+        let flushed = await withCheckedContinuation { [all] continuation in
+            workers.run { continuation.resume(returning: all.filter { $0.log.recoveryPoint == 1 }.map(\.topic.topic)) }
+            hold.signal()
+        }
+        #expect(flushed == ["wide", "narrow"])
+        await broker.stop()
+    }
+
     @Test(.timeLimit(.minutes(2))) func `a follower takes up a partition while all its workers wait`() async throws {
         let cluster = try await TestCluster()
         async let starting = cluster.start(2)

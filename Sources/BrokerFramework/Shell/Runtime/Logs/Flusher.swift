@@ -9,6 +9,7 @@ package final class Flusher: Sendable {
     private let workers: Workers
     /// By partition: how far its next flush must go, 0 for no other, and since when one is under way, in milliseconds.
     private let pending = UnfairMutex<[ObjectIdentifier: (end: Offset, since: Int64)]>([:])
+    private let turns = TurnsByName()
     /// For flushes that nobody waits for, and the partitions that stand in them.
     private let lanes: [SideLane]
     private let inLanes = Mutex<Set<ObjectIdentifier>>([])
@@ -31,8 +32,12 @@ package final class Flusher: Sendable {
             pending[key] = (max(pending[key]?.end ?? 0, end), pending[key]?.since ?? world.monotonicMilliseconds)
             return begins
         }
-        guard begins else { return }
-        threads(of: partition).run { [self] in run(partition, key) }
+        if begins { runInTurn(partition, key) }
+    }
+
+    /// Topics take turns: followers wait for their flushes, and must not wait for the thousands of a wide topic.
+    private func runInTurn(_ partition: Partition, _ key: ObjectIdentifier) {
+        turns.hand({ [self] in run(partition, key) }, of: partition.topic.topic, to: threads(of: partition).run)
     }
 
     /// The same where nobody waits, and the caller asks again: thousands may be due together, and leave most workers to others.
@@ -64,7 +69,7 @@ package final class Flusher: Sendable {
             return end > 0
         }
         // Behind others: a partition that is always written would keep its thread for good.
-        if isMore { threads(of: partition).run { [self] in run(partition, key) } }
+        if isMore { runInTurn(partition, key) }
     }
 
     private func secure(_ partition: Partition, upTo end: Offset) {
