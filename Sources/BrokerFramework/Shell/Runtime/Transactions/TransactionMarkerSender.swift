@@ -43,9 +43,10 @@ package final class TransactionMarkerSender: Sendable {
             (isWide ? threads.runLong : threads.run) { [self] in
                 guard let renewed = errand.renewed else { return }
                 begin(renewed, partitions, turn, after: pause)
-                // A partition that does not answer holds the others up only as long as 5,000 markers a second would.
-                _ = ends.partitions.timers.schedule(afterMilliseconds: Int64(10 + partitions.count / 5)) {
-                    [weak turn] in
+                // A partition that does not answer holds the others up only as long as 5,000 markers a second would. One that has
+                // refused before may take longer to refuse again, and all connections would fill.
+                let patience = (pause == 0 ? 10 : Self.longestPause) + Int64(partitions.count / 5)
+                _ = ends.partitions.timers.schedule(afterMilliseconds: patience) { [weak turn] in
                     turn?.end()
                 }
             }
