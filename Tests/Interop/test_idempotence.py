@@ -3,6 +3,7 @@ import confluent_kafka
 import pytest
 
 from broker import partition_directory
+from command_line import CommandLine
 from conftest import create_topic
 from messages import API_VERSIONS, DELETE_TOPICS, PRODUCE
 from records import Record, batch, read_batches
@@ -177,6 +178,17 @@ def test_librdkafka_may_send_a_batch_again_that_has_overtaken_another(connection
         identity, _ = producer_id(connection)
         errors = [produce(connection, name, numbered(identity, number)).error for number in (7, 7, 8)]
         assert errors == [NOT_ENOUGH_REPLICAS, 0, 0], "one that was forgotten goes on"
+
+
+@pytest.mark.parametrize("modes", [("clients", "route"), ("route", "clients")])
+def test_a_batch_overtakes_none_across_a_change_of_who_chooses_partitions(broker, connection, topic, ours, modes):
+    if not ours:
+        pytest.skip("Kafka does not route")
+    name, (identity, _) = topic(partitioner_mode=modes[0]), producer_id(connection)
+    assert produce(connection, name, numbered(identity, 0)).error == 0
+    CommandLine(broker.executable, broker).ask("configs", "set", "--topic", name, f"partitioner.mode={modes[1]}")
+    errors = [produce(connection, name, numbered(identity, number)).error for number in (2, 1, 2, 3)]
+    assert errors == [OUT_OF_ORDER_SEQUENCE_NUMBER, 0, 0, 0]
 
 
 def test_a_repeat_reports_the_time_of_the_first(connection, topic):

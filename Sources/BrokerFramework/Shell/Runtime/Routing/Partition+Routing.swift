@@ -6,10 +6,11 @@ import Synchronization
 
 /// What clients send here while the topic's partitioner chooses, or chose until lately.
 extension Partition {
-    /// Whether only one sequence number will do for a producer's next batch, here or in the intake.
+    /// Whether only one sequence number will do for a producer's next batch, in the log that takes it.
     func knowsSequence(of producer: ProducerID) -> Bool {
-        log.knowsSequence(of: producer)
-            || settings.hasIntake && (try? router())?.intake.log.knowsSequence(of: producer) == true
+        let settings = settings
+        let taking = settings.hasIntake && !settings.placesNoMore ? try? router().intake.log : log
+        return taking?.knowsSequence(of: producer) != false
     }
 
     /// Hands over what a client sent to whom it may concern: the topic's partitioner.
@@ -77,6 +78,12 @@ extension Partition {
                 .notEnoughReplicas, "Records sent before partitioner.mode changed are not committed yet; try again.")
         }
         let isNext = other.expects(header, beside: log)
+        // This log would take it for a stranger's. One that has let go of records may have had those in between.
+        if !isNext, header.baseSequence > 0, log.logStartOffset == 0, !log.knowsSequence(of: header.producerID),
+            other.knowsSequence(of: header.producerID)
+        {
+            throw PartitionError(.outOfOrderSequenceNumber, "It does not follow the producer's last batch.")
+        }
         guard isNext || other.hasPassed(header.producerID, epoch: header.producerEpoch, sequence: header.baseSequence),
             !log.expects(header, beside: other), log.answer(toRepeated: header) == nil
         else { return nil }
