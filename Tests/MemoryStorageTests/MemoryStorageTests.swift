@@ -24,6 +24,14 @@ struct MemoryStorageTests {
         #expect(try storage.space().usable == 800)
     }
 
+    @Test func `tiny files use up the capacity, too`() throws {
+        let storage = MemoryStorageBackend(capacity: 1 << 20)
+        let written = (0..<5000).prefix { (try? storage.file("a/\($0)").write(ByteBuffer(string: "x"), at: 0)) != nil }
+        #expect((2000..<2100).contains(written.count))
+        try storage.remove("a")
+        #expect(try storage.space().usable == 1 << 20)
+    }
+
     @Test func `a slice read earlier does not change with the file`() throws {
         let file = MemoryStorageBackend().file("a")
         try file.write(ByteBuffer(repeating: 1, count: 3 << 20), at: 0)

@@ -8,6 +8,12 @@ public final class MemoryStorageBackend: StorageBackend {
     private let now: @Sendable () -> Timestamp
     private let tree = Mutex(Tree())
     private let used = Atomic<Int64>(0)
+    private let fileCount = Atomic<Int64>(0)
+
+    /// A file takes memory however little is in it, which matters where there are thousands.
+    private var taken: Int64 {
+        used.load(ordering: .relaxed) + 1024 * max(0, fileCount.load(ordering: .relaxed) - 1000)
+    }
 
     struct Tree {
         var nodes: [String: MemoryNode] = [:]
@@ -15,7 +21,7 @@ public final class MemoryStorageBackend: StorageBackend {
     }
 
     /// - Parameters:
-    ///   - capacity: the most bytes to keep; writing more fails as on a full disk.
+    ///   - capacity: the most bytes to keep, 1 KiB for each file beyond a thousand included; writing more fails as on a full disk.
     ///   - now: the time that files are stamped with.
     public init(capacity: Int64 = 1 << 30, now: @escaping @Sendable () -> Timestamp = { 0 }) {
         self.capacity = capacity
@@ -77,7 +83,7 @@ public final class MemoryStorageBackend: StorageBackend {
     }
 
     public func space() throws(StorageError) -> StorageSpace {
-        StorageSpace(total: capacity, usable: max(capacity - used.load(ordering: .relaxed), 0))
+        StorageSpace(total: capacity, usable: max(capacity - taken, 0))
     }
 
     private func drop(_ node: MemoryNode) {
@@ -86,6 +92,7 @@ public final class MemoryStorageBackend: StorageBackend {
             return content.size
         }
         used.subtract(Int64(size), ordering: .relaxed)
+        fileCount.subtract(1, ordering: .relaxed)
     }
 
     func node(at path: String) -> MemoryNode? { tree.withLock { $0.nodes[path] } }
@@ -95,6 +102,7 @@ public final class MemoryStorageBackend: StorageBackend {
             if let node = tree.nodes[path] { return node }
             let node = MemoryNode(modified: now())
             tree.nodes[path] = node
+            fileCount.add(1, ordering: .relaxed)
             return node
         }
     }
@@ -105,7 +113,7 @@ public final class MemoryStorageBackend: StorageBackend {
     ) throws(StorageError) {
         let fits: Bool = node.content.withLock { content in
             let growth = newSize - Int64(content.size)
-            if growth > 0 && used.load(ordering: .relaxed) + growth > capacity { return false }
+            if growth > 0 && taken + growth > capacity { return false }
             let before = content.size
             body(&content)
             content.modified = now()
