@@ -57,7 +57,7 @@ package final class Peer: Sendable {
     /// The address and port by which the client reached this process.
     package let localHost: String
     package let localPort: Int
-    /// Whether it has told of that library as its software, or of one that is built on it (KIP-511).
+    /// Whether it has told of librdkafka as its software, or of one that is built on it (KIP-511).
     package let isLibrdkafka = Atomic(false)
     /// What comes behind batches that it was refused lately: hashes of producer, partition and sequence number.
     package let refusals = Mutex<Set<Int>>([])

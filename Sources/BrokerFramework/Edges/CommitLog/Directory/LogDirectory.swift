@@ -86,7 +86,7 @@ package final class LogDirectory: Sendable {
         self.generation = Mutex(generation)
     }
 
-    /// Locks the directory, takes note of how it was left, and removes the mark of a clean stop before anything
+    /// Locks the directory, takes note of how it was left, and takes the mark of a clean stop away before anything
     /// else: a crash from here on must be seen as one.
     ///
     /// - Parameter held: the directory's lock, if the caller has it already.

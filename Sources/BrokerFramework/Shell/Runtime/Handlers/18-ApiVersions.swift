@@ -24,7 +24,8 @@ struct ApiVersionsHandler: APIHandler {
             response.errorCode = .invalidRequest
             return call.respond(response)
         }
-        let software = request.clientSoftwareName.prefix(60)
+        // Those who wrap it tell so in the name or in the version.
+        let software = "\(request.clientSoftwareName.prefix(60)) \(request.clientSoftwareVersion.prefix(60))"
         call.peer.isLibrdkafka.store(
             software.contains("rdkafka") || software.hasPrefix("confluent-kafka"), ordering: .relaxed)
         response.apiKeys = served.sorted { $0.key.rawValue < $1.key.rawValue }.map { key, versions in
