@@ -24,6 +24,7 @@ extension Controller {
         var seen: Set<String> = []
         let definitions = settings.config.schemas.topic.definitions
         let defaults = definitions.map { configEntry($0, [:]) }
+        let places = Dictionary(zip(definitions.map(\.name), 0...)) { first, _ in first }
         for var topic in request.topics where seen.insert(topic.name).inserted {
             var result = CreateTopicsResponse.CreatableTopicResult(name: topic.name, errorMessage: nil)
             do throws(KafkaError) {
@@ -43,8 +44,9 @@ extension Controller {
                 result.numPartitions = Int32(created.partitions.count)
                 result.replicationFactor = Int16(clamping: created.partitions[0].replicas.count)
                 if describes(topic.name) {
-                    result.configs = zip(definitions, defaults).map { definition, standard in
-                        configs[definition.name] == nil ? standard : configEntry(definition, configs)
+                    result.configs = defaults
+                    for place in configs.keys.compactMap({ places[$0] }) {
+                        result.configs?[place] = configEntry(definitions[place], configs)
                     }
                 } else {
                     result.configs = nil

@@ -63,8 +63,6 @@ package final class Peer: Sendable {
     package let refusals = Mutex<Set<Int>>([])
     /// For how many more requests those are kept; 0 if there are none.
     package let refusalLifetime = Atomic<Int>(0)
-    /// The same hashes of its batches that were sent back since they may have overtaken another.
-    package let sentBack = Mutex<Set<Int>>([])
     /// The hash of the partition for which its last fetch without a session had no room; 0 if there was none.
     package let passedOver = Atomic<Int>(0)
     /// Whether the connection is gone, for other threads than its own.

@@ -86,8 +86,10 @@ extension Dictionary {
 extension OffsetCommitKey {
     fileprivate static let byteCount = 150
 
-    /// Of an offset under this key.
-    func byteCount(metadata: String) -> Int { Self.byteCount + topic.utf8.count + metadata.utf8.count }
+    /// Of an offset under this key. A long id counts though memory has it once: each tombstone repeats it, and all may come in one step.
+    func byteCount(metadata: String) -> Int {
+        max(Self.byteCount, group.utf8.count) + topic.utf8.count + metadata.utf8.count
+    }
 }
 
 extension ClassicGroup {

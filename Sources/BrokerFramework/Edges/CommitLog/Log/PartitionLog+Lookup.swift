@@ -37,7 +37,7 @@ extension PartitionLog {
                 return (state.segment(at: index).withoutIndexes, index == state.sealed.count)
             }
             guard let aborted = segment.aborted else {
-                try loadAborted(of: segment.baseOffset)
+                try loadIndexes(of: segment.baseOffset)
                 continue
             }
             for transaction in aborted[aborted.partitioningIndex(where: { $0.lastOffset >= range.lowerBound })...] {

@@ -227,17 +227,6 @@ extension PartitionLog {
         }
     }
 
-    /// Finds out what a sealed segment aborts, without reading its other indexes where that is nothing: a reader of
-    /// committed records asks it of every segment behind its own. May block.
-    func loadAborted(of baseOffset: Offset) throws(LogError) {
-        let generation = state.withLock { $0.generation }
-        guard (try? files.abortsNothing(baseOffset)) == true else { return try loadIndexes(of: baseOffset) }
-        state.withLock { state in
-            guard state.generation == generation, let index = state.sealedIndex(of: baseOffset) else { return }
-            if state.sealed[index].aborted == nil { state.sealed[index].aborted = [] }
-        }
-    }
-
     /// Gives up the memory of sealed segments' indexes that are on disk; they are read again when needed.
     package func dropIndexes() {
         state.withLock { state in

@@ -92,17 +92,29 @@ extension LogLoader {
     /// The segments on disk, ascending, as far as their names and sizes tell.
     mutating func listSegments() -> [Segment] {
         var segments: [Segment] = []
+        var indexed: [LogFileName.Kind: Set<Offset>] = [:]
         for entry in entries where !entry.isDirectory {
             guard let parsed = LogFileName.parse(entry.name), parsed.stage == nil else { continue }
-            if parsed.kind == .snapshot { state.snapshots.append(parsed.baseOffset) }
-            guard parsed.kind == .log else { continue }
-            segments.append(
-                .unread(
-                    baseOffset: parsed.baseOffset, nextOffset: parsed.baseOffset, size: Int(entry.size),
-                    created: entry.modified))
+            switch parsed.kind {
+            case .snapshot: state.snapshots.append(parsed.baseOffset)
+            case .log:
+                segments.append(
+                    .unread(
+                        baseOffset: parsed.baseOffset, nextOffset: parsed.baseOffset, size: Int(entry.size),
+                        created: entry.modified))
+            // A short segment's offset index has no entry, but its time index has.
+            case .timeIndex where entry.size == 0: break
+            default: indexed[parsed.kind, default: []].insert(parsed.baseOffset)
+            }
         }
         segments.sort { $0.baseOffset < $1.baseOffset }
-        for index in segments.indices.dropLast() { segments[index].nextOffset = segments[index + 1].baseOffset }
+        // The index of transactions is written before the others. A reader of committed records asks every segment behind its own.
+        let abortNothing = indexed[.offsetIndex, default: []].intersection(indexed[.timeIndex] ?? [])
+            .subtracting(indexed[.transactionIndex] ?? [])
+        for index in segments.indices.dropLast() {
+            segments[index].nextOffset = segments[index + 1].baseOffset
+            if abortNothing.contains(segments[index].baseOffset) { segments[index].aborted = [] }
+        }
         return segments
     }
 }

@@ -28,17 +28,6 @@ struct SegmentFiles: Sendable {
         return try rebuildIndexes(of: segment, behind: earlier, configuration: configuration, snapshots: snapshots)
     }
 
-    /// Whether the segment has its other indexes and none of transactions, which is written before them.
-    func abortsNothing(_ baseOffset: Offset) throws(StorageError) -> Bool {
-        func has(_ kind: LogFileName.Kind) throws(StorageError) -> Bool {
-            let file = storage.file(path(baseOffset, kind))
-            defer { file.close() }
-            return try file.size() > 0
-        }
-        guard try has(.offsetIndex), try has(.timeIndex) else { return false }
-        return try !has(.transactionIndex)
-    }
-
     /// The segment without what a failed write may have left behind its last batch (row Q of `LogRecoveryRow`).
     private func withoutRemains(_ segment: Segment) throws(StorageError) -> Segment {
         let from = segment.offsetIndex?.entries.last.map { Int($0.position) } ?? 0

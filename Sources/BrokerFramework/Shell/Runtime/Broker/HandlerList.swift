@@ -99,7 +99,7 @@ struct HandlerList {
         table.add(AddOffsetsToTxnHandler(coordinator: coordinator, groups: groupTopic, metadata: metadata))
         table.add(EndTxnHandler(coordinator: coordinator, producerIDs: producerIDs))
         table.add(WriteTxnMarkersHandler(ends: data.transactionEnds))
-        table.add(TxnOffsetCommitHandler(groups: groups, gate: gate, metadata: metadata, threads: threads.side))
+        table.add(TxnOffsetCommitHandler(groups: groups, gate: gate, metadata: metadata))
         table.add(DescribeTransactionsHandler(coordinator: coordinator))
         table.add(ListTransactionsHandler(coordinator: coordinator))
     }
@@ -115,11 +115,11 @@ struct HandlerList {
     ]
 
     private func addCleanup(to table: inout HandlerTable) {
-        let (questions, work) = (CleanupDesk(), CleanupDesk())
-        func add<Request: CleanupRequest>(_: Request.Type, _ threads: any WorkThreads, _ desk: CleanupDesk) {
+        let (questions, work) = (TurnsByName(), TurnsByName())
+        func add<Request: CleanupRequest>(_: Request.Type, _ threads: any WorkThreads, _ turns: TurnsByName) {
             table.add(
                 CleanupRequestHandler<Request>(
-                    partitions: partitions, cleaner: data.cleaner, threads: threads, desk: desk))
+                    partitions: partitions, cleaner: data.cleaner, threads: threads, turns: turns))
         }
         add(PlanCleanupRequest.self, threads.dryRuns, questions)
         add(ExplainCleanupRequest.self, threads.dryRuns, questions)

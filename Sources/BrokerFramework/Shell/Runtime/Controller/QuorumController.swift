@@ -16,26 +16,27 @@ internal import Synchronization
 /// Decisions that arrive together share one flush.
 final class QuorumController {
     let eventLoop: any EventLoop
-    private let quorum: QuorumDriver
-    private let metadata: MetadataPublisher
+    let quorum: QuorumDriver
+    let metadata: MetadataPublisher
     let settings: Controller.Settings
     private let bootstrapRecords: [MetadataRecord]
     private let policyReview: TopicPolicyReview
     private let workers: any WorkThreads
     let world: World
     let timers: Timers
-    private let logger: Logger
+    let logger: Logger
     let status = ControllerStatus()
     private let remarks: RateLimit
-    private var generator: World.Generator
     /// While this node leads.
-    private var active: ActiveController?
+    var active: ActiveController?
     let channel: ControllerChannel?
     private let watch: BrokerWatch?
     private var isFlushScheduled = false
     /// What clients want decided.
     private var turns: Deque<() -> Void> = []
     private var isTakingTurns = false
+    /// Whether a large request is being decided on another thread. The others wait, or it would be decided in vain.
+    private var isDecidingAside = false
     private var timer: Timers.Timer?
     private var isStopped = false
     /// Whether this node has had everything that was committed when it came.
@@ -49,7 +50,7 @@ final class QuorumController {
     ///   - bootstrapRecords: what the metadata of a new cluster begins with.
     ///   - channel: the way to the active controller where that is another node; nil if there is no other.
     ///   - watch: notices when the processes of brokers end; nil to go by their silence alone.
-    ///   - workers: where snapshots are encoded.
+    ///   - workers: where snapshots are encoded, and large requests decided.
     init(
         eventLoop: any EventLoop, quorum: QuorumDriver, metadata: MetadataPublisher, settings: Controller.Settings,
         bootstrapRecords: [MetadataRecord], policyReview: TopicPolicyReview, channel: ControllerChannel? = nil,
@@ -68,10 +69,9 @@ final class QuorumController {
         self.timers = timers
         self.logger = logger
         remarks = RateLimit(1, world)
-        generator = world.generator
     }
 
-    private func now() -> Int64 { world.monotonicMilliseconds }
+    func now() -> Int64 { world.monotonicMilliseconds }
 
     /// Comes back with what this node has. A sole voter leads when this returns.
     func start() throws {
@@ -304,7 +304,7 @@ final class QuorumController {
     private func takeTurns() {
         let begun = now()
         while now() < begun + 20 {
-            guard let turn = turns.popFirst() else {
+            guard !isDecidingAside, let turn = turns.popFirst() else {
                 isTakingTurns = false
                 return
             }
@@ -339,23 +339,63 @@ final class QuorumController {
                 }
                 var context = context
                 context.isVoterThere = true
-                controller.process(command, context, verdicts, then)
+                controller.inTurn { controller.process(command, context, verdicts, then) }
             }
         }
         if let broker = command.sender(in: active.controller.image), !context.isLocal {
             self.active?.sessions.heard(from: broker, at: now())
             self.active?.note(broker, isSuspect: false)
         }
-        var unjudged: [TopicChange] = []
-        let judge: TopicJudge = { change in
-            if let verdict = verdicts.byChange[change] { return verdict.refusal }
-            unjudged.append(change)
-            return KafkaError(.requestTimedOut, "The topic policies have not judged this yet.")
+        let isJudged = context.client != nil && !policyReview.isEmpty
+        let decide: @Sendable () -> (Decision<Command.Response>, [TopicChange]) = {
+            [world, controller = active.controller] in
+            var (generator, unjudged) = (world.generator, [TopicChange]())
+            let judge: TopicJudge = { change in
+                if let verdict = verdicts.byChange[change] { return verdict.refusal }
+                unjudged.append(change)
+                return KafkaError(.requestTimedOut, "The topic policies have not judged this yet.")
+            }
+            let input = DecisionInput(controller, context, judge: isJudged ? judge : nil)
+            return (command.decide(input, using: &generator), unjudged)
         }
-        let input = DecisionInput(
-            active.controller, context, judge: context.client == nil || policyReview.isEmpty ? nil : judge)
-        let decision = command.decide(input, using: &generator)
-        if let client = context.client, !unjudged.isEmpty {
+        guard context.byteCount > 8 << 10, context.client != nil else {
+            return conclude(command, decide(), context, verdicts, then)
+        }
+        // The quorum would depose a leader that is silent for so long.
+        let (bound, basis) = (NIOLoopBound(self, eventLoop: eventLoop), decided)
+        isDecidingAside = true
+        workers.run {
+            let outcome = decide()
+            bound.eventLoop.execute {
+                let controller = bound.value
+                controller.isDecidingAside = false
+                controller.turns.prepend {
+                    if controller.decided == basis {
+                        return controller.conclude(command, outcome, context, verdicts, then)
+                    }
+                    // Brokers have changed something meanwhile, and might again.
+                    var context = context
+                    context.byteCount = 0
+                    controller.process(command, context, verdicts, then)
+                }
+                controller.inTurn {}
+            }
+        }
+    }
+
+    /// Changes with every record, and with the leader; nil unless this node leads.
+    private var decided: OffsetAndEpoch? {
+        active.map { _ in OffsetAndEpoch(offset: quorum.endOffset, epoch: quorum.status.description.leader.epoch) }
+    }
+
+    /// - Parameter outcome: the decision, and what the topic policies have to judge before it counts.
+    private func conclude<Command: ControllerCommand>(
+        _ command: Command, _ outcome: (Decision<Command.Response>, [TopicChange]), _ context: ControllerRequestContext,
+        _ verdicts: TopicPolicyReview.Verdicts,
+        _ then: @escaping @Sendable (Result<Command.Response, KafkaError>) -> Void
+    ) {
+        let (decision, unjudged) = outcome
+        if let client = context.client, let active, !unjudged.isEmpty {
             let bound = NIOLoopBound(self, eventLoop: eventLoop)
             return policyReview.judge(unjudged, defaults: active.controller.topicDefaults, for: client, after: verdicts)
             { result in
@@ -389,70 +429,12 @@ final class QuorumController {
         tell { _ in }
     }
 
-    /// A voter that cannot be reached would count, and never vote (KIP-853).
-    private func find(
-        _ voter: VoterClaim, at endpoint: Endpoint, _ channel: ControllerChannel,
-        then: @escaping @Sendable (QuorumController, Bool) -> Void
-    ) {
-        let bound = NIOLoopBound(self, eventLoop: eventLoop)
-        let vote = BrokerConsensus.VoteRequest(
-            clusterID: settings.clusterID, voterID: voter.id, voterDirectoryID: voter.directoryID,
-            candidate: ReplicaKey(id: settings.config.nodeID, directoryID: .zero),
-            epoch: quorum.status.description.leader.epoch,
-            logEnd: OffsetAndEpoch(offset: 0, epoch: 0), isPreVote: true)
-        channel.find(endpoint.host, endpoint.port, asking: BrokerWire.VoteRequest(vote)) { isThere in
-            bound.eventLoop.execute { then(bound.value, isThere) }
-        }
-    }
-
-    /// The answer with who leads, without which Kafka's voters ask again.
-    private func telling<Response>(_ response: Response) -> Response {
-        guard var update = response as? UpdateRaftVoterResponse, let leader = quorum.leader else { return response }
-        let endpoint = leader.endpoints.first ?? quorum.voters[leader.id]?.endpoints.first
-        update.currentLeader = .init(
-            leaderID: leader.id, leaderEpoch: quorum.status.description.leader.epoch, host: endpoint?.host ?? "",
-            port: Int32(endpoint?.port ?? 0))
-        return update as? Response ?? response
-    }
-
-    private func voters(after change: any VoterChange) throws -> [VotersRecord.Voter] {
-        let (status, now) = (quorum.status, now())
-        return try change.voters(
-            after: QuorumMembers(
-                clusterID: settings.clusterID ?? "", kraftVersion: quorum.kraftVersion,
-                voters: quorum.voters.record.voters,
-                caughtUp: status.description.observers.filter { observer in
-                    observer.lastCaughtUpAt.map { now - $0 < Self.longestAbsence } ?? false
-                }.map { ($0.key.id, $0.key.directoryID) }))
-    }
-
-    private func carryOut(_ change: any VoterChange) throws {
-        let (status, now, next) = (quorum.status, now(), try voters(after: change))
-        guard next != quorum.voters.record.voters else { return }
-        let away = status.description.voters.filter { voter in
-            guard next.contains(where: { $0.voterID == voter.key.id }) else { return false }
-            return metadata.image.brokers[voter.key.id]?.isFenced == true
-                || voter.lastCaughtUpAt.map { now - $0 >= Self.longestAbsence } ?? true
-        }
-        if next.count < quorum.voters.count, 2 * away.count >= next.count {
-            throw KafkaError(
-                .invalidRequest,
-                "The voters that are left would have no majority: \(away.map(\.key.id)) are away. Start or remove those first."
-            )
-        }
-        active?.appended(to: try quorum.change(to: VoterSet(VotersRecord(voters: next))))
-        let addresses = next.map { voter in voter.endpoints.map { "\(voter.voterID)@\($0.host):\($0.port)" } }
-        logger.notice("the voters change", metadata: ["voters": "\(addresses.joined().joined(separator: ","))"])
-    }
-
-    /// How long ago a new voter may have had the whole log, in milliseconds.
-    private static let longestAbsence: Int64 = 10_000
-
     private func carryOut(_ records: [MetadataRecord]) throws {
         guard var next = active, !records.isEmpty else { return }
         // First, so that nothing is written that does not fit.
         let end = quorum.endOffset + Offset(records.count)
         try next.decided(records, endingAt: end)
+        var generator = world.generator
         let intakes = next.controller.intakes(after: records, using: &generator)
         if !intakes.isEmpty { try next.decided(intakes, endingAt: end + Offset(intakes.count)) }
         let most = max(Controller.maximumPartitionCount, active?.controller.image.topics.partitionCount ?? 0)

@@ -91,8 +91,7 @@ struct MetadataHandler: APIHandler {
     private func goOn(
         with request: MetadataRequest, _ call: Call<MetadataRequest>, _ work: @escaping @Sendable () -> Void
     ) {
-        let byteCount = request.topics?.reduce(0) { $0 + 16 + ($1.name?.utf8.count ?? 0) } ?? 0
-        if byteCount > Self.quickByteCount { return threads.runLong(work) }
+        if call.byteCount > Self.quickByteCount { return call.runLarge(work) }
         if isQuick(request) { call.runUnlessCrowded(work) } else { threads.run(for: call.owner, work) }
     }
 

@@ -10,7 +10,6 @@ struct TxnOffsetCommitHandler: APIHandler {
     let groups: GroupCoordinator
     let gate: TransactionGate
     let metadata: MetadataCache
-    let threads: any WorkThreads
 
     func actions(for request: TxnOffsetCommitRequest) -> [AuthorizableAction] {
         [.transaction(.write, request.transactionalID), .group(.read, request.groupID)]
@@ -42,7 +41,7 @@ struct TxnOffsetCommitHandler: APIHandler {
                 call.respond(.failure(code.ofOffsets(knowsAbortable: call.version >= 4), request))
             }
             // This is an event loop, or the lane of other transactions.
-            if call.byteCount <= Self.quickByteCount { rest() } else { threads.runLong(rest) }
+            if call.byteCount <= Self.quickByteCount { rest() } else { call.runLarge(rest) }
         }
     }
 

@@ -29,9 +29,10 @@ struct EnvelopeHandler: APIHandler {
             let quota = Inner.strictQuotaVersion.flatMap {
                 quotas.mutationQuota(for: client, isStrict: version >= $0)
             }
-            let context = ControllerRequestContext(version: version, client: client, rights: rights) {
+            var context = ControllerRequestContext(version: version, client: client, rights: rights) {
                 quota?.charge($0)
             }
+            context.byteCount = body.readableBytes
             controller.decide(request, for: context, over: call.peer.id) { result in
                 let response: Inner.Response
                 switch result {

@@ -4,17 +4,16 @@ import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 import BrokerWorld
-import Synchronization
 
 /// Tells what the cleanup policies of a topic do with a partition, or lets them work: PlanCleanup, ExplainCleanup, RunCleanup.
 ///
-/// One request at a time: each may read a whole log, and take the memory of a pass.
+/// One request at a time, and owners take turns: each may read a whole log, and take the memory of a pass.
 struct CleanupRequestHandler<Request: CleanupRequest>: APIHandler {
     let partitions: ReplicaManager
     let cleaner: Cleaner
     /// Those of a storage that a topic has chosen take their place.
     let threads: any WorkThreads
-    let desk: CleanupDesk
+    let turns: TurnsByName
 
     func actions(for request: Request) -> [AuthorizableAction] {
         [.topic(request.operation, request.topicName), .topic(.read, request.topicName)]
@@ -28,32 +27,33 @@ struct CleanupRequestHandler<Request: CleanupRequest>: APIHandler {
         else {
             return refuse(PartitionError(.topicAuthorizationFailed), call)
         }
-        guard desk.isTaken.exchange(true, ordering: .acquiring) == false else {
-            return refuse(PartitionError(.requestTimedOut, "Another such request is at work; ask again later."), call)
-        }
         do throws(PartitionError) {
-            let place = try partitions.place(of: request.topicName, request.partitionIndex)
-            place.run(for: .asTheyAre) { result in
-                do throws(PartitionError) {
-                    let partition = try result.get()
-                    (partition.logs.threads ?? threads).runLong { serve(request, partition, call) }
-                } catch { leave(error, call) }
+            try partitions.place(of: request.topicName, request.partitionIndex).run(for: .asTheyAre) { result in
+                do throws(PartitionError) { try wait(with: request, result.get(), call) } catch { refuse(error, call) }
             }
-        } catch { leave(error, call) }
+        } catch { refuse(error, call) }
+    }
+
+    private func wait(with request: Request, _ partition: Partition, _ call: Call<Request>) throws(PartitionError) {
+        // Each owner has one place in the line.
+        let isInLine = turns.wait(for: "of \(call.owner)", mostWaiting: 4) { own in
+            _ = turns.wait(for: "", mostWaiting: .max) { turn in
+                (partition.logs.threads ?? threads).runLong {
+                    if call.isAbandoned { call.respondNothing() } else { serve(request, partition, call) }
+                    turn.end()
+                    own.end()
+                }
+            }
+        }
+        guard isInLine else { throw PartitionError(.requestTimedOut, "Other such requests wait; ask again later.") }
     }
 
     private func serve(_ request: Request, _ partition: Partition, _ call: Call<Request>) {
         var answer = self.answer(request, partition)
         if !call.rights.allows(.topic(.read, request.topicName)) { Request.hideReasons(in: &answer) }
-        let changed: [String] = Request.apiKey == RunCleanupRequest.apiKey ? ["partition \(partition.topic)"] : []
-        guard partition.log.mustBeCleaned else {
-            desk.isTaken.store(false, ordering: .releasing)
-            return call.respond(answer) { changed }
-        }
-        call.respond(answer) { changed }
+        call.respond(answer) { request is RunCleanupRequest ? ["partition \(partition.topic)"] : [] }
         // Whoever was held up does not come again soon.
-        _ = try? cleaner.clean(partition)
-        desk.isTaken.store(false, ordering: .releasing)
+        if partition.log.mustBeCleaned { _ = try? cleaner.clean(partition) }
     }
 
     private func answer(_ request: Request, _ partition: Partition) -> Request.Response {
@@ -67,19 +67,9 @@ struct CleanupRequestHandler<Request: CleanupRequest>: APIHandler {
         }
     }
 
-    private func leave(_ error: PartitionError, _ call: Call<Request>) {
-        desk.isTaken.store(false, ordering: .releasing)
-        refuse(error, call)
-    }
-
     private func refuse(_ error: PartitionError, _ call: Call<Request>) {
         call.respond(Request.refusal(error.code, error.message))
     }
-}
-
-/// Whether somebody is served.
-final class CleanupDesk: Sendable {
-    let isTaken = Atomic(false)
 }
 
 /// A request about the cleaning of one partition.

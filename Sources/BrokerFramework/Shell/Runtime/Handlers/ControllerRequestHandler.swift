@@ -66,5 +66,6 @@ extension ControllerRequestContext {
     init<Request>(_ call: Call<Request>, _ quota: MutationQuota?) {
         self.init(version: call.version, client: call.context, rights: call.rights) { quota?.charge($0) }
         isAbandoned = { call.isAbandoned }
+        byteCount = call.byteCount
     }
 }

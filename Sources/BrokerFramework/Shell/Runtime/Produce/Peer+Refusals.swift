@@ -39,23 +39,14 @@ extension Peer {
     private func appendInOrder(
         _ batch: ProducedBatch, to partition: Partition, room: inout Int
     ) throws(PartitionError) -> AppendedBatch {
-        func sendBack() throws(PartitionError) {
-            guard let place = Self.place(of: batch, in: partition) else { return }
-            let isFirst = sentBack.withLock { known in
-                if known.count >= Self.maximumRefusalCount { known = [] }
-                return known.insert(place.own).inserted
-            }
-            if isFirst {
-                throw PartitionError(.notEnoughReplicas, "A batch of the producer before this one may be missing.")
-            }
+        guard let bytes = batch.bytes, let header = try? RecordBatch(bytes).header, header.hasProducerID else {
+            return try partition.append(batch, room: &room)
         }
-        if let bytes = batch.bytes, let header = try? RecordBatch(bytes).header, header.baseSequence > 0,
-            !partition.knowsSequence(of: header.producerID)
-        {
-            try sendBack()
+        if header.baseSequence > 0, !partition.knowsSequence(of: header.producerID) {
+            try partition.sendBackOnce(header)
         }
         do { return try partition.append(batch, room: &room) } catch {
-            if error.code == .outOfOrderSequenceNumber { try sendBack() }
+            if error.code == .outOfOrderSequenceNumber { try partition.sendBackOnce(header) }
             throw error
         }
     }

@@ -72,6 +72,9 @@ package final class Call<Request: WireRequest>: Sender {
     /// The same if many have had the event loop in a row, and otherwise at once. From any thread.
     func runUnlessCrowded(_ work: @escaping @Sendable () -> Void) { reply.runUnlessCrowded(work) }
 
+    /// Goes on with a large request that has waited for somebody: on a thread that has the time, in its owner's turn.
+    func runLarge(_ work: @escaping @Sendable () -> Void) { dispatcher.runLarge(work, of: arrival, Request.apiKey) }
+
     /// Lets the connection's next request wait for the answer to this one. On the event loop.
     package func holdNext() { reply.holdNext() }
 

@@ -241,12 +241,21 @@ package final class Dispatcher: FrameHandler {
                 longRequests.inTurn(for: owner, later(request, handler, arrival, metrics))
             } catch { refuse(error, arrival.peer, arrival.reply) }
         }
-        let threads = Handler.waitsForShards ? inquiries : side
         // A follower of some hundred busy partitions must not wait behind clients. What is huge would hold up heartbeats.
-        if isKnown, arrival.byteCount <= 1 << 20 { return threads.runFirst(work) }
-        guard arrival.byteCount > 256 << 10 else { return largeRequests.hand(work, of: owner, to: threads.runLong) }
+        if isKnown, arrival.byteCount <= 1 << 20 { return (Handler.waitsForShards ? inquiries : side).runFirst(work) }
+        runLarge(work, of: arrival, Handler.Request.apiKey, waitsForShards: Handler.waitsForShards)
+    }
+
+    /// Does a step of a large request in its owner's turn.
+    func runLarge(
+        _ work: @escaping @Sendable () -> Void, of arrival: Arrival, _ key: APIKey, waitsForShards: Bool = false
+    ) {
+        let threads = waitsForShards ? inquiries : side
+        guard arrival.byteCount > 256 << 10 else {
+            return largeRequests.hand(work, of: owner(of: arrival, key), to: threads.runLong)
+        }
         // Each may take seconds: an owner has one thread for them, whatever it asks for.
-        _ = largeRequests.wait(for: "huge \(Handler.waitsForShards) \(arrival.peer.owner)", mostWaiting: .max) { turn in
+        _ = largeRequests.wait(for: "huge \(waitsForShards) \(arrival.peer.owner)", mostWaiting: .max) { turn in
             threads.runLong {
                 work()
                 turn.end()

@@ -13,6 +13,18 @@ extension Partition {
         return taking?.knowsSequence(of: producer) != false
     }
 
+    /// Refuses a batch that may have overtaken another, the first time: what is sent again comes in order.
+    func sendBackOnce(_ header: RecordBatchHeader) throws(PartitionError) {
+        let batch = SIMD2(header.producerID, Int64(header.producerEpoch) << 32 | Int64(header.baseSequence))
+        let isFirst = state.withLock { state in
+            if state.sentBack.count >= 3_000 { state.sentBack = [] }
+            return state.sentBack.insert(batch).inserted
+        }
+        if isFirst {
+            throw PartitionError(.notEnoughReplicas, "A batch of the producer before this one may be missing.")
+        }
+    }
+
     /// Hands over what a client sent to whom it may concern: the topic's partitioner.
     func route(_ admitted: BatchAdmission.Admitted) throws(PartitionError) -> AppendedBatch {
         let router = try router()
@@ -78,11 +90,15 @@ extension Partition {
                 .notEnoughReplicas, "Records sent before partitioner.mode changed are not committed yet; try again.")
         }
         let isNext = other.expects(header, beside: log)
-        // This log would take it for a stranger's. One that has let go of records may have had those in between.
-        if !isNext, header.baseSequence > 0, log.logStartOffset == 0, !log.knowsSequence(of: header.producerID),
+        // This log would take it for a stranger's.
+        if !isNext, header.baseSequence > 0, !log.knowsSequence(of: header.producerID),
             other.knowsSequence(of: header.producerID)
         {
-            throw PartitionError(.outOfOrderSequenceNumber, "It does not follow the producer's last batch.")
+            guard log.logStartOffset > 0 else {
+                throw PartitionError(.outOfOrderSequenceNumber, "It does not follow the producer's last batch.")
+            }
+            // This one may have had those in between.
+            try sendBackOnce(header)
         }
         guard isNext || other.hasPassed(header.producerID, epoch: header.producerEpoch, sequence: header.baseSequence),
             !log.expects(header, beside: other), log.answer(toRepeated: header) == nil
