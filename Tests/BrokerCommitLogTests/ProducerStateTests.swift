@@ -228,6 +228,19 @@ struct ProducerStateTests {
         #expect(try again.append(idempotent(6, producer: 0, transactional: true)).isDuplicate)
     }
 
+    @Test func `after a start a reader of committed records opens no file of the segments that abort nothing`() throws {
+        let storage = CrashStorage()
+        let log = try open(storage)
+        try log.append(idempotent(0, transactional: true))
+        for _ in 0..<200 { try log.append(batch(2, value: 100)) }
+        try log.close(now: 5)
+        let disk = storage.reopened()
+        let again = try open(disk, facts: LogRecoveryFacts(wasClean: true, recoveryPoint: log.logEndOffset))
+        disk.inject(.failLooking(at: 1, .failed))
+        #expect(try again.abortedTransactions(in: 0..<1).isEmpty)
+        #expect(!disk.hasFailed)
+    }
+
     /// A start that ends early can leave segments without indexes, whose snapshots are gone.
     @Test func `a transaction that began in an earlier segment stays aborted where the indexes are made again`() throws
     {

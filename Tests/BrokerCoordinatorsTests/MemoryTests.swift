@@ -26,6 +26,15 @@ struct MemoryTests {
         #expect(bench.committed(bench.commit("new", 1)) == ErrorCode.none)
     }
 
+    @Test func `a long group id counts with each offset, since each tombstone will repeat it`() {
+        let (bench, name) = (GroupBench(room: 1 << 20), String(repeating: "g", count: 30_000))
+        _ = bench.commit(name, 1)
+        let before = bench.shard.memory.byteCount
+        #expect(before > 2 * name.count)
+        _ = bench.delete(name)
+        #expect(bench.shard.memory.byteCount == 0)
+    }
+
     @Test func `who has used up the room leaves a little to each other user`() throws {
         let bench = GroupBench(room: 16 << 20)
         func count(of owner: String) -> Int {

@@ -5,7 +5,7 @@ import pytest
 from broker import partition_directory
 from command_line import CommandLine
 from conftest import create_topic
-from messages import API_VERSIONS, DELETE_TOPICS, PRODUCE
+from messages import API_VERSIONS, DELETE_RECORDS, DELETE_TOPICS, PRODUCE
 from records import Record, batch, read_batches
 from talk import (INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER, end_offset, fetch, produce, producer_id)
 
@@ -163,11 +163,12 @@ def test_a_batch_does_not_overtake_a_first_one_that_is_split(connection, topic, 
     assert [produce(connection, name, records).base_offset for records in parts] == list(range(0, 201, 10))
 
 
-def test_librdkafka_may_send_a_batch_again_that_has_overtaken_another(connection, topic, ours):
+@pytest.mark.parametrize("software", [("librdkafka", "2"), ("a-wrapper", "1.0-librdkafka-2")])
+def test_librdkafka_may_send_a_batch_again_that_has_overtaken_another(connection, topic, ours, software):
     """It would take a new epoch, and store again what has had no answer."""
     if not ours:
         pytest.skip("a choice of this broker")
-    connection.call(API_VERSIONS, 3, software_name="librdkafka", software_version="2")
+    connection.call(API_VERSIONS, 3, software_name=software[0], software_version=software[1])
     name, (identity, _) = topic(), producer_id(connection)
     errors = [produce(connection, name, numbered(identity, number)).error for number in (0, 2, 1, 2, 9, 9)]
     assert errors == [0, NOT_ENOUGH_REPLICAS, 0, 0, NOT_ENOUGH_REPLICAS, OUT_OF_ORDER_SEQUENCE_NUMBER]
@@ -189,6 +190,20 @@ def test_a_batch_overtakes_none_across_a_change_of_who_chooses_partitions(broker
     CommandLine(broker.executable, broker).ask("configs", "set", "--topic", name, f"partitioner.mode={modes[1]}")
     errors = [produce(connection, name, numbered(identity, number)).error for number in (2, 1, 2, 3)]
     assert errors == [OUT_OF_ORDER_SEQUENCE_NUMBER, 0, 0, 0]
+
+
+def test_nor_where_the_log_has_let_go_of_records(broker, connection, topic, ours):
+    if not ours:
+        pytest.skip("Kafka does not route")
+    name, (identity, _) = topic(), producer_id(connection)
+    assert produce(connection, name, batch([Record(b"old")])).error == 0
+    assert connection.call(DELETE_RECORDS, 2, topics=[{"name": name, "partitions": [{"index": 0, "offset": 1}]}])
+    cli = CommandLine(broker.executable, broker)
+    cli.ask("configs", "set", "--topic", name, "partitioner.mode=route")
+    assert produce(connection, name, numbered(identity, 0)).error == 0
+    cli.ask("configs", "set", "--topic", name, "partitioner.mode=clients")
+    errors = [produce(connection, name, numbered(identity, number)).error for number in (2, 1, 2, 3)]
+    assert errors == [NOT_ENOUGH_REPLICAS, 0, 0, 0]
 
 
 def test_a_repeat_reports_the_time_of_the_first(connection, topic):

@@ -1,0 +1,65 @@
+"""Whoever asks for much waits for that himself. Without logins each host is an owner; the oracle is the order of answers, not a time."""
+import contextlib
+import select
+
+import pytest
+
+from conftest import create_topic
+from messages import CREATE_TOPICS, DESCRIBE_QUORUM, METADATA
+from records import Record, batch
+from talk import produce
+from wire import Api, Connection, framed, request_bytes
+
+pytestmark = pytest.mark.alone
+PLAN_CLEANUP = Api("PlanCleanup", 1000, 0, "topic:string index:i32 configs:[name:string value:string]", "")
+
+
+@contextlib.contextmanager
+def asking(broker, count, api, version, **values):
+    """Another host has sent a request on so many connections; gives what counts those that are not answered yet."""
+    frame = framed(request_bytes(api, version, 1, values))
+    with contextlib.ExitStack() as stack:
+        wires = [stack.enter_context(Connection(broker.host, broker.port, 120, source="127.0.0.9")) for _ in range(count)]
+        for wire in wires:
+            wire.write(frame)
+        sockets = [wire.socket for wire in wires]
+        yield lambda wait=0: count - len(select.select(sockets, [], [], wait)[0])
+
+
+def test_the_quorum_goes_on_while_a_large_request_is_decided(start_broker):
+    broker = start_broker()
+    # For each the nearest name is searched.
+    topics = [{"name": f"t{number}", "configs": [{"name": "retention.mss", "value": "1"}]} for number in range(10_000)]
+    with broker.connect(timeout=60) as wire, asking(broker, 2, CREATE_TOPICS, 5, topics=topics) as unanswered:
+        unanswered(60)
+        answers = 0
+        while unanswered() and answers < 20:
+            wire.call(DESCRIBE_QUORUM, 0, topics=[{"name": "__cluster_metadata", "partitions": [{"index": 0}]}])
+            answers += 1
+        assert answers == 20
+
+
+def test_a_large_request_is_carried_out_once_beside_others(start_broker):
+    broker = start_broker()
+    topics = [{"name": f"topic-{number}"} for number in range(1000)]
+    with broker.connect(timeout=60) as one, broker.connect(timeout=60) as other:
+        for wire in one, other:
+            wire.send(CREATE_TOPICS, 5, topics=topics)
+        errors = [{row.error for row in wire.receive(CREATE_TOPICS, 5).topics} for wire in (one, other)]
+        assert errors in ([{0}, {36}], [{36}, {0}])
+        assert len(one.call(METADATA, 9, topics=None).topics) == 1000
+
+
+def test_a_plan_waits_for_one_of_another_owner_and_not_for_all(start_broker):
+    broker = start_broker()
+    large, empty = create_topic(broker, segment_bytes=1 << 20), create_topic(broker)
+    records = batch([Record(b"", key=b"k")] * 50_000)
+    with broker.connect(timeout=60) as wire:
+        for _ in range(20):
+            assert produce(wire, large, records).error == 0
+        compact = [{"name": "cleanup.policy", "value": "compact"}]
+        with asking(broker, 5, PLAN_CLEANUP, 0, topic=large, configs=compact) as unanswered:
+            unanswered(60)
+            wire.send(PLAN_CLEANUP, 0, topic=empty)
+            assert b"ask again" not in wire.frame()
+            assert unanswered() > 0
