@@ -31,9 +31,7 @@ struct DirectoryGeneration {
             if let number {
                 try storage.rename("\(Self.prefix)\(number)", to: name)
             } else {
-                let file = storage.file(name)
-                defer { file.close() }
-                try file.truncate(to: 0)
+                try storage.makeEmpty(name)
             }
             number = next
         } catch {

@@ -94,8 +94,7 @@ package final class LogDirectory: Sendable {
     package static func open(
         _ storage: any StorageBackend, holding held: (any StorageLock)? = nil
     ) throws(StorageError) -> Opened {
-        let lock: any StorageLock
-        if let held { lock = held } else { lock = try self.lock(storage) }
+        let lock = if let held { held } else { try self.lock(storage) }
         let found = try storage.readWhole(CleanShutdownFile.fileName, limit: 1 << 16)
         let mark = (found == nil ? try storage.readWhole(takenMark, limit: 1 << 16) : found).map(CleanShutdownFile.init)
         if found != nil {

@@ -151,7 +151,7 @@ package struct PartitionDirectoryName: Hashable, Sendable, CustomStringConvertib
         guard let dash = body.lastIndex(of: "-") else { return nil }
         let digits = body[body.index(after: dash)...]
         let topic = String(body[..<dash])
-        guard !digits.isEmpty, digits.utf8.allSatisfy({ $0 >= 48 && $0 <= 57 }), let index = Int32(digits),
+        guard digits.utf8.allSatisfy({ $0 >= 48 && $0 <= 57 }), let index = Int32(digits),
             TopicName.problem(with: topic) == nil
         else { return nil }
         partition = TopicPartition(topic: topic, partition: index)

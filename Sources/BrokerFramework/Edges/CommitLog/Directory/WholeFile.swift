@@ -45,6 +45,13 @@ extension StorageBackend {
         if durably == .all { try secureDirectory(parent(of: path)) }
     }
 
+    /// Makes a file without content.
+    func makeEmpty(_ path: String) throws(StorageError) {
+        let file = file(path)
+        defer { file.close() }
+        try file.truncate(to: 0)
+    }
+
     /// Makes changes in a directory durable. A failure is final, whatever the reason: what the system has given up it does
     /// not try again, though it may say so the next time.
     func secureDirectory(_ directory: String) throws(StorageError) {

@@ -31,19 +31,22 @@ package struct LogInspector {
             try inspect(file.kind, file.baseOffset, path, tell)
         } else if MetadataSnapshotName.parse(name) != nil || name == "bootstrap.checkpoint" {
             try inspectBatches(path, from: nil, tell)
-        } else if let bytes = try storage.readWhole(path) {
-            inspectWhole(name, bytes, tell)
         } else {
-            throw StorageError(.notFound, "there is no file \(path)")
+            inspectWhole(name, try content(of: path), tell)
         }
         return problems
+    }
+
+    private func content(of path: String) throws(StorageError) -> ByteBuffer {
+        guard let bytes = try storage.readWhole(path) else { throw StorageError(.notFound, "there is no file \(path)") }
+        return bytes
     }
 
     private func inspect(
         _ kind: LogFileName.Kind, _ base: Offset, _ path: String, _ tell: (InspectedLine) -> Void
     ) throws(StorageError) {
         if kind == .log { return try inspectBatches(path, from: base, tell) }
-        guard let bytes = try storage.readWhole(path) else { throw StorageError(.notFound, "there is no file \(path)") }
+        let bytes = try content(of: path)
         let log = storage.file(String(path.dropLast(kind.rawValue.count)) + LogFileName.Kind.log.rawValue)
         switch kind {
         case .log: break
@@ -106,7 +109,8 @@ package struct LogInspector {
     ) throws(StorageError) {
         let file = storage.file(path)
         let size = Int(try file.size())
-        if size == 0, try storage.readWhole(path) == nil { throw StorageError(.notFound, "there is no file \(path)") }
+        // A file that is not there has no size either.
+        if size == 0 { _ = try content(of: path) }
         var scanner = BatchScanner(file, from: 0, limit: size, pieceSize: 1 << 20)
         var next = base ?? 0
         while true {

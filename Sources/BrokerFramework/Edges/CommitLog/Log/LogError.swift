@@ -37,7 +37,7 @@ package enum LogError: Error, Hashable, Sendable {
     package var code: ErrorCode {
         switch self {
         case .offsetOutOfRange: .offsetOutOfRange
-        case .invalidBatch(.unsupportedMagic): .unsupportedForMessageFormat
+        case .invalidBatch(.unsupportedMagic), .unsupportedFormat: .unsupportedForMessageFormat
         case .invalidBatch: .corruptMessage
         case .messageTooLarge: .messageTooLarge
         case .recordListTooLarge: .recordListTooLarge
@@ -48,7 +48,6 @@ package enum LogError: Error, Hashable, Sendable {
         case .invalidTransactionState, .unverifiedTransaction: .invalidTxnState
         case .unexpectedOffset: .unknownServerError
         case .noSpace, .corrupt, .offline: .kafkaStorageError
-        case .unsupportedFormat: .unsupportedForMessageFormat
         case .closed: .notLeaderOrFollower
         }
     }

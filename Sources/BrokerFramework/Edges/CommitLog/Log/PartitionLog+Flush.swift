@@ -144,7 +144,7 @@ extension PartitionLog {
         }
         if work.directory || touchesIndexes { try checkDirectory() }
         guard work.isDurable else { return }
-        if work.metadata { try storage.file(directory + "/" + LogFileName.partitionMetadata).secure() }
+        if work.metadata { try storage.file(files.metadata).secure() }
         if work.directory || touchesIndexes || work.stale != nil {
             try storage.secureDirectory(directory)
             try storage.secureDirectory(storage.parent(of: directory))
@@ -154,7 +154,7 @@ extension PartitionLog {
     /// One that is removed comes back with the next segment. After a start the log would begin there, and so would its followers'.
     private func checkDirectory() throws(StorageError) {
         guard topicID != nil, hasDirectory.load(ordering: .acquiring) else { return }
-        let file = storage.file(directory + "/" + LogFileName.partitionMetadata)
+        let file = storage.file(files.metadata)
         defer { file.close() }
         if (try? file.size()) == 0 { throw StorageError(.failed, "the directory of \(partition) was removed") }
     }

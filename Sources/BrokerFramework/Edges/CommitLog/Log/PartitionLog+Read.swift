@@ -188,11 +188,11 @@ extension PartitionLog {
     /// A file that is gone because its segment was deleted or rewritten meanwhile is no failure of the storage.
     func readFailure(_ error: StorageError, at offset: Offset) -> LogError {
         state.withLock { state in
-            if error.code == .notFound, offset < state.logStartOffset || state.failure != nil {
+            guard error.code == .notFound else { return state.fail(error) }
+            if offset < state.logStartOffset || state.failure != nil {
                 return state.failure
                     ?? .offsetOutOfRange(offset, logStart: state.logStartOffset, logEnd: state.logEndOffset)
             }
-            guard error.code == .notFound else { return state.fail(error) }
             let current = state.segment(at: state.segmentIndex(for: offset))
             let size = (try? storage.file(files.path(current.baseOffset, .log)).size()) ?? 0
             return state.isExchanging || size >= current.size ? .offline(error) : state.fail(error)
@@ -218,12 +218,7 @@ extension PartitionLog {
         state.withLock { state in
             guard state.generation == generation, let index = state.sealedIndex(of: baseOffset) else { return }
             state.sealed[index].size = loaded.size
-            state.sealed[index].offsetIndex = loaded.offsetIndex
-            state.sealed[index].timeIndex = loaded.timeIndex
-            state.sealed[index].aborted = loaded.aborted
-            state.sealed[index].largestTimestamp = loaded.largestTimestamp
-            state.sealed[index].offsetOfLargestTimestamp = loaded.offsetOfLargestTimestamp
-            state.sealed[index].indexesAreWritten = loaded.indexesAreWritten
+            state.sealed[index].takeIndexes(of: loaded)
         }
     }
 

@@ -18,9 +18,9 @@ package struct SegmentDescription: Hashable, Sendable {
 
 /// Files that were taken out of a log and wait to be unlinked.
 package struct DeletedFiles: Hashable, Sendable {
-    package var paths: [String]
+    package var paths: [String] = []
     /// Of the records in them, and in those that had to go at once.
-    package var byteCount: Int64
+    package var byteCount: Int64 = 0
 
     package var isEmpty: Bool { paths.isEmpty && byteCount == 0 }
 }
@@ -47,7 +47,7 @@ extension PartitionLog {
     ///   producer that is forgotten has its repeats stored again.
     /// - Returns: the files, for `unlink(_:)` after the delay for readers that still use them.
     package func deleteSegments(below offset: Offset, makesRoom: Bool = true) throws(LogError) -> DeletedFiles {
-        var all = DeletedFiles(paths: [], byteCount: 0)
+        var all = DeletedFiles()
         while true {
             let some: DeletedFiles
             do { some = try deleteFewSegments(below: offset, makesRoom: makesRoom) } catch {
@@ -71,10 +71,9 @@ extension PartitionLog {
                 // written, or has found no room, which they then make.
                 let isKnown = state.producers.producers.isEmpty || makesRoom && state.snapshotsLackRoom
                 let known = isKnown ? .max : state.snapshots.last ?? -1
-                let doomed = state.sealed.prefix(8).prefix { $0.nextOffset <= min(offset, known) }
-                return Array(doomed)
+                return Array(state.sealed.prefix(8).prefix { $0.nextOffset <= min(offset, known) })
             }
-            guard !doomed.isEmpty else { return DeletedFiles(paths: [], byteCount: 0) }
+            guard !doomed.isEmpty else { return DeletedFiles() }
             state.withLock { state in
                 state.sealed.removeFirst(doomed.count)
                 state.generation += 1
@@ -111,7 +110,7 @@ extension PartitionLog {
 
     /// Takes segments' files out of the log. Where there is no room for another name, they go at once.
     func rename(_ segments: [Segment]) throws(StorageError) -> DeletedFiles {
-        var deleted = DeletedFiles(paths: [], byteCount: 0)
+        var deleted = DeletedFiles()
         for segment in segments {
             deleted.byteCount += Int64(segment.size)
             for kind in LogFileName.Kind.allCases where kind != .snapshot {

@@ -26,7 +26,7 @@ extension PartitionLog {
     package func rewriteSegments(
         _ bases: [Offset], now: Timestamp, keep: (RecordBatch) throws(LogError) -> ByteBuffer?
     ) throws(LogError) -> DeletedFiles {
-        let nothing = DeletedFiles(paths: [], byteCount: 0)
+        let nothing = DeletedFiles()
         let (generation, isStale) = state.withLock { ($0.generation, $0.isCleaningStale == true) }
         guard let last = bases.last, !isStale else { return nothing }
         var old: [Segment] = []
@@ -37,7 +37,7 @@ extension PartitionLog {
         if let end = old.last?.nextOffset, end > recoveryPoint { try flush(upTo: end, now: now) }
         let (isSealed, configuration) = state.withLock { ($0.active.baseOffset > last, $0.configuration) }
         guard isSealed, zip(old, old.dropFirst()).allSatisfy({ $0.nextOffset == $1.baseOffset }) else { return nothing }
-        var rewriting = SegmentRewriting(files: files, configuration: configuration, old: old, now: now)
+        var rewriting = SegmentRewriting(files: files, configuration: configuration, old: old)
         do throws(SegmentFailure) {
             try rewriting.run { batch throws(LogError) in
                 try checkUsable()
@@ -48,7 +48,7 @@ extension PartitionLog {
                 try checkUsable()
                 // A segment that was cut away meanwhile is no failure of the storage.
                 guard state.withLock({ $0.generation }) != generation else { throw drop(rewriting, error) }
-                try? storage.remove(rewriting.path + ".cleaned")
+                try? storage.remove(rewriting.cleanedPath)
                 return nothing
             }
         }
@@ -59,7 +59,7 @@ extension PartitionLog {
             try checkUsable()
             // After a crash a decision is carried out, whatever became of the old segments.
             guard state.withLock({ $0.generation }) == generation else {
-                try? storage.remove(rewriting.path + ".cleaned")
+                try? storage.remove(rewriting.cleanedPath)
                 return nothing
             }
             do throws(LogError) {
@@ -75,7 +75,7 @@ extension PartitionLog {
     private func drop(_ rewriting: SegmentRewriting, _ error: SegmentFailure) -> LogError {
         // Left behind the file would take up room, and at the next start speak against a later rewriting. But under the name of a
         // log that is closed another one may be.
-        if failure == nil { try? storage.remove(rewriting.path + ".cleaned") }
+        if failure == nil { try? storage.remove(rewriting.cleanedPath) }
         return switch error {
         case .log(let error): error
         case .storage(let error): fail(error)

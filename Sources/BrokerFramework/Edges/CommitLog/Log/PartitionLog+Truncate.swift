@@ -78,7 +78,7 @@ extension PartitionLog {
         let (index, bases) = state.withLock { state in
             (state.segmentIndex(for: offset), state.segments.map(\.baseOffset))
         }
-        guard index < bases.count, let kept = try loadedSegment(bases[index]) else { throw .closed }
+        guard let kept = try loadedSegment(bases[index]) else { throw .closed }
         let file = files.log(of: kept)
         let hint = kept.offsetIndex?.position(for: kept.relative(offset)) ?? 0
         // Damage goes as the batches that it was.
@@ -209,11 +209,7 @@ extension PartitionLog {
             let (oldest, path) = (files.path(bases[0], .log), files.path(offset, .log))
             // An empty file holds the place: without it the log would begin at 0 after a restart. It alone needs room, and is
             // made while nothing has changed.
-            do throws(StorageError) {
-                let empty = storage.file(path + ".tmp")
-                defer { empty.close() }
-                try empty.truncate(to: 0)
-            } catch { throw fail(error) }
+            do throws(StorageError) { try storage.makeEmpty(path + ".tmp") } catch { throw fail(error) }
             state.withLock { $0.isExchanging = true }
             defer { state.withLock { $0.isExchanging = false } }
             do throws(StorageError) {
@@ -268,12 +264,8 @@ extension PartitionLog {
     private func storedSnapshots() throws(LogError) -> [Offset] {
         let entries: [StorageEntry]
         do throws(StorageError) { entries = try storage.list(directory) } catch { throw fail(error) }
-        return entries.compactMap { entry -> Offset? in
-            guard let file = LogFileName.parse(entry.name), file.kind == .snapshot, file.stage == nil else {
-                return nil
-            }
-            return file.baseOffset
-        }
+        return entries.compactMap { LogFileName.parse($0.name) }
+            .filter { $0.kind == .snapshot && $0.stage == nil }.map(\.baseOffset)
     }
 
     /// Once files are gone no error passes: what is appended would go to files that a start does not find, or reads wrongly.

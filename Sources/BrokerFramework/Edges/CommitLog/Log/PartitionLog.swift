@@ -243,8 +243,7 @@ package final class PartitionLog: Sendable {
         if hasDirectory.load(ordering: .acquiring) { return }
         try checkUsable()
         if let topicID {
-            let path = directory + "/" + LogFileName.partitionMetadata
-            let found = try? storage.readWhole(path, limit: 1 << 16).flatMap(PartitionMetadata.decode)
+            let found = try? storage.readWhole(files.metadata, limit: 1 << 16).flatMap(PartitionMetadata.decode)
             if found == topicID, recovery.rows.contains(.nothingStored),
                 (try? storage.list(directory))?.contains(where: { $0.name.hasSuffix(".log") && $0.size > 0 }) == true,
                 !hasDirectory.load(ordering: .acquiring)
@@ -256,9 +255,7 @@ package final class PartitionLog: Sendable {
                     StorageError(.failed, "\(directory) is another topic's; does the file system ignore case?"))
             }
             do {
-                try storage.replaceWhole(
-                    path, with: PartitionMetadata.encode(topicID),
-                    durably: .nothing)
+                try storage.replaceWhole(files.metadata, with: PartitionMetadata.encode(topicID), durably: .nothing)
             } catch { throw fail(error) }
             state.withLock { state in
                 state.metadataIsDirty = true

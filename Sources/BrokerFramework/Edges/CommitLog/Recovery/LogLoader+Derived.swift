@@ -62,10 +62,9 @@ extension LogLoader {
             fromSnapshotUpTo: min(end, firstRead ?? end), snapshots: continued, pending: [], segments: sources)
         state.producers = outcome.producers
         if outcome.snapshot == nil, let later = continued.filter({ $0 <= end }).max() { try recallDeleted(by: later) }
-        for index in state.sealed.indices where state.sealed[index].aborted == nil {
-            if state.sealed[index].offsetIndex != nil {
-                state.sealed[index].aborted = outcome.aborted[state.sealed[index].baseOffset] ?? []
-            }
+        for index in state.sealed.indices
+        where state.sealed[index].aborted == nil && state.sealed[index].offsetIndex != nil {
+            state.sealed[index].aborted = outcome.aborted[state.sealed[index].baseOffset] ?? []
         }
         if state.active.aborted == nil { state.active.aborted = outcome.aborted[state.active.baseOffset] ?? [] }
         let unusable = outcome.unusable + state.snapshots.filter { $0 > end }

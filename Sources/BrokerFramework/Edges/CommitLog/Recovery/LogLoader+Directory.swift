@@ -7,7 +7,7 @@ extension LogLoader {
         entries = try files.storage.list(files.directory)
         let found = entries.compactMap { entry in
             LogFileName.parse(entry.name).map {
-                (baseOffset: $0.baseOffset, kind: $0.kind, stage: $0.stage, entry.name)
+                (baseOffset: $0.baseOffset, kind: $0.kind, stage: $0.stage, name: entry.name)
             }
         }
         func has(_ baseOffset: Offset, _ stage: LogFileName.Stage?) -> Bool {
@@ -19,9 +19,9 @@ extension LogLoader {
             // The old segments go only when the new one is complete, whatever else lies about: without them it must be.
             let replacesWhatIsGone = has(file.baseOffset, .deleted) && !has(file.baseOffset, nil)
             if file.baseOffset < smallestCleaned || replacesWhatIsGone {
-                decided.append((file.baseOffset, file.kind, file.3))
+                decided.append((file.baseOffset, file.kind, file.name))
             } else {
-                try remove([file.3], row: .unfinishedSwap)
+                try remove([file.name], row: .unfinishedSwap)
             }
         }
         if !decided.isEmpty { try complete(decided) }
@@ -78,7 +78,7 @@ extension LogLoader {
         report.lacksTopicID = !foundMetadata
         report.wasOutdated = entries.contains { $0.name == LogFileName.outdated }
         guard foundMetadata else { return }
-        let bytes = try files.storage.readWhole(files.directory + "/" + LogFileName.partitionMetadata, limit: 1 << 16)
+        let bytes = try files.storage.readWhole(files.metadata, limit: 1 << 16)
         state.topicID = bytes.flatMap(PartitionMetadata.decode)
         if state.topicID == nil {
             report.rows.insert(.badMetadata)

@@ -88,6 +88,16 @@ struct Segment: Sendable {
         self.nextOffset = nextOffset
     }
 
+    /// Takes the indexes of another reading of the same file, and what follows from them.
+    mutating func takeIndexes(of other: Segment) {
+        offsetIndex = other.offsetIndex
+        timeIndex = other.timeIndex
+        aborted = other.aborted
+        largestTimestamp = other.largestTimestamp
+        offsetOfLargestTimestamp = other.offsetOfLargestTimestamp
+        indexesAreWritten = other.indexesAreWritten
+    }
+
     func damage(holding offset: Offset) -> DamagedRange? { damage.first { $0.offsets.contains(offset) } }
 }
 

@@ -9,6 +9,8 @@ struct SegmentFiles: Sendable {
 
     /// The path of the leader epochs.
     var epochs: String { directory + "/" + LogFileName.leaderEpochCheckpoint }
+    /// The path of the topic's id.
+    var metadata: String { directory + "/" + LogFileName.partitionMetadata }
 
     func path(_ baseOffset: Offset, _ kind: LogFileName.Kind) -> String {
         directory + "/" + LogFileName.segment(baseOffset, kind)
@@ -108,12 +110,7 @@ struct SegmentFiles: Sendable {
         var rebuilt = segment
         if scan.segment.nextOffset == segment.nextOffset { rebuilt.size = scan.segment.size }
         scan.segment.seal(nextOffset: segment.nextOffset)
-        rebuilt.offsetIndex = scan.segment.offsetIndex
-        rebuilt.timeIndex = scan.segment.timeIndex
-        rebuilt.aborted = scan.segment.aborted
-        rebuilt.largestTimestamp = scan.segment.largestTimestamp
-        rebuilt.offsetOfLargestTimestamp = scan.segment.offsetOfLargestTimestamp
-        rebuilt.indexesAreWritten = false
+        rebuilt.takeIndexes(of: scan.segment)
         return rebuilt
     }
 

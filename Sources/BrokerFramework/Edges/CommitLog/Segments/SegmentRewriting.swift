@@ -14,17 +14,19 @@ struct SegmentRewriting {
     /// The markers that are kept: their transactions stay in the index.
     private var markers: Set<Offset> = []
 
-    init(files: SegmentFiles, configuration: LogConfiguration, old: [Segment], now: Timestamp) {
+    /// - Parameter old: at least one.
+    init(files: SegmentFiles, configuration: LogConfiguration, old: [Segment]) {
         self.files = files
         self.configuration = configuration
         self.old = old
-        segment = Segment(baseOffset: old.first?.baseOffset ?? 0, created: old.first?.created ?? now)
+        segment = Segment(baseOffset: old[0].baseOffset, created: old[0].created)
     }
 
-    var path: String { files.path(segment.baseOffset, .log) }
+    private var path: String { files.path(segment.baseOffset, .log) }
+    var cleanedPath: String { path + ".cleaned" }
 
     mutating func run(_ keep: (RecordBatch) throws(LogError) -> ByteBuffer?) throws(SegmentFailure) {
-        let cleaned = files.storage.file(path + ".cleaned")
+        let cleaned = files.storage.file(cleanedPath)
         do { try cleaned.truncate(to: 0) } catch { throw .storage(error) }
         for source in old { try copy(source, to: cleaned, keep) }
         try write(to: cleaned)
@@ -36,7 +38,7 @@ struct SegmentRewriting {
     /// From here on a start completes the exchange. Nobody else may have the log's directory meanwhile.
     mutating func decide() throws(SegmentFailure) {
         do throws(StorageError) {
-            try files.storage.rename(path + ".cleaned", to: path + ".swap")
+            try files.storage.rename(cleanedPath, to: path + ".swap")
             do throws(StorageError) { try files.storage.secureDirectory(files.directory) } catch {
                 try revoke()
                 throw error
