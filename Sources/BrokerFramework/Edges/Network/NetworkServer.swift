@@ -235,8 +235,7 @@ package final class NetworkServer: Sendable {
 
     /// Closes every connection at once, whatever is unanswered.
     package func disconnectAll() async {
-        let channels = counts.all
-        for channel in channels { try? await channel.close() }
+        for channel in counts.all { try? await channel.close() }
     }
 
     /// How many connections were accepted since the start.

@@ -37,12 +37,12 @@ final class OutboundLink: Sendable {
         then: @escaping @Sendable (Result<OutboundLink, OutboundError>) -> Void
     ) {
         let address = host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)"
+        let loop = configuration.group.next()
         guard UInt16(exactly: port) != nil else {
-            return configuration.group.next().execute {
+            return loop.execute {
                 then(.failure(OutboundError(.connectionFailed, "cannot connect to \(address): there is no such port")))
             }
         }
-        let loop = configuration.group.next()
         // A year at most: an event loop cannot count all that 64 bits of milliseconds may say.
         let timeout = min(max(0, configuration.connectTimeoutMilliseconds), 365 * 86_400_000)
         let bootstrap = ClientBootstrap(group: loop)
@@ -133,10 +133,9 @@ final class OutboundLink: Sendable {
 
     func close(because reason: OutboundError? = nil) {
         // A connection may be let go when its event loop has ended, and has closed it.
-        guard channel.isActive else { return }
-        let handler = handler
+        guard isOpen else { return }
         let error = reason ?? OutboundError(.closed, "the connection to \(address) was closed")
-        channel.eventLoop.execute { handler.value.end(error) }
+        channel.eventLoop.execute { [handler] in handler.value.end(error) }
     }
 
     func submit<Request: WireRequest>(
@@ -149,9 +148,7 @@ final class OutboundLink: Sendable {
             return completion(.failure(error))
         }
         let timeout = timeoutMilliseconds ?? configuration.requestTimeoutMilliseconds
-        let handler = handler
-        let address = address
-        channel.eventLoop.execute {
+        channel.eventLoop.execute { [handler, address] in
             let pending = PendingRequest(
                 correlationID: correlationID, name: Request.apiKey.name, timeoutMilliseconds: timeout
             ) { result in
