@@ -39,8 +39,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
             if let refusal = Self.refusal(of: head) { return answer(refusal, to: head, keepsAlive: false, context) }
         case .body: hasBody = true
         case .end:
-            guard let head else { return }
-            self.head = nil
+            guard let head = head.take() else { return }
             if hasBody {
                 return answer(Self.bodyRefusal, to: head, keepsAlive: false, context)
             }
@@ -95,10 +94,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
             let (connection, context) = bound.value
             connection.isAnswering = false
             guard keepsAlive else { return context.close(promise: nil) }
-            if let next = connection.next {
-                connection.next = nil
-                return connection.serve(next, context)
-            }
+            if let next = connection.next.take() { return connection.serve(next, context) }
             connection.expect(within: connection.limits.idleTime, context)
         }
     }

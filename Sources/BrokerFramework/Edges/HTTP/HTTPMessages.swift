@@ -25,7 +25,7 @@ package struct HTTPRequest: Sendable {
         let words = (head.headers.first(name: "Authorization") ?? "").split(separator: " ", maxSplits: 1)
         token = words.count == 2 && words[0].lowercased() == "bearer" ? String(words[1]) : nil
         let parts = head.uri.split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
-        path = parts.first.map(String.init) ?? ""
+        path = String(parts[0])
         query = [:]
         for pair in parts.dropFirst().first?.split(separator: "&") ?? [] {
             let halves = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)

@@ -103,9 +103,10 @@ package final class HTTPServer: Sendable {
         channel.closeFuture.whenComplete { [self] _ in open.withLock { $0.channels[key] = nil } }
         return channel.eventLoop.makeCompletedFuture {
             try protect(channel)
-            try channel.pipeline.syncOperations.addHandler(shares, position: .first)
+            let pipeline = channel.pipeline.syncOperations
+            try pipeline.addHandler(shares, position: .first)
             let allowance = NIOLoopBound(RequestAllowance(), eventLoop: channel.eventLoop)
-            try channel.pipeline.syncOperations.addHandler(allowance.value)
+            try pipeline.addHandler(allowance.value)
             var decoding = NIOHTTPDecoderLimitConfiguration()
             decoding.maxHeaderFieldSize = limits.headerByteCount
             decoding.maxHeaderListSize = limits.headerByteCount
@@ -122,12 +123,10 @@ package final class HTTPServer: Sendable {
                 context.pipeline.syncOperations.removeHandler(allowance.value, promise: nil)
                 context.pipeline.syncOperations.removeHandler(bound.value, promise: nil)
             }
-            try channel.pipeline.syncOperations.configureHTTPServerPipeline(
-                withPipeliningAssistance: true,
-                withServerUpgrade: door.map { door in ([door.upgrader], upgraded) }, withErrorHandling: true,
-                withEncoderConfiguration: .init(),
-                withDecoderLimitConfiguration: decoding)
-            try channel.pipeline.syncOperations.addHandler(connection)
+            try pipeline.configureHTTPServerPipeline(
+                withPipeliningAssistance: true, withServerUpgrade: door.map { ([$0.upgrader], upgraded) },
+                withErrorHandling: true, withEncoderConfiguration: .init(), withDecoderLimitConfiguration: decoding)
+            try pipeline.addHandler(connection)
         }
     }
 
