@@ -20,10 +20,7 @@ public struct ProcessUsage: Sendable {
     /// As it is now. Reads some files of `/proc`; takes some 10 µs, and longer with many descriptors.
     public static var current: ProcessUsage {
         var usage = ProcessUsage()
-        var cpuTime = timespec()
-        if clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &cpuTime) == 0 {
-            usage.cpuSeconds = Double(cpuTime.tv_sec) + Double(cpuTime.tv_nsec) / 1e9
-        }
+        usage.cpuSeconds = seconds(of: CLOCK_PROCESS_CPUTIME_ID)
         usage.maximumDescriptorCount = Int64(Machine.openFileLimit)
         let pages = ProcFile.text("/proc/self/statm").split(separator: " ").prefix(2).compactMap { Int64($0) }
         if pages.count == 2 {
@@ -43,6 +40,12 @@ public struct ProcessUsage: Sendable {
         return usage
     }
 
+    private static func seconds(of clock: clockid_t) -> Double {
+        var time = timespec()
+        clock_gettime(clock, &time)
+        return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
+    }
+
     private static var age: Double {
         #if os(Linux)
             // Field 22 is the start in clock ticks since boot; the name of the process before it may hold blanks.
@@ -50,9 +53,7 @@ public struct ProcessUsage: Sendable {
             guard let end = stat.lastIndex(of: ")") else { return 0 }
             let fields = stat[end...].split(separator: " ")
             guard fields.count > 20, let started = Double(fields[20]) else { return 0 }
-            var now = timespec()
-            clock_gettime(CLOCK_BOOTTIME, &now)
-            return Double(now.tv_sec) + Double(now.tv_nsec) / 1e9 - started / Double(sysconf(Int32(_SC_CLK_TCK)))
+            return seconds(of: CLOCK_BOOTTIME) - started / Double(sysconf(Int32(_SC_CLK_TCK)))
         #else
             return 0
         #endif

@@ -46,7 +46,7 @@ public struct World: Sendable {
         public mutating func next() -> UInt64 { draw() }
     }
 
-    private static func nanoseconds(of clock: clockid_t) -> Int64 {
+    fileprivate static func nanoseconds(of clock: clockid_t) -> Int64 {
         var time = timespec()
         clock_gettime(clock, &time)
         return Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec)
@@ -82,9 +82,5 @@ public enum Machine {
     }
 
     /// For how long this thread has had a processor.
-    package static var threadMilliseconds: Int {
-        var time = timespec()
-        clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
-        return time.tv_sec * 1000 + time.tv_nsec / 1_000_000
-    }
+    package static var threadMilliseconds: Int { Int(World.nanoseconds(of: CLOCK_THREAD_CPUTIME_ID) / 1_000_000) }
 }
