@@ -61,11 +61,8 @@ extension MetricsPage {
             line("_count", "\(count)")
         case .durations(let durations):
             var cumulated: UInt64 = 0
-            for (index, count) in durations.counts.enumerated() {
+            for (count, bound) in zip(durations.counts, LatencyHistogram.milliseconds + ["+Inf"]) {
                 cumulated &+= count
-                let bound =
-                    LatencyHistogram.milliseconds.indices.contains(index)
-                    ? LatencyHistogram.milliseconds[index] : "+Inf"
                 line("_bucket", "\(cumulated)", below: bound)
             }
             line("_sum", text(Double(durations.nanoseconds) / 1e6))
