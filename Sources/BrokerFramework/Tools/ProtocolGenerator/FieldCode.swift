@@ -115,10 +115,8 @@ struct FieldCode {
     /// The method for a field that may be null. In a tagged field a struct tells in another way whether it is there.
     private var nullableMethod: String {
         if case .structure = field.type, field.tag != nil { return "nullableTaggedStructure" }
-        return "nullable" + Self.capitalized(method)
+        return "nullable" + Names.capitalized(method)
     }
-
-    private static func capitalized(_ text: String) -> String { text.prefix(1).uppercased() + text.dropFirst() }
 
     /// An expression that reads the field.
     func read(_ flexible: String) -> String {

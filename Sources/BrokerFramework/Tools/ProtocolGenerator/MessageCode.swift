@@ -18,7 +18,7 @@ struct MessageCode {
 
     func emit(to code: inout CodeWriter) {
         let structure = Structure(name: message.name, versions: versions, fields: message.fields)
-        for line in documentation { code.line("/// \(line)") }
+        code.line("/// \(documentation)")
         code.block("public struct \(message.name): \(conformance)\(isEquatable(structure) ? ", Equatable" : "")") {
             code in
             properties(structure, to: &code)
@@ -46,19 +46,19 @@ struct MessageCode {
         }
     }
 
-    private var documentation: [String] {
+    private var documentation: String {
         let span =
             versions.first == versions.last
             ? "version \(versions.first)" : "versions \(versions.first) to \(versions.last)"
         return switch (message.role, schema.kind) {
-        case (.request, .api(let key, _, _)): ["A request of API \(key), \(schema.name): \(span)."]
-        case (.response, .api(let key, _, _)): ["The response of API \(key), \(schema.name): \(span)."]
-        case (.metadataRecord(let type), _): ["Metadata record of type \(type): \(span)."]
+        case (.request, .api(let key, _, _)): "A request of API \(key), \(schema.name): \(span)."
+        case (.response, .api(let key, _, _)): "The response of API \(key), \(schema.name): \(span)."
+        case (.metadataRecord(let type), _): "Metadata record of type \(type): \(span)."
         case (.coordinatorKey, .coordinator(let family, let type)):
-            ["The key of a \(family) coordinator's record of type \(type)."]
+            "The key of a \(family) coordinator's record of type \(type)."
         case (.coordinatorValue, .coordinator(let family, let type)):
-            ["The value of a \(family) coordinator's record of type \(type): \(span)."]
-        default: ["\(message.name): \(span)."]
+            "The value of a \(family) coordinator's record of type \(type): \(span)."
+        default: "\(message.name): \(span)."
         }
     }
 
@@ -153,8 +153,7 @@ struct MessageCode {
         if let nullable = field.field.nullable, nullable != span { parts.append("null from version \(nullable.first)") }
         if field.presence != nil, field.field.isIgnorable { parts.append("otherwise dropped") }
         if let tag = field.field.tag { parts.append("tag \(tag)") }
-        guard let first = parts.first else { return nil }
-        return ([first.prefix(1).uppercased() + first.dropFirst()] + parts.dropFirst()).joined(separator: ", ") + "."
+        return parts.isEmpty ? nil : Names.capitalized(parts.joined(separator: ", ")) + "."
     }
 
     // MARK: Reading and writing
@@ -176,13 +175,17 @@ struct MessageCode {
     }
 
     private func flexibility(to code: inout CodeWriter) {
-        guard everFlexible, !alwaysFlexible, let first = message.firstFlexible else { return }
+        guard !alwaysFlexible, let first = message.firstFlexible else { return }
         code.line("let flexible = version >= \(first)")
     }
 
     private func whenFlexible(_ code: inout CodeWriter, _ body: (inout CodeWriter) -> Void) {
         guard everFlexible else { return }
         if alwaysFlexible { body(&code) } else { code.block("if flexible", body) }
+    }
+
+    private static func tagged(_ fields: [FieldCode]) -> [(tag: Int, field: FieldCode)] {
+        fields.compactMap { field in field.field.tag.map { ($0, field) } }
     }
 
     private func reading(_ structure: Structure, to code: inout CodeWriter) {
@@ -196,7 +199,7 @@ struct MessageCode {
             code.line("self.\(field.property) = \(value)")
         }
         if keepsUnknownTags { code.line("self.unknownTaggedFields = []") }
-        let tagged = fields.filter { $0.field.tag != nil }
+        let tagged = Self.tagged(fields)
         whenFlexible(&code) { code in
             guard !tagged.isEmpty else {
                 return code.line(
@@ -206,9 +209,9 @@ struct MessageCode {
             code.line("var tags = try reader.beginTags()")
             code.block("while let tag = try reader.nextTag(&tags)") { code in
                 code.line("switch tag {")
-                for field in tagged {
+                for (tag, field) in tagged {
                     let guardClause = field.presence.map { " where \($0)" } ?? ""
-                    code.line("case \(field.field.tag ?? 0)\(guardClause):")
+                    code.line("case \(tag)\(guardClause):")
                     code.indented { $0.line("self.\(field.property) = try \(field.read("true"))") }
                 }
                 code.line("default:")
@@ -243,21 +246,20 @@ struct MessageCode {
                 field.write(flexible, to: &code)
             }
         }
-        let tagged = fields.filter { $0.field.tag != nil }.sorted { ($0.field.tag ?? 0) < ($1.field.tag ?? 0) }
+        let tagged = Self.tagged(fields).sorted { $0.tag < $1.tag }
         let body: (inout CodeWriter) -> Void = { code in
             guard !tagged.isEmpty else {
                 return code.line(
                     keepsUnknownTags ? "try writer.unknownTags(self.unknownTaggedFields)" : "writer.noTags()")
             }
             code.line("var tags = writer.beginTags()")
-            for field in tagged {
+            for (tag, field) in tagged {
                 let presence = field.presence.map { "\($0), " } ?? ""
                 code.block("if \(presence)\(field.differsFromDefault)") { code in
                     if keepsUnknownTags {
-                        code.line(
-                            "try writer.unknownTags(self.unknownTaggedFields, below: \(field.field.tag ?? 0), &tags)")
+                        code.line("try writer.unknownTags(self.unknownTaggedFields, below: \(tag), &tags)")
                     }
-                    code.line("let mark = writer.beginTag(\(field.field.tag ?? 0), &tags)")
+                    code.line("let mark = writer.beginTag(\(tag), &tags)")
                     field.write("true", to: &code)
                     code.line("writer.endTag(mark)")
                 }
@@ -267,9 +269,9 @@ struct MessageCode {
         guard keepsUnknownTags, !alwaysFlexible else { return whenFlexible(&code, body) }
         code.line("if flexible {")
         code.indented(body)
-        code.line("} else if !self.unknownTaggedFields.isEmpty {")
-        code.indented { $0.line("throw WireWriter.unrepresentable(\"tagged fields\")") }
-        code.line("}")
+        code.block("} else if !self.unknownTaggedFields.isEmpty") {
+            $0.line("throw WireWriter.unrepresentable(\"tagged fields\")")
+        }
     }
 
     private func minimumByteCount(_ structure: Structure) -> Int {

@@ -11,23 +11,16 @@ enum Names {
     static func member(_ kafkaName: String) -> String {
         var characters = Array(kafkaName)
         if kafkaName.hasPrefix("KRaft") { characters = Array("Kraft" + kafkaName.dropFirst(5)) }
-        var position = 0
-        while position + 1 < characters.count {
-            if characters[position] == "I", characters[position + 1] == "d" {
-                var end = position + 2
-                if end < characters.count, characters[end] == "s" { end += 1 }
-                if end == characters.count || characters[end].isUppercase { characters[position + 1] = "D" }
-            }
-            position += 1
+        for position in characters.indices where characters[position...].starts(with: "Id") {
+            var end = position + 2
+            if end < characters.count, characters[end] == "s" { end += 1 }
+            if end == characters.count || characters[end].isUppercase { characters[position + 1] = "D" }
         }
-        if characters.starts(with: "ID") {
-            characters[0] = "i"
-            characters[1] = "d"
-        } else {
-            characters[0] = Character(characters[0].lowercased())
-        }
-        return String(characters)
+        let smallCount = characters.starts(with: "ID") ? 2 : 1
+        return String(characters[..<smallCount]).lowercased() + String(characters[smallCount...])
     }
+
+    static func capitalized(_ text: String) -> String { text.prefix(1).uppercased() + text.dropFirst() }
 
     /// `name` as it must be spelled where a keyword could stand.
     static func escaped(_ name: String) -> String { keywords.contains(name) ? "`\(name)`" : name }

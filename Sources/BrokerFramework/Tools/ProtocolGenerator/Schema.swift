@@ -52,10 +52,7 @@ package struct Message: Sendable {
     /// Every structure used in this message, in the order of definition.
     package var structures: [Structure]
 
-    package func isFlexible(_ version: Int16) -> Bool {
-        guard let firstFlexible else { return false }
-        return version >= firstFlexible
-    }
+    package func isFlexible(_ version: Int16) -> Bool { firstFlexible.map { version >= $0 } ?? false }
 
     package func structure(named name: String) -> Structure? { structures.first { $0.name == name } }
 }

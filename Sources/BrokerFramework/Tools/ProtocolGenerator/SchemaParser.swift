@@ -150,33 +150,25 @@ package struct SchemaParser {
     }
 
     private func field(_ line: Line, within versions: VersionSpan) throws -> Field {
-        var typeWord = line.words[1]
-        var nullWord: String?
-        if let mark = typeWord.firstIndex(of: "?") {
-            nullWord = String(typeWord[typeWord.index(after: mark)...])
-            typeWord = String(typeWord[..<mark])
-        }
-        var field = Field(name: line.words[0], type: Self.type(typeWord), versions: versions)
-        var position = 2
-        while position < line.words.count {
-            let word = line.words[position]
-            position += 1
+        let typeWords = line.words[1].split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
+        var field = Field(name: line.words[0], type: Self.type(String(typeWords[0])), versions: versions)
+        var rest = line.words.dropFirst(2)
+        while let word = rest.popFirst() {
             if word == "~" {
                 field.isIgnorable = true
             } else if word == "rigid" {
                 field.isRigid = true
             } else if word.hasPrefix("#"), let tag = Int(word.dropFirst()) {
                 field.tag = tag
-            } else if word == "=", position + 1 == line.words.count {
-                field.defaultText = line.words[position]
-                position += 1
+            } else if word == "=", rest.count == 1 {
+                field.defaultText = rest.popFirst()
             } else if let span = Self.span(word, within: versions) {
                 field.versions = span
             } else {
                 throw failure(line, "cannot read '\(word)'")
             }
         }
-        if let nullWord {
+        if let nullWord = typeWords.dropFirst().first.map(String.init) {
             field.nullable = nullWord.isEmpty ? field.versions : Self.span(nullWord, within: field.versions)
             guard let nullable = field.nullable, nullable.last == field.versions.last else {
                 throw failure(line, "bad versions of null")
