@@ -73,7 +73,7 @@ package final class CrashStorage: StorageBackend {
         try look { disk in
             let prefix = directory.isEmpty ? "" : directory + "/"
             return disk.names.keys.sorted().compactMap { path -> StorageEntry? in
-                guard path.hasPrefix(prefix), !path.isEmpty else { return nil }
+                guard path.hasPrefix(prefix) else { return nil }
                 let name = path.dropFirst(prefix.count)
                 guard !name.isEmpty, !name.contains("/"), let node = disk.names[path] else { return nil }
                 let size = node < 0 ? 0 : disk.inodes[node].volatile.count

@@ -13,9 +13,6 @@ struct Disk: Sendable {
             durable = volatile
             for index in givenUp.ranges.joined() { durable[index] = index < old.count ? old[index] : 0 }
         }
-
-        /// The same content, all of it written.
-        var settled: Inode { Inode(volatile: volatile, durable: volatile) }
     }
 
     enum Change: Sendable {
@@ -80,13 +77,13 @@ struct Disk: Sendable {
         pending.append((change, false))
     }
 
+    /// A directory and those that it lies in, innermost first, without the root.
+    private static func upwards(from directory: String) -> some Sequence<String> {
+        sequence(first: directory, next: parent(of:)).lazy.prefix { !$0.isEmpty }
+    }
+
     private static func isWithin(_ directory: String, _ others: Set<String>) -> Bool {
-        var directory = directory
-        while !directory.isEmpty {
-            if others.contains(directory) { return true }
-            directory = parent(of: directory)
-        }
-        return false
+        upwards(from: directory).contains(where: others.contains)
     }
 
     private static func apply(_ change: Change, to names: inout [String: Int]) {
@@ -144,12 +141,7 @@ struct Disk: Sendable {
 
     private mutating func makeInode(_ path: String) -> Int {
         if let number = names[path] { return number }
-        var directories: [String] = []
-        var directory = Self.parent(of: path)
-        while !directory.isEmpty, names[directory] == nil {
-            directories.append(directory)
-            directory = Self.parent(of: directory)
-        }
+        let directories = Self.upwards(from: Self.parent(of: path)).prefix { names[$0] == nil }
         for directory in directories.reversed() { apply(.create(directory, inode: -1)) }
         inodes.append(Inode())
         apply(.create(path, inode: inodes.count - 1))
@@ -158,20 +150,15 @@ struct Disk: Sendable {
 
     // MARK: Images
 
-    func asDurable() -> Disk {
-        var disk = Disk()
-        disk.inodes = inodes.map(\.settled)
-        disk.names = names
-        disk.durableNames = names
-        return disk
+    /// A disk on which all of this is durable.
+    private static func image(contents: [[UInt8]], names: [String: Int]) -> Disk {
+        Disk(inodes: contents.map { Inode(volatile: $0, durable: $0) }, names: names, durableNames: names)
     }
 
+    func asDurable() -> Disk { Self.image(contents: inodes.map(\.volatile), names: names) }
+
     func afterCrash(using generator: inout SplitMix) -> Disk {
-        var disk = Disk()
-        disk.inodes = inodes.map { inode in
-            let content = Self.torn(inode, using: &generator)
-            return Inode(volatile: content, durable: content)
-        }
+        let contents = inodes.map { Self.torn($0, using: &generator) }
         var names = durableNames
         // Of each directory's changes a prefix has arrived, as with a journal.
         var kept: [String: Int] = [:]
@@ -190,17 +177,8 @@ struct Disk: Sendable {
             Self.apply(change, to: &names)
         }
         // What lies in a directory that is lost is lost.
-        names = names.filter { path, _ in
-            var directory = Self.parent(of: path)
-            while !directory.isEmpty {
-                if names[directory] == nil { return false }
-                directory = Self.parent(of: directory)
-            }
-            return true
-        }
-        disk.names = names
-        disk.durableNames = names
-        return disk
+        let reachable = names.filter { Self.upwards(from: Self.parent(of: $0.key)).allSatisfy { names[$0] != nil } }
+        return Self.image(contents: contents, names: reachable)
     }
 
     private static func torn(_ inode: Inode, using generator: inout SplitMix) -> [UInt8] {
