@@ -30,7 +30,7 @@ package struct BrokerSessions: Sendable {
     /// What they said while this process did not run, stopped or starved, is still to be read: such time does not count.
     package mutating func silent(at now: Int64) -> [NodeID] {
         let slept = now - lookedAt - 2 * intervalMilliseconds
-        if slept > 0 { for broker in heardAt.keys { heardAt[broker, default: now] += slept } }
+        if slept > 0 { heardAt = heardAt.mapValues { $0 + slept } }
         lookedAt = now
         let silent = heardAt.filter { now - $0.value > timeout }.keys.sorted()
         for broker in silent { heardAt[broker] = nil }

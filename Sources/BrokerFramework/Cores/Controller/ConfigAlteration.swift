@@ -17,18 +17,16 @@ package protocol ConfigAlteration: ControllerRequest {
 extension ConfigAlteration {
     package var excess: KafkaError? {
         let most = Controller.maximumPartitionsPerRequest
-        guard alterations.count > most else {
-            let topics = alterations.filter { $0.type == ConfigResource.Kind.topic.rawValue }
-            let changes = topics.flatMap(\.changes).filter {
-                $0.operation != ResourceAlteration.Operation.delete.rawValue
-            }
-            return Controller.excess(ofTopicConfigs: changes.map(\.value))
+        guard alterations.count <= most else {
+            return KafkaError(.policyViolation, "The configs of at most \(most) resources can be changed at once.")
         }
-        return KafkaError(.policyViolation, "The configs of at most \(most) resources can be changed at once.")
+        let changes = alterations.filter { $0.resource.kind == .topic }.flatMap(\.changes)
+        let delete = ResourceAlteration.Operation.delete.rawValue
+        return Controller.excess(ofTopicConfigs: changes.filter { $0.operation != delete }.map(\.value))
     }
 
     package func actions(in image: MetadataImage) -> [AuthorizableAction] {
-        alterations.map { ConfigResource(wire: $0.type, $0.name).action(.alterConfigs) }
+        alterations.map { $0.resource.action(.alterConfigs) }
     }
 
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
@@ -47,6 +45,8 @@ package struct ResourceAlteration: Sendable {
     package var type: Int8
     package var name: String
     package var changes: [Change]
+
+    var resource: ConfigResource { ConfigResource(wire: type, name) }
 
     package struct Change: Sendable {
         package var name: String

@@ -6,11 +6,10 @@ package import BrokerWire
 extension Controller {
     /// Decides what the leaders of partitions say of who is in sync with them (KIP-497).
     package func alterPartition(_ request: AlterPartitionRequest) -> Decision<AlterPartitionResponse> {
-        var decision = Decision(reply: AlterPartitionResponse())
         guard image.brokers[request.brokerID]?.epoch == request.brokerEpoch else {
-            decision.reply.errorCode = .staleBrokerEpoch
-            return decision
+            return Decision(reply: AlterPartitionResponse(errorCode: .staleBrokerEpoch))
         }
+        var decision = Decision(reply: AlterPartitionResponse())
         let planner = PartitionPlanner(self)
         for topic in request.topics {
             var answers: [AlterPartitionResponse.PartitionData] = []

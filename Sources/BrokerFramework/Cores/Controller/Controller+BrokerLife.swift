@@ -82,11 +82,10 @@ extension Controller {
 
     /// Decides what a broker's sign of life brings about.
     package func heartbeat(_ request: BrokerHeartbeatRequest) -> Decision<BrokerHeartbeatResponse> {
-        var decision = Decision(reply: BrokerHeartbeatResponse())
         guard let broker = image.brokers[request.brokerID], broker.epoch == request.brokerEpoch else {
-            decision.reply.errorCode = .staleBrokerEpoch
-            return decision
+            return Decision(reply: BrokerHeartbeatResponse(errorCode: .staleBrokerEpoch))
         }
+        var decision = Decision(reply: BrokerHeartbeatResponse())
         decision.reply.isCaughtUp = request.currentMetadataOffset >= broker.epoch
         decision.reply.isFenced = broker.isFenced
         if request.wantShutDown || request.wantFence {

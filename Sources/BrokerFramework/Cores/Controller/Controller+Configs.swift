@@ -14,13 +14,13 @@ extension Controller {
         _ request: Request, judge: TopicJudge? = nil, refusal: (ConfigResource) -> KafkaError?
     ) -> Decision<Request.Response> {
         let alterations = request.alterations
-        let repeated = alterations.map { ConfigResource(wire: $0.type, $0.name) }.repeated
+        let repeated = alterations.map(\.resource).repeated
         var records: [MetadataRecord] = []
         // All that a resource sets is judged anew, however little of it changes.
         var room = 1 << 20
         let errors = alterations.map { alteration -> KafkaError? in
             do throws(KafkaError) {
-                let resource = ConfigResource(wire: alteration.type, alteration.name)
+                let resource = alteration.resource
                 if repeated.contains(resource) {
                     throw KafkaError(.invalidRequest, "Each resource must appear at most once.")
                 }
@@ -141,10 +141,8 @@ extension Controller {
                 throw KafkaError(.unknownTopicOrPartition, "The topic '\(resource.name.excerpt)' does not exist.")
             }
         case .broker:
-            guard
-                resource.name.isEmpty
-                    || NodeID(resource.name).map({ image.isRegistered($0) && "\($0)" == resource.name }) == true
-            else {
+            let isNode = NodeID(resource.name).map { image.isRegistered($0) && "\($0)" == resource.name }
+            guard resource.name.isEmpty || isNode == true else {
                 throw KafkaError(.invalidRequest, "There is no broker \(resource.name.excerpt).")
             }
         case .group, .clientMetrics:
@@ -253,16 +251,16 @@ extension Controller {
     private func schema(of kind: ConfigResource.Kind) -> ConfigSchema { settings.config.schemas[kind] }
 
     func unknown(_ name: String, _ resource: ConfigResource) -> KafkaError {
-        guard resource.kind == .broker else {
-            let schema = schema(of: resource.kind)
-            guard resource.kind == .topic, !schema.isAbsent(name) else {
-                return KafkaError(.invalidConfig, schema.unknown(name))
-            }
-            // Programs go by Kafka's words.
-            let hint = schema.nearest(to: name).map { ". Did you mean '\($0)'?" } ?? ""
-            return KafkaError(.invalidConfig, "Unknown topic config name: \(name.excerpt)\(hint)")
+        if resource.kind == .broker {
+            return KafkaError(.invalidRequest, settings.config.schemas.unknownOfBroker(name))
         }
-        return KafkaError(.invalidRequest, settings.config.schemas.unknownOfBroker(name))
+        let schema = schema(of: resource.kind)
+        guard resource.kind == .topic, !schema.isAbsent(name) else {
+            return KafkaError(.invalidConfig, schema.unknown(name))
+        }
+        // Programs go by Kafka's words.
+        let hint = schema.nearest(to: name).map { ". Did you mean '\($0)'?" } ?? ""
+        return KafkaError(.invalidConfig, "Unknown topic config name: \(name.excerpt)\(hint)")
     }
 
     /// What holds where the resource sets nothing.

@@ -78,7 +78,7 @@ extension Controller {
                 "The topic \(topic.name) currently has \(present) partition(s); \(count) would not be an increase.")
         }
         let factor = topic.partitions.first?.replicasAfterReassignment.count ?? settings.defaultReplicationFactor
-        var replicas: [[NodeID]] = []
+        let replicas: [[NodeID]]
         if let assignments = wanted.assignments {
             guard assignments.count == count - present else {
                 throw KafkaError(

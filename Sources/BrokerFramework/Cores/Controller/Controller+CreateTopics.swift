@@ -41,9 +41,9 @@ extension Controller {
                 }
                 if let error = charge(created.partitions.count) { throw error }
                 result.topicID = created.id
-                result.numPartitions = Int32(created.partitions.count)
-                result.replicationFactor = Int16(clamping: created.partitions[0].replicas.count)
                 if describes(topic.name) {
+                    result.numPartitions = Int32(created.partitions.count)
+                    result.replicationFactor = Int16(clamping: created.partitions[0].replicas.count)
                     result.configs = defaults
                     for place in configs.keys.compactMap({ places[$0] }) {
                         result.configs?[place] = configEntry(definitions[place], configs)
@@ -51,8 +51,6 @@ extension Controller {
                 } else {
                     result.configs = nil
                     result.topicConfigErrorCode = ErrorCode.topicAuthorizationFailed
-                    result.numPartitions = -1
-                    result.replicationFactor = -1
                 }
                 if !request.validateOnly {
                     decision.records += created.records
@@ -156,7 +154,7 @@ extension Controller {
                 .invalidRequest, "A manual partition assignment was specified, but numPartitions was not set to -1.")
         }
         let sorted = topic.assignments.sorted { $0.partitionIndex < $1.partitionIndex }
-        for (number, assignment) in sorted.enumerated() where Int(assignment.partitionIndex) != number {
+        guard sorted.map({ Int($0.partitionIndex) }).elementsEqual(sorted.indices) else {
             throw KafkaError(
                 .invalidReplicaAssignment, "partitions should be a consecutive 0-based integer sequence.")
         }

@@ -71,32 +71,28 @@ extension AssignReplicasToDirsRequest: ControllerCommand {
             return Decision(reply: AssignReplicasToDirsResponse(errorCode: .staleBrokerEpoch))
         }
         var records: [MetadataRecord] = []
+        func assign(_ number: PartitionIndex, of topic: TopicID, to directory: KafkaUUID) -> ErrorCode {
+            guard let partition = input.controller.image.topics.partition(number, of: topic) else {
+                return .unknownTopicOrPartition
+            }
+            guard let index = partition.replicas.firstIndex(of: brokerID) else { return .notLeaderOrFollower }
+            var places = partition.directories
+            if places.count != partition.replicas.count {
+                places = partition.replicas.map { _ in .unassignedDirectory }
+            }
+            places[index] = directory
+            // Also if this controller knows it: the log of an older metadata.version does not.
+            records.append(.partitionChange(.init(partitionID: number, topicID: topic, directories: places)))
+            return .none
+        }
         let answers = directories.map { directory in
             AssignReplicasToDirsResponse.DirectoryData(
                 id: directory.id,
                 topics: directory.topics.map { topic in
                     .init(
                         topicID: topic.topicID,
-                        partitions: topic.partitions.map { wanted in
-                            let partition = input.controller.image.topics.partition(
-                                wanted.partitionIndex, of: topic.topicID)
-                            guard let partition else {
-                                return .init(partitionIndex: wanted.partitionIndex, errorCode: .unknownTopicOrPartition)
-                            }
-                            guard let index = partition.replicas.firstIndex(of: brokerID) else {
-                                return .init(partitionIndex: wanted.partitionIndex, errorCode: .notLeaderOrFollower)
-                            }
-                            var record = PartitionChangeRecord(
-                                partitionID: wanted.partitionIndex, topicID: topic.topicID)
-                            var places =
-                                partition.directories.count == partition.replicas.count
-                                ? partition.directories
-                                : partition.replicas.map { _ in KafkaUUID.unassignedDirectory }
-                            places[index] = directory.id
-                            record.directories = places
-                            // Also if this controller knows it: the log of an older metadata.version does not.
-                            records.append(.partitionChange(record))
-                            return .init(partitionIndex: wanted.partitionIndex)
+                        partitions: topic.partitions.map(\.partitionIndex).map {
+                            .init(partitionIndex: $0, errorCode: assign($0, of: topic.topicID, to: directory.id))
                         })
                 })
         }

@@ -9,11 +9,10 @@ extension Controller {
     ///
     /// A request that names no partitions means all, and is told only of those where there was something to do.
     package func electLeaders(_ request: ElectLeadersRequest) -> Decision<ElectLeadersResponse> {
-        var decision = Decision(reply: ElectLeadersResponse())
         guard let kind = ElectionKind(rawValue: request.electionType) else {
-            decision.reply.errorCode = .invalidRequest
-            return decision
+            return Decision(reply: ElectLeadersResponse(errorCode: .invalidRequest))
         }
+        var decision = Decision(reply: ElectLeadersResponse())
         let wanted =
             request.topicPartitions?.map { ($0.topic, $0.partitions) }
             ?? image.topics.all.filter { TopicName.owner(ofIntake: $0.name) == nil }.sorted { $0.name < $1.name }.map {

@@ -15,7 +15,7 @@ extension Controller {
         var decision = Decision(reply: AlterUserScramCredentialsResponse())
         let deletions = Dictionary(grouping: request.deletions, by: \.name)
         let upsertions = Dictionary(grouping: request.upsertions, by: \.name)
-        for user in Set(deletions.keys).union(upsertions.keys).sorted() {
+        for user in request.users.sorted() {
             var result = AlterUserScramCredentialsResponse.AlterUserScramCredentialsResult(
                 user: user, errorMessage: nil)
             do throws(KafkaError) {
@@ -99,11 +99,11 @@ extension Controller {
 }
 
 extension AlterUserScramCredentialsRequest: ControllerRequest {
+    fileprivate var users: Set<String> { Set(deletions.map(\.name) + upsertions.map(\.name)) }
+
     package func actions(in image: MetadataImage) -> [AuthorizableAction] { [.cluster(.alter)] }
 
-    package func subjects(in image: MetadataImage) -> [String] {
-        Set(deletions.map(\.name) + upsertions.map(\.name)).map { "user \($0.excerpt)" }
-    }
+    package func subjects(in image: MetadataImage) -> [String] { users.map { "user \($0.excerpt)" } }
 
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
         guard input.context.rights.allows(.cluster(.alter)) else { return refused(input.context) }
@@ -111,8 +111,7 @@ extension AlterUserScramCredentialsRequest: ControllerRequest {
     }
 
     package func response(to error: KafkaError, version: Int16) -> AlterUserScramCredentialsResponse {
-        let users = Set(deletions.map(\.name) + upsertions.map(\.name)).sorted()
-        return AlterUserScramCredentialsResponse(
-            results: users.map { .init(user: $0, errorCode: error.code, errorMessage: error.message) })
+        AlterUserScramCredentialsResponse(
+            results: users.sorted().map { .init(user: $0, errorCode: error.code, errorMessage: error.message) })
     }
 }

@@ -362,9 +362,7 @@ extension PartitionChangeRecord {
         beginsEpoch: Bool
     ) {
         guard next != before || beginsEpoch else { return nil }
-        self.init()
-        partitionID = number
-        topicID = topic
+        self.init(partitionID: number, topicID: topic)
         if next.leader != before.leader || beginsEpoch { leader = next.leader }
         if next.isr != before.isr { isr = next.isr }
         if next.replicas != before.replicas { replicas = next.replicas }
