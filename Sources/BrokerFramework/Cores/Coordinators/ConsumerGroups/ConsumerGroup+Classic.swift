@@ -23,9 +23,7 @@ extension ConsumerGroup {
         var records: [GroupCoordinatorRecord] = [.groupMetadata(GroupMetadataKey(group: id), nil)]
         guard !classic.isEmpty else { return records }
         // The subscriptions of a stable group have fitted into a record. Those of any other may take seconds to be read.
-        guard classic.state == .stable || classic.metadataByteCount <= 1 << 20 else {
-            throw KafkaError(.coordinatorLoadInProgress, "The group \(id.excerpt) rebalances; try again.")
-        }
+        guard classic.state == .stable || classic.metadataByteCount <= 1 << 20 else { throw rebalancing(id) }
         var members: [ConsumerMember] = []
         for member in classic.members.values {
             guard classic.isOfConsumers,
@@ -35,7 +33,7 @@ extension ConsumerGroup {
             // It still reads what it had, though its assignment is forgotten, or is a new one that it has not heard of.
             let isForgotten = classic.state != .stable && !member.isNew && member.assignment.readableBytes == 0
             if isForgotten || classic.pendingSyncs.contains(member.id) && !subscription.ownedPartitions.isEmpty {
-                throw KafkaError(.coordinatorLoadInProgress, "The group \(id.excerpt) rebalances; try again.")
+                throw rebalancing(id)
             }
             var upgraded = ConsumerMember(id: member.id)
             upgraded.instanceID = member.instanceID
@@ -74,6 +72,11 @@ extension ConsumerGroup {
         let targets = ConsumerGroupTargetAssignmentMetadataValue(assignmentEpoch: classic.generation)
         records.append(.consumerGroupTargetAssignmentMetadata(.init(groupID: id), targets))
         return records + members.map(group.assignmentRecord)
+    }
+
+    /// Why a group cannot become one of the newer protocol just now.
+    static func rebalancing(_ id: String) -> KafkaError {
+        KafkaError(.coordinatorLoadInProgress, "The group \(id.excerpt) rebalances; try again.")
     }
 
     // MARK: And back
@@ -195,11 +198,6 @@ extension ConsumerMember {
 extension SubscribableTopics {
     /// The partitions of those topics that are there.
     fileprivate func partitions(_ named: [(topic: String, partitions: [PartitionIndex])]) -> Set<AssignablePartition> {
-        var found: Set<AssignablePartition> = []
-        for (name, numbers) in named {
-            guard let topic = find(name) else { continue }
-            for number in numbers { found.insert(AssignablePartition(topicID: topic.id, partition: number)) }
-        }
-        return found
+        Set(byTopic: named.compactMap { name, numbers in find(name).map { ($0.id, numbers) } })
     }
 }

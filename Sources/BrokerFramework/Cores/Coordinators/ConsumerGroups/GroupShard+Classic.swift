@@ -6,12 +6,11 @@ internal import OrderedCollections
 extension GroupShard {
     /// Answers later, with `.join`: at once when the member's new state is written down.
     mutating func join(_ join: GroupJoin, _ group: ConsumerGroup) {
-        let (id, version) = (group.id, join.version)
+        let (id, request) = (group.id, join.request)
         do throws(KafkaError) {
-            let request = join.request
             if request.memberID.isEmpty, request.groupInstanceID == nil, join.mustKnowItsID {
                 return context.reply(
-                    join.call, .join(.failure(.memberIdRequired, memberID: join.newMemberID, version: version)))
+                    join.call, .join(.failure(.memberIdRequired, memberID: join.newMemberID, version: join.version)))
             }
             let heartbeat = try group.heartbeat(for: join)
             let decision = try group.heartbeat(

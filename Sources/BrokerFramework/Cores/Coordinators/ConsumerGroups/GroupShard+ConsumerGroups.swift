@@ -122,9 +122,7 @@ extension GroupShard {
                     + "Stop them first, or use group.protocol=classic.")
         }
         // What is on its way to the log would come behind the group that it was about.
-        guard !context.isBeingWritten(id) else {
-            throw KafkaError(.coordinatorLoadInProgress, "The group \(id.excerpt) rebalances; try again.")
-        }
+        guard !context.isBeingWritten(id) else { throw ConsumerGroup.rebalancing(id) }
         return try ConsumerGroup.upgrade(classic, topics)
     }
 
@@ -247,10 +245,7 @@ extension GroupShard {
             gone.insert(current)
             return .none
         }
-        // Clients find their answers by the names that they gave.
-        let answers = members.map { member -> LeaveGroupResponse.MemberResponse in
-            .init(memberID: member.memberID, groupInstanceID: member.groupInstanceID, errorCode: takeOut(member))
-        }
+        let answers = members.map { $0.answer(takeOut($0)) }
         guard !gone.isEmpty else { return context.reply(call, .left(answers)) }
         let records = turnedBack(group, by: group.removal(of: gone.sorted()))
         context.change(id, by: [.init(records: records, answer: (.left(answers), call))])

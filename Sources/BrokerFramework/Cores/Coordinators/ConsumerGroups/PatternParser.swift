@@ -91,7 +91,7 @@ struct PatternParser {
     private mutating func atom() throws(KafkaError) -> [Step] {
         guard let character = next else { return [] }
         position += 1
-        if isQuoted { return [step(CharacterClass(ranges: [character.value...character.value]))] }
+        if isQuoted { return [step(CharacterClass(only: character.value))] }
         switch character {
         case "(": return try group()
         case "[": return [step(try characterClass())]
@@ -105,7 +105,7 @@ struct PatternParser {
             if take("b") { return [.wordBoundary(true)] }
             if take("B") { return [.wordBoundary(false)] }
             return [step(try escaped())]
-        default: return [step(CharacterClass(ranges: [character.value...character.value]))]
+        default: return [step(CharacterClass(only: character.value))]
         }
     }
 
@@ -190,13 +190,7 @@ struct PatternParser {
     /// `{2}`, `{2,}` or `{2,5}`; anything else is what it says.
     private mutating func bounds() throws(KafkaError) -> (Int, Int?)? {
         let begun = position
-        guard take("{"), let least = number() else {
-            position = begun
-            return nil
-        }
-        var most: Int? = least
-        if take(",") { most = number() }
-        guard take("}") else {
+        guard take("{"), let least = number(), case let most = take(",") ? number() : least, take("}") else {
             position = begun
             return nil
         }
@@ -226,12 +220,12 @@ struct PatternParser {
         var isFirst = true
         while let character = next, character != "]" || isFirst {
             isFirst = false
-            if character == "[", position + 1 < pattern.count, pattern[position + 1] == ":" {
+            if takeText("[:") {
                 found.add(try named())
                 continue
             }
             position += 1
-            let low = character == "\\" ? try escaped() : CharacterClass(ranges: [character.value...character.value])
+            let low = character == "\\" ? try escaped() : CharacterClass(only: character.value)
             guard let first = low.single, next == "-", position + 1 < pattern.count, pattern[position + 1] != "]" else {
                 found.add(low)
                 continue
@@ -250,9 +244,8 @@ struct PatternParser {
         return found
     }
 
-    /// `[:alpha:]` and the like.
+    /// `[:alpha:]` and the like, behind the `[:`.
     private mutating func named() throws(KafkaError) -> CharacterClass {
-        position += 2
         let isInverted = take("^")
         for (name, ranges) in Self.names where takeText(name + ":]") {
             return CharacterClass(ranges: ranges, isInverted: isInverted)
@@ -277,7 +270,7 @@ struct PatternParser {
     private mutating func escaped() throws(KafkaError) -> CharacterClass {
         guard let character = next else { throw problem("nothing stands behind a \\") }
         position += 1
-        if let code = Self.controls[character] { return CharacterClass(ranges: [code...code]) }
+        if let code = Self.controls[character] { return CharacterClass(only: code) }
         switch character {
         case "d", "D": return CharacterClass(ranges: Self.digits, isInverted: character == "D")
         case "w", "W": return CharacterClass(ranges: Self.word, isInverted: character == "W")
@@ -288,19 +281,19 @@ struct PatternParser {
             guard let value = number(digits: isLong ? 1...6 : 2...2, radix: 16), !isLong || take("}") else {
                 throw problem("\\x has no number of a character")
             }
-            return CharacterClass(ranges: [value...value])
+            return CharacterClass(only: value)
         case "0"..."7":
             position -= 1
             // One digit alone could mean an earlier group, which has no place in such a pattern.
             guard let value = number(digits: (character == "0" ? 1 : 2)...3, radix: 8) else {
                 throw problem("\\\(character) is not known")
             }
-            return CharacterClass(ranges: [value...value])
+            return CharacterClass(only: value)
         default:
             guard !character.properties.isAlphabetic, character.properties.numericType == nil else {
                 throw problem("\\\(character) is not known")
             }
-            return CharacterClass(ranges: [character.value...character.value])
+            return CharacterClass(only: character.value)
         }
     }
 }
@@ -348,6 +341,8 @@ extension PatternParser {
 }
 
 extension CharacterClass {
+    fileprivate init(only value: UInt32) { self.init(ranges: [value...value]) }
+
     fileprivate var single: UInt32? {
         guard !isInverted, others.isEmpty, categories.isEmpty, ranges.count == 1, ranges[0].count == 1 else {
             return nil

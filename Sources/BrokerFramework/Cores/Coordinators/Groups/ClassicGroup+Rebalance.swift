@@ -33,7 +33,7 @@ extension ClassicGroup {
         if previousState == .empty, hasNewMember, remainingInitialDelay > 0 {
             hasNewMember = false
             let delay = min(context.settings.initialRebalanceDelay, remainingInitialDelay)
-            remainingInitialDelay = max(remainingInitialDelay - delay, 0)
+            remainingInitialDelay -= delay
             return context.set(.join, of: id, in: delay)
         }
         completeJoin(&context)

@@ -20,10 +20,7 @@ extension ClassicGroup {
             guard electedProtocol() == protocolName, !isSubscriptionChanged(from: previous, to: memberID) else {
                 return prepareRebalanceOrCompleteJoin(&context)
             }
-            context.write(
-                [record()],
-                for: .replacement(
-                    group: id, memberID: memberID, previous: previous, call: join.call, version: join.version))
+            context.write([record()], for: .replacement(group: id, memberID: memberID, previous: previous, join.parked))
         case .completingRebalance:
             // The leader may be assigning for the old id.
             prepareRebalance(&context)
@@ -53,10 +50,10 @@ extension ClassicGroup {
 
     /// The new id has been written down, or has not.
     mutating func replaced(
-        _ memberID: String, previous: ClassicMember, call: CallToken, version: Int16, failure: ErrorCode?,
+        _ memberID: String, previous: ClassicMember, _ join: ClassicMember.ParkedJoin, failure: ErrorCode?,
         _ context: inout GroupContext
     ) {
-        guard members[memberID]?.join?.call == call else { return }
+        guard members[memberID]?.join?.call == join.call else { return }
         let isLeader = leader == memberID
         if let failure {
             var old = previous
@@ -67,15 +64,15 @@ extension ClassicGroup {
             if isLeader { leader = old.id }
             context.cancel(.member(memberID), of: id)
             keepAlive(old, &context)
-            return refuse(.init(call: call, version: version), failure, memberID: memberID, &context)
+            return refuse(join, failure, memberID: memberID, &context)
         }
         update(memberID) { $0.join = nil }
         if let member = members[memberID] { keepAlive(member, &context) }
         // A group that moved on meanwhile leads the member through its rebalance: it will ask to sync and be told.
-        var response = generationReply(to: memberID, withMembers: isLeader && version >= 9)
-        response.skipAssignment = isLeader && version >= 9
+        var response = generationReply(to: memberID, withMembers: isLeader && join.version >= 9)
+        response.skipAssignment = isLeader && join.version >= 9
         // Told that somebody else leads, it does not assign.
-        if isLeader, version < 9 { response.leader = previous.id }
-        context.reply(call, .join(response))
+        if isLeader, join.version < 9 { response.leader = previous.id }
+        context.reply(join.call, .join(response))
     }
 }

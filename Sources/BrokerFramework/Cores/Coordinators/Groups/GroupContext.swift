@@ -39,7 +39,7 @@ struct GroupContext: Sendable {
         /// The leader's assignment for a generation.
         case assignment(group: String, generation: Int32)
         /// A static member came back under a new id, in place of `previous`.
-        case replacement(group: String, memberID: String, previous: ClassicMember, call: CallToken, version: Int16)
+        case replacement(group: String, memberID: String, previous: ClassicMember, ClassicMember.ParkedJoin)
         /// A group without members. In memory it is so already, unless a deletion came before it in the log.
         case empty(group: String, GroupCoordinatorRecord)
 
@@ -148,10 +148,7 @@ struct GroupContext: Sendable {
     mutating func refuse(_ waiting: Waiting, _ code: ErrorCode) {
         switch waiting {
         case .dismissal: break
-        case .leave(let member, let call):
-            reply(
-                call,
-                .left([.init(memberID: member.memberID, groupInstanceID: member.groupInstanceID, errorCode: code)]))
+        case .leave(let member, let call): reply(call, .left([member.answer(code)]))
         case .heartbeat(_, let call): reply(call, .heartbeat(.failure(KafkaError(code))))
         case .join(let join): reply(join.call, join.refusal(code))
         }
@@ -173,7 +170,7 @@ struct GroupContext: Sendable {
     func isBeingWritten(_ group: String) -> Bool {
         writes.values.contains { write in
             switch write {
-            case .assignment(let id, _), .replacement(let id, _, _, _, _), .empty(let id, _): id == group
+            case .assignment(let id, _), .replacement(let id, _, _, _), .empty(let id, _): id == group
             default: false
             }
         }

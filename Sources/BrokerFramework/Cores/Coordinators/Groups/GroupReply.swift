@@ -26,6 +26,13 @@ extension JoinGroupResponse {
     }
 }
 
+extension LeaveGroupRequest.MemberIdentity {
+    /// Clients find their answers by the names that they gave.
+    func answer(_ code: ErrorCode) -> LeaveGroupResponse.MemberResponse {
+        .init(memberID: memberID, groupInstanceID: groupInstanceID, errorCode: code)
+    }
+}
+
 extension SyncGroupResponse {
     package static func failure(_ code: ErrorCode) -> SyncGroupResponse {
         SyncGroupResponse(errorCode: code)

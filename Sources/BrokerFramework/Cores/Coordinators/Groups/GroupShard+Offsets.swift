@@ -146,16 +146,12 @@ extension GroupShard {
         _ request: OffsetDeleteRequest, topics: [CommitTopic], _ call: CallToken, at now: CoordinatorTime
     ) {
         context.now = now
-        var response = OffsetDeleteResponse()
+        func refuse(_ code: ErrorCode) { context.reply(call, .offsetDelete(OffsetDeleteResponse(errorCode: code))) }
         let (group, consumers) = (groups[request.groupID], consumerGroups[request.groupID])
-        guard !request.groupID.isEmpty, group != nil || consumers != nil else {
-            response.errorCode = request.groupID.isEmpty ? .invalidGroupId : .groupIdNotFound
-            return context.reply(call, .offsetDelete(response))
-        }
-        guard group.map({ $0.state == .empty || $0.isOfConsumers }) ?? true else {
-            response.errorCode = .nonEmptyGroup
-            return context.reply(call, .offsetDelete(response))
-        }
+        guard !request.groupID.isEmpty else { return refuse(.invalidGroupId) }
+        guard group != nil || consumers != nil else { return refuse(.groupIdNotFound) }
+        guard group.map({ $0.state == .empty || $0.isOfConsumers }) ?? true else { return refuse(.nonEmptyGroup) }
+        var response = OffsetDeleteResponse()
         var records: [GroupCoordinatorRecord] = []
         let isUndecided = isUndecided(in: request.groupID)
         let stored = offsets[request.groupID]
@@ -207,13 +203,9 @@ extension GroupShard {
         var records: [GroupCoordinatorRecord] = []
         let hasOffsets = names.contains { offsetCounts[$0] != nil }
         let candidates = hasOffsets ? offsets : [:]
-        for (id, known) in candidates.lazy.filter({ $0.value.hasAny(of: names) }).sorted(by: { $0.key < $1.key }) {
-            for topic in known.topicNames where names.contains(topic) {
-                // The new topic may have offsets already. Those of the old one are told from them by its id, where they have it.
-                let isRenewed = renewed.contains(topic)
-                let old = known.partitions(of: topic).filter { !isRenewed || $0.offset.topicID == .zero }
-                records += old.map { Self.tombstone(id, topic, $0.partition) }
-            }
+        for id in candidates.lazy.filter({ $0.value.hasAny(of: names) }).map(\.key).sorted() {
+            // The new topic may have offsets already. Those of the old one are told from them by its id, where they have it.
+            records += tombstones(of: id, in: names.contains) { !renewed.contains($0) || $1.topicID == .zero }
         }
         let gone = names.subtracting(renewed)
         records += context.offsetsUnderWay().filter { gone.contains($0.topic) }.map { .offsetCommit($0, nil) }
@@ -232,21 +224,16 @@ extension GroupShard {
     mutating func forgetExpiredOffsets() {
         var records: [GroupCoordinatorRecord] = []
         let inTransactions = Set(writers.keys).union(context.groupsWithTransactionalOffsetsUnderWay)
-        for id in groups.keys.sorted() {
-            // Behind a commit that is on its way, a tombstone would take what is being renewed.
-            guard let group = groups[id], !context.hasCommitUnderWay(of: id), !inTransactions.contains(id) else {
-                continue
-            }
+        // Behind a commit that is on its way, a tombstone would take what is being renewed.
+        func isQuiet(_ id: String) -> Bool { !context.hasCommitUnderWay(of: id) && !inTransactions.contains(id) }
+        for (id, group) in groups.sorted(by: { $0.key < $1.key }) where isQuiet(id) {
             let expired = expiredOffsets(of: group)
             records += expired
             if group.state == .empty, group.pendingCount == 0, expired.count == offsets[id]?.count ?? 0 {
                 records.append(.groupMetadata(GroupMetadataKey(group: id), nil))
             }
         }
-        for (id, group) in consumerGroups.sorted(by: { $0.key < $1.key }) {
-            guard !context.hasCommitUnderWay(of: id), !inTransactions.contains(id), !context.isChanging(id) else {
-                continue
-            }
+        for (id, group) in consumerGroups.sorted(by: { $0.key < $1.key }) where isQuiet(id) && !context.isChanging(id) {
             let expired = expiredOffsets(of: group)
             records += expired
             if group.members.isEmpty, expired.count == offsets[id]?.count ?? 0 { records += group.tombstones }
@@ -257,22 +244,18 @@ extension GroupShard {
     /// Nobody reads the topics any more, and nobody has committed for as long.
     private func expiredOffsets(of group: ConsumerGroup) -> [GroupCoordinatorRecord] {
         guard let known = offsets[group.id] else { return [] }
+        let retention = context.settings.offsetsRetention
         // Some clients commit only what has changed: an old offset was in use until the last member went.
-        if let since = group.emptiedAt, context.now.monotonic - since < context.settings.offsetsRetention { return [] }
+        if let since = group.emptiedAt, context.now.monotonic - since < retention { return [] }
         let unsubscribed = group.unsubscribed(among: known.topicNames)
-        return known.topicNames.filter(unsubscribed.contains).flatMap { topic in
-            known.partitions(of: topic).filter {
-                context.now.wall - $0.offset.commitTimestamp >= context.settings.offsetsRetention
-            }.map { Self.tombstone(group.id, topic, $0.partition) }
+        return tombstones(of: group.id, in: unsubscribed.contains) {
+            context.now.wall - $1.commitTimestamp >= retention
         }
     }
 
     private func expiredOffsets(of group: ClassicGroup) -> [GroupCoordinatorRecord] {
-        guard let known = offsets[group.id], group.pendingCount == 0 else { return [] }
-        return known.topicNames.flatMap { topic in
-            known.partitions(of: topic).filter { isExpired($0.offset, of: topic, in: group) }
-                .map { Self.tombstone(group.id, topic, $0.partition) }
-        }
+        guard group.pendingCount == 0 else { return [] }
+        return tombstones(of: group.id) { isExpired($1, of: $0, in: group) }
     }
 
     private func isExpired(_ offset: CommittedOffset, of topic: String, in group: ClassicGroup) -> Bool {
@@ -292,12 +275,21 @@ extension GroupShard {
         return now - since >= context.settings.offsetsRetention
     }
 
+    /// For the committed offsets that go, of some topics or of all.
+    private func tombstones(
+        of id: String, in isAmong: (String) -> Bool = { _ in true }, where goes: (String, CommittedOffset) -> Bool
+    ) -> [GroupCoordinatorRecord] {
+        guard let known = offsets[id] else { return [] }
+        return known.topicNames.filter(isAmong).flatMap { topic in
+            known.partitions(of: topic).filter { goes(topic, $0.offset) }.map {
+                Self.tombstone(id, topic, $0.partition)
+            }
+        }
+    }
+
     /// For all that the group has committed, and for what is on its way.
     private func tombstones(of id: String) -> [GroupCoordinatorRecord] {
-        let known = offsets[id] ?? GroupOffsets()
-        return known.topicNames.flatMap { topic in
-            known.partitions(of: topic).map { Self.tombstone(id, topic, $0.partition) }
-        } + context.offsetsUnderWay(of: id).map { .offsetCommit($0, nil) }
+        tombstones(of: id) { _, _ in true } + context.offsetsUnderWay(of: id).map { .offsetCommit($0, nil) }
             + undecided(of: id).sorted().map { Self.tombstone(id, $0.topic, $0.partition) }
     }
 

@@ -247,11 +247,8 @@ package struct GroupShard: CoordinatorShard {
             if failure == nil { for record in records { replay(record) } }
         case .assignment(let group, let generation):
             with(group) { $0.assigned(generation: generation, failure: failure?.ofCoordinator(), &$1) }
-        case .replacement(let group, let memberID, let previous, let call, let version):
-            with(group) {
-                $0.replaced(
-                    memberID, previous: previous, call: call, version: version, failure: failure?.ofCoordinator(), &$1)
-            }
+        case .replacement(let group, let memberID, let previous, let join):
+            with(group) { $0.replaced(memberID, previous: previous, join, failure: failure?.ofCoordinator(), &$1) }
         case .empty(let group, let record):
             if failure == nil { emptied(group, record) }
         case nil: break
@@ -307,20 +304,16 @@ package struct GroupShard: CoordinatorShard {
         _ request: SyncGroupRequest, _ call: CallToken, topics: SubscribableTopics = .none, at now: CoordinatorTime
     ) {
         context.now = now
-        if let group = consumerGroups[request.groupID] { return sync(request, call, topics, group) }
-        guard !context.isChanging(request.groupID) else {
-            return context.reply(call, .sync(.failure(.rebalanceInProgress)))
+        let id = request.groupID
+        if let group = consumerGroups[id] { return sync(request, call, topics, group) }
+        func refuse(_ code: ErrorCode) { context.reply(call, .sync(.failure(code))) }
+        guard !context.isChanging(id) else { return refuse(.rebalanceInProgress) }
+        guard !id.isEmpty else { return refuse(.invalidGroupId) }
+        guard groups[id] != nil else { return refuse(.unknownMemberId) }
+        if let byteCount = groups[id]?.byteCount(after: request), let code = refusal(of: byteCount, for: id) {
+            return refuse(code)
         }
-        guard !request.groupID.isEmpty, groups[request.groupID] != nil else {
-            let code: ErrorCode = request.groupID.isEmpty ? .invalidGroupId : .unknownMemberId
-            return context.reply(call, .sync(.failure(code)))
-        }
-        if let byteCount = groups[request.groupID]?.byteCount(after: request),
-            let code = refusal(of: byteCount, for: request.groupID)
-        {
-            return context.reply(call, .sync(.failure(code)))
-        }
-        with(request.groupID) { $0.sync(request, call, &$1) }
+        with(id) { $0.sync(request, call, &$1) }
     }
 
     package mutating func heartbeat(_ request: HeartbeatRequest, at now: CoordinatorTime) -> ErrorCode {
@@ -338,27 +331,20 @@ package struct GroupShard: CoordinatorShard {
     ) -> [LeaveGroupResponse.MemberResponse] {
         context.now = now
         defer { forgetIfTrivial(groupID) }
-        let index = groups.index(forKey: groupID)
+        guard let index = groups.index(forKey: groupID) else { return members.map { $0.answer(.unknownMemberId) } }
         return members.map { member in
-            var code = ErrorCode.unknownMemberId
-            if let index {
-                code = groups.values[index].leave(member.memberID, instanceID: member.groupInstanceID, &context)
-            }
-            return .init(memberID: member.memberID, groupInstanceID: member.groupInstanceID, errorCode: code)
+            member.answer(groups.values[index].leave(member.memberID, instanceID: member.groupInstanceID, &context))
         }
     }
 
     // MARK: Reaching a group
 
     /// Lets a group decide, where it lies.
-    @discardableResult
-    mutating func with<Result>(
-        _ id: String, _ body: (inout ClassicGroup, inout GroupContext) -> Result
-    ) -> Result? {
-        guard let index = groups.index(forKey: id) else { return nil }
+    mutating func with(_ id: String, _ body: (inout ClassicGroup, inout GroupContext) -> Void) {
+        guard let index = groups.index(forKey: id) else { return }
         let before = groups.values[index].byteCount
-        defer { if groups.values[index].byteCount != before { measure(id) } }
-        return body(&groups.values[index], &context)
+        body(&groups.values[index], &context)
+        if groups.values[index].byteCount != before { measure(id) }
     }
 
     /// A group that somebody asked to join and never did is not kept.

@@ -189,7 +189,7 @@ package struct TransactionShard: CoordinatorShard {
     }
 
     package mutating func resigned(with code: ErrorCode) {
-        for calls in waiting.values { for call in calls { refuse(call, code) } }
+        for call in waiting.values.joined() { refuse(call, code) }
         waiting = [:]
         for case .change(_, _, let reply?, let call?) in writes.values { self.reply(call, reply.failed(code)) }
         for case .confirmation(let reply, let call) in writes.values { self.reply(call, reply.failed(code)) }
@@ -202,7 +202,7 @@ package struct TransactionShard: CoordinatorShard {
     // MARK: Changing
 
     /// Writes down what becomes of a transaction; until it is, nothing else may.
-    mutating func change(_ id: String, to next: Transaction, reply: TransactionReply?, _ call: CallToken?) {
+    mutating func change(_ id: String, to next: Transaction, reply: TransactionReply? = nil, _ call: CallToken? = nil) {
         changing.insert(id)
         write([next.record(for: id)], for: .change(id, next, reply, call))
     }
@@ -231,12 +231,12 @@ package struct TransactionShard: CoordinatorShard {
     }
 
     private mutating func complete(_ id: String, _ transaction: Transaction) {
-        change(id, to: transaction.completed(at: now.wall), reply: nil, nil)
+        change(id, to: transaction.completed(at: now.wall))
     }
 
     /// Ends an open transaction in place of its producer, who is shut out by it.
     mutating func abort(_ id: String, _ transaction: Transaction) {
-        change(id, to: transaction.decided(commits: false, version: 2, at: now.wall), reply: nil, nil)
+        change(id, to: transaction.decided(commits: false, version: 2, at: now.wall))
     }
 
     // MARK: Waiting
