@@ -60,17 +60,15 @@ public struct ConfigSchemas: Sendable {
 
     /// Kafka's keys that choose plug-ins have the words that there are plug-ins for.
     private static func withPlugins(_ definition: ConfigDefinition, _ plugins: PluginSet) -> ConfigDefinition {
+        var definition = definition
         if definition.name == "compression.type", case .oneOf(let words) = definition.rule {
-            var definition = definition
             definition.rule = .oneOf(words + customCodecs(plugins).map(\.name))
-            return definition
         }
         let isAssignors = definition.name == PluginKind.groupAssignor.prefix
         let isPolicies = definition.name == "cleanup.policy" || definition.name == "log.cleanup.policy"
         guard isAssignors || isPolicies else { return definition }
         let names = plugins.all(isAssignors ? .groupAssignor : .cleanupPolicy).map(\.name)
         guard !names.isEmpty else { return definition }
-        var definition = definition
         definition.rule = .listOf(names)
         definition.examples = names
         return definition

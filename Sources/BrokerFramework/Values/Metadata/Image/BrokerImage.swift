@@ -69,14 +69,11 @@ public struct BrokerImage: Hashable, Sendable {
         id = record.brokerID
         incarnation = record.incarnationID
         epoch = record.brokerEpoch
-        endpoints = record.endPoints.map { endpoint in
-            Endpoint(
-                name: endpoint.name, host: endpoint.host, port: Int(endpoint.port),
-                securityProtocol: endpoint.securityProtocol)
+        endpoints = record.endPoints.map {
+            Endpoint(name: $0.name, host: $0.host, port: Int($0.port), securityProtocol: $0.securityProtocol)
         }
-        features = record.features.map { feature in
-            Feature(
-                name: feature.name, minimum: feature.minSupportedVersion, maximum: feature.maxSupportedVersion)
+        features = record.features.map {
+            Feature(name: $0.name, minimum: $0.minSupportedVersion, maximum: $0.maxSupportedVersion)
         }
         rack = record.rack
         isFenced = record.fenced
@@ -95,14 +92,13 @@ public struct BrokerImage: Hashable, Sendable {
     package var record: RegisterBrokerRecord {
         RegisterBrokerRecord(
             brokerID: id, incarnationID: incarnation, brokerEpoch: epoch,
-            endPoints: endpoints.map { endpoint in
-                RegisterBrokerRecord.BrokerEndpoint(
-                    name: endpoint.name, host: endpoint.host, port: UInt16(clamping: endpoint.port),
-                    securityProtocol: endpoint.securityProtocol)
+            endPoints: endpoints.map {
+                .init(
+                    name: $0.name, host: $0.host, port: UInt16(clamping: $0.port), securityProtocol: $0.securityProtocol
+                )
             },
-            features: features.map { feature in
-                RegisterBrokerRecord.BrokerFeature(
-                    name: feature.name, minSupportedVersion: feature.minimum, maxSupportedVersion: feature.maximum)
+            features: features.map {
+                .init(name: $0.name, minSupportedVersion: $0.minimum, maxSupportedVersion: $0.maximum)
             }, rack: rack, fenced: isFenced, inControlledShutdown: isInControlledShutdown, logDirs: logDirectories,
             cordonedLogDirs: cordonedLogDirectories)
     }

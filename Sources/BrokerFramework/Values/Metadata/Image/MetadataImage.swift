@@ -86,8 +86,7 @@ public struct MetadataImage: Sendable {
             topics.insert(TopicImage(name: record.name, id: record.topicID, partitions: []))
             delta.changed(record.topicID)
         case .partition(let record):
-            let image = PartitionImage(record)
-            guard topics.set(image, number: record.partitionID, of: record.topicID) else {
+            guard topics.set(PartitionImage(record), number: record.partitionID, of: record.topicID) else {
                 throw .unknownPartition(record.topicID, record.partitionID)
             }
             delta.changed(record.topicID)
@@ -162,8 +161,7 @@ public struct MetadataImage: Sendable {
                 return sum + resource.name.utf8.count + config.key.utf8.count + config.value.utf8.count + 128 * items
             }
         }
-        let before = config(of: resource)
-        configByteCount += byteCount(of: values) - byteCount(of: before)
+        configByteCount += byteCount(of: values) - byteCount(of: config(of: resource))
         configs[resource] = values.isEmpty ? nil : values
     }
 
@@ -177,14 +175,11 @@ public struct MetadataImage: Sendable {
 
     /// Records that make this image from an empty one: the content of a snapshot. Their order is always the same.
     package var records: [MetadataRecord] {
-        var all: [MetadataRecord] = []
         // metadata.version comes first: a reader needs it to know which records may follow.
-        let names = features.keys.sorted {
-            ($0 == "metadata.version" ? 0 : 1, $0) < ($1 == "metadata.version" ? 0 : 1, $1)
+        let levels = features.sorted {
+            ($0.key == "metadata.version" ? 0 : 1, $0.key) < ($1.key == "metadata.version" ? 0 : 1, $1.key)
         }
-        for name in names {
-            all.append(.featureLevel(FeatureLevelRecord(name: name, featureLevel: features[name] ?? 0)))
-        }
+        var all: [MetadataRecord] = levels.map { .featureLevel(FeatureLevelRecord(name: $0, featureLevel: $1)) }
         for broker in brokers.values.sorted(by: { $0.id < $1.id }) { all.append(.registerBroker(broker.record)) }
         for topic in topics.all.sorted(by: { $0.id < $1.id }) { all += topic.records }
         for (resource, values) in configs.sorted(by: { $0.key.precedesByBytes($1.key) }) {

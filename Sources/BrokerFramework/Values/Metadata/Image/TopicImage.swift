@@ -77,14 +77,12 @@ public struct TopicsImage: Sendable {
     mutating func clearEligibleLeaders(of name: String) -> [TopicID] {
         let wanted = name.isEmpty ? Array(byID.keys) : [ids[name]].compactMap { $0 }
         return wanted.filter { id in
-            guard var topic = byID[id] else { return false }
-            var isChanged = false
+            guard var topic = byID[id], topic.partitions.contains(where: \.hasEligibleLeaders) else { return false }
             for number in topic.partitions.indices where topic.partitions[number].hasEligibleLeaders {
                 topic.partitions[number].clearEligibleLeaders()
-                isChanged = true
             }
-            if isChanged { byID[id] = topic }
-            return isChanged
+            byID[id] = topic
+            return true
         }
     }
 
