@@ -3,12 +3,7 @@ package enum Properties {
     /// Reads `key=value` lines; `#` and `!` begin comments, `\` at a line's end continues it, `\n`, `\t`, `\uXXXX` and
     /// `\` before any other character are escapes. A key given twice keeps its last value.
     package static func parse(_ text: some StringProtocol) -> [String: String] {
-        var result: [String: String] = [:]
-        for line in logicalLines(of: text) {
-            let (key, value) = split(line)
-            result[key] = value
-        }
-        return result
+        Dictionary(logicalLines(of: text).map(split)) { _, last in last }
     }
 
     /// Reads one value with the same escapes; it may have several lines.
@@ -52,11 +47,9 @@ package enum Properties {
         var end = 0
         while end < line.count, !isSeparator(line[end]) { end += line[end] == "\\" ? 2 : 1 }
         end = min(end, line.count)
-        var start = end
-        while start < line.count, isBlank(line[start]) { start += 1 }
-        if start < line.count, line[start] == "=" || line[start] == ":" { start += 1 }
-        while start < line.count, isBlank(line[start]) { start += 1 }
-        return (unescape(line[..<end]), unescape(line[start...]))
+        var value = line[end...].drop(while: isBlank)
+        if value.first == "=" || value.first == ":" { value = value.dropFirst().drop(while: isBlank) }
+        return (unescape(line[..<end]), unescape(value))
     }
 
     private static func isSeparator(_ scalar: Unicode.Scalar) -> Bool {
