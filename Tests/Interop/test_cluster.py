@@ -363,7 +363,7 @@ def test_groups_are_listed_right_after_a_broker_has_left(cluster):
     assert not admin.list_consumer_groups(request_timeout=8).result().errors
 
 
-@pytest.mark.parametrize("software, named", [("librdkafka", [UNSTABLE_OFFSET_COMMIT]), ("apache-kafka-java", [])])
+@pytest.mark.parametrize("software, named", [("librdkafka", [(UNSTABLE_OFFSET_COMMIT, -1000)]), ("apache-kafka-java", [])])
 def test_librdkafka_is_made_to_ask_the_next_coordinator_for_its_offsets(cluster, software, named):
     with cluster[1].connect() as wire:
         wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "partitions": 1, "replication": 3}])
@@ -372,7 +372,7 @@ def test_librdkafka_is_made_to_ask_the_next_coordinator_for_its_offsets(cluster,
         wire.call(API_VERSIONS, 3, software_name=software, software_version="1")
         (group,) = wire.call(OFFSET_FETCH, 9, groups=[{"group": "g", "topics": [{"name": "t", "partitions": [0]}]}]).groups
     assert group.error in (COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR)
-    assert [row.error for topic in group.topics for row in topic.partitions] == named
+    assert [(row.error, row.offset) for topic in group.topics for row in topic.partitions] == named
 
 
 def test_changes_that_a_broker_forwards_take_turns_with_those_of_another_kind(cluster):

@@ -321,3 +321,34 @@ def test_the_verification_of_partitions_is_turned_off_while_the_broker_runs(star
         wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=[
             {"type": 4, "name": "", "configs": [{"name": "transaction.partition.verification.enable", "value": "false"}]}])
         assert unannounced() == 0
+
+
+def test_a_rebalance_while_offsets_are_undecided_sends_librdkafka_back_to_none_that_was_read(broker, topic, ours):
+    if not ours:
+        pytest.skip("against Kafka it begins anew")
+    name, group = topic(partitions=2), fresh()
+    common, both = {"bootstrap.servers": broker.address}, lambda at: [confluent_kafka.TopicPartition(name, n, at) for n in (0, 1)]
+    writer = confluent_kafka.Producer({**common, "transactional.id": group})
+    reader = confluent_kafka.Consumer({**common, "group.id": group, "enable.auto.commit": False, "auto.offset.reset": "earliest"})
+    writer.init_transactions(30)
+    writer.begin_transaction()
+    for number in range(20):
+        writer.produce(name, b"x", partition=number % 2)
+    writer.send_offsets_to_transaction(both(4), reader.consumer_group_metadata(), 30)
+    writer.commit_transaction(30)
+    writer.begin_transaction()
+    writer.send_offsets_to_transaction(both(7), reader.consumer_group_metadata(), 30)
+    first = {}
+
+    def read(seconds):
+        for record in reader.consume(100, seconds):
+            if not record.error():
+                first.setdefault(record.partition(), record.offset())
+
+    for partition in both(confluent_kafka.OFFSET_STORED):
+        reader.incremental_assign([partition])
+        read(1.5)
+    writer.abort_transaction(30)
+    until(lambda: read(0.2) or len(first) == 2, 30, what="records")
+    reader.close()
+    assert first == {0: 4, 1: 4}

@@ -78,6 +78,9 @@ final class ReplyWriter {
 
     private func close() { context?.close(promise: nil) }
 
+    /// An encrypted connection that is closed in order keeps what it has for seconds.
+    private func giveUp() { context?.channel.closeAbruptly() }
+
     private func writeGathered() {
         guard gathered?.readableBytes ?? 0 > 0, var bytes = gathered.take() else { return }
         write(bytes, isLast: true)
@@ -95,12 +98,8 @@ final class ReplyWriter {
         let held = bytes.readableBytes > UntakenAnswers.small ? bytes.readableBytes : 0
         if held > 0 {
             if !untaken.mayAdd(held) {
-                guard untaken.mayTakeOthersRoom, let others = largeReaders.evict(held, for: owner, at: timers.now())
-                else {
-                    return close()
-                }
-                for channel in others { channel.close(promise: nil) }
-                guard self.context != nil else { return }
+                guard let others = largeReaders.evict(held, for: owner, at: timers.now()) else { return giveUp() }
+                for channel in others { channel.eventLoop.execute { channel.closeAbruptly() } }
             }
             if untaken.add(held) { later { $0.judgeUntaken() } }
             noteProgress(of: context.channel)
@@ -162,7 +161,7 @@ final class ReplyWriter {
         case .isWatched:
             if let context { noteProgress(of: context.channel) }
             later { $0.judgeUntaken() }
-        case .isGivenUp: close()
+        case .isGivenUp: giveUp()
         }
     }
 

@@ -33,9 +33,6 @@ struct UntakenAnswers {
     /// Whether there is room for an answer of so many bytes.
     func mayAdd(_ byteCount: Int) -> Bool { held + byteCount <= Self.large || !budget.isExhausted }
 
-    /// Whether those who were closed to make room have let go of it, more or less: an encrypted connection takes seconds for that.
-    var mayTakeOthersRoom: Bool { !budget.isUsed(halves: 4) }
-
     /// An answer of so many bytes waits for the client now. Answers whether to look at it in a while.
     mutating func add(_ byteCount: Int) -> Bool {
         held += byteCount

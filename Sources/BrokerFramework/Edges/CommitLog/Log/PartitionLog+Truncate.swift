@@ -139,7 +139,6 @@ extension PartitionLog {
         let from = segment.offsetIndex?.entries.last.map { Int($0.position) } ?? 0
         var end = kept.baseOffset
         var bytesSince = 0
-        var first = true
         var scanner = BatchScanner(file, from: from, limit: position)
         loop: while true {
             let step: BatchScanner.Step
@@ -150,7 +149,6 @@ extension PartitionLog {
                 end = header.nextOffset
                 bytesSince += header.totalByteCount
                 if at == 0 { segment.rollTimestamp = header.maxTimestamp }
-                first = false
             case .broken(let reason, let at):
                 if let known = segment.damage.first(where: { $0.positions.contains(at) }) {
                     end = max(end, known.offsets.upperBound)
@@ -160,7 +158,6 @@ extension PartitionLog {
                 throw LogError.corrupt(offset: end, reason: "at byte \(at): \(reason)")
             }
         }
-        if first { end = kept.baseOffset }
         segment.bytesSinceIndexEntry = bytesSince
         segment.nextOffset = end
         let relativeEnd = segment.relative(end)

@@ -58,12 +58,14 @@ package final class PartitionLog: Sendable {
         note(isOutdated: false)
     }
 
-    /// Tells the next start, which could not see it otherwise, as far as the disk allows. May block.
-    package func note(isOutdated: Bool) {
-        guard isNotedOutdated.exchange(isOutdated, ordering: .relaxed) != isOutdated else { return }
+    /// Tells the next start, which could not see it otherwise; answers whether the disk has allowed that. May block.
+    @discardableResult
+    package func note(isOutdated: Bool) -> Bool {
+        guard isNotedOutdated.exchange(isOutdated, ordering: .relaxed) != isOutdated else { return true }
         let path = directory + "/" + LogFileName.outdated
-        try? isOutdated ? storage.replaceWhole(path, with: ByteBuffer(string: "\n")) : storage.remove(path)
-        if !isOutdated { try? storage.synchronizeDirectory(directory) }
+        if isOutdated { return (try? storage.replaceWhole(path, with: ByteBuffer(string: "\n"))) != nil }
+        try? storage.remove(path)
+        return (try? storage.synchronizeDirectory(directory)) != nil
     }
 
     /// Opens a partition's log, repairing what a crash left (see `LogLoader`). May block.

@@ -95,7 +95,7 @@ struct OffsetFetchHandler: APIHandler {
             if let refusal { throw KafkaError(refusal) }
             let image = metadata.image
             answer.topics = wanted.topics.map { topics($0, stored, image, call) } ?? all(stored, image, call)
-            if let isUndecided { answer.hide(isUndecided, image) }
+            if let isUndecided { answer.hide(isUndecided, image, from: call.peer) }
         } catch {
             answer.errorCode = error.code
             // librdkafka looks for the coordinator anew, but asks it only about what it is told is undecided: it would never read.
@@ -103,7 +103,7 @@ struct OffsetFetchHandler: APIHandler {
                 call.peer.isLibrdkafka.load(ordering: .relaxed)
             {
                 answer.topics = topics(wanted.topics ?? [], nil, metadata.image, call)
-                answer.hide({ _ in true }, metadata.image)
+                answer.hide({ _ in true }, metadata.image, from: call.peer)
             }
         }
         return answer
@@ -172,13 +172,17 @@ extension OffsetFetchRequest {
 
 extension OffsetFetchResponse.OffsetFetchResponseGroup {
     /// What an open transaction may change is not told (KIP-447): the client asks again.
-    fileprivate mutating func hide(_ isUndecided: (TopicPartition) -> Bool, _ image: MetadataImage) {
+    fileprivate mutating func hide(_ isUndecided: (TopicPartition) -> Bool, _ image: MetadataImage, from peer: Peer) {
+        // If its assignment has changed meanwhile, librdkafka begins at the offset that comes with the error: for −1 where
+        // auto.offset.reset says. This is its name for the one that is stored, which it asks for anew.
+        let unknown: Int64 = peer.isLibrdkafka.load(ordering: .relaxed) ? -1000 : -1
         for topic in topics.indices {
             let name = topics[topic].name.isEmpty ? image.topics[topics[topic].topicID]?.name ?? "" : topics[topic].name
             for index in topics[topic].partitions.indices where topics[topic].partitions[index].errorCode == .none {
                 let number = topics[topic].partitions[index].partitionIndex
                 guard isUndecided(TopicPartition(topic: name, partition: number)) else { continue }
                 topics[topic].partitions[index] = .init(number, nil, .unstableOffsetCommit)
+                topics[topic].partitions[index].committedOffset = unknown
             }
         }
     }

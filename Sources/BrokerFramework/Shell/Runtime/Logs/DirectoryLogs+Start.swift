@@ -118,7 +118,9 @@ extension DirectoryLogs {
                     || log.isNameless && (isReplaceable || isLeftOut)
                 {
                     log.openGap(at: log.isNameless ? 0 : log.logStartOffset)
-                    if isBackup, log.gap != nil { log.note(isOutdated: true) }
+                    if isBackup, log.gap != nil, !log.note(isOutdated: true) {
+                        state.withLock { $0.entries[name]?.isOutdated = true }
+                    }
                     return RecoveredLog(
                         topic.id, name.partition, ends: log.toldEnds(isNeeded: countedOn.isEmpty), isDamaged: isDamaged)
                 }

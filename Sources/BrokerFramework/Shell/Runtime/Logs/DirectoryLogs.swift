@@ -26,7 +26,7 @@ package final class DirectoryLogs: Sendable {
         var leaves: PartitionDirectoryName.Suffix?
         /// Whether the checkpoints were to forget it before that: once for all that wait, and not for each that is made anew.
         var isForgotten = false
-        /// Whether the start would have had it copied anew, and could not open it.
+        /// Whether the start would have had it copied anew, and could not open it, or note that in it.
         var isOutdated = false
 
         /// Whether the next start may trust it without reading.
