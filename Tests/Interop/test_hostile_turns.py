@@ -45,7 +45,7 @@ def test_a_large_request_is_carried_out_once_beside_others(start_broker):
     with broker.connect(timeout=60) as one, broker.connect(timeout=60) as other:
         for wire in one, other:
             wire.send(CREATE_TOPICS, 5, topics=topics)
-        errors = [{row.error for row in wire.receive(CREATE_TOPICS, 5).topics} for wire in (one, other)]
+        errors = [{row.error for row in wire.receive(CREATE_TOPICS, 5)[1].topics} for wire in (one, other)]
         assert errors in ([{0}, {36}], [{36}, {0}])
         assert len(one.call(METADATA, 9, topics=None).topics) == 1000
 
