@@ -1,6 +1,8 @@
-"""Whoever asks for much waits for that himself. Without logins each host is an owner; the oracle is the order of answers, not a time."""
+"""Whoever asks for much waits for that himself. Without logins each host is an owner."""
 import contextlib
+import operator
 import select
+import time
 
 import pytest
 
@@ -30,13 +32,13 @@ def test_the_quorum_goes_on_while_a_large_request_is_decided(start_broker):
     broker = start_broker()
     # For each the nearest name is searched.
     topics = [{"name": f"t{number}", "configs": [{"name": "retention.mss", "value": "1"}]} for number in range(10_000)]
-    with broker.connect(timeout=60) as wire, asking(broker, 2, CREATE_TOPICS, 5, topics=topics) as unanswered:
-        unanswered(60)
-        answers = 0
-        while unanswered() and answers < 20:
+    with broker.connect(timeout=60) as wire, asking(broker, 3, CREATE_TOPICS, 5, topics=topics) as unanswered:
+        times = [time.monotonic()]
+        while unanswered(0.002):
             wire.call(DESCRIBE_QUORUM, 0, topics=[{"name": "__cluster_metadata", "partitions": [{"index": 0}]}])
-            answers += 1
-        assert answers == 20
+            times.append(time.monotonic())
+        total = times[-1] - times[0]
+        assert sum(wait for wait in map(operator.sub, times[1:], times) if wait > total / 8) < total / 2
 
 
 def test_a_large_request_is_carried_out_once_beside_others(start_broker):
