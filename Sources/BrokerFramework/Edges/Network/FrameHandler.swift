@@ -152,6 +152,9 @@ package struct Reply: Sendable {
     private func complete(_ outcome: ReplyOutcome, _ pause: Int64) {
         if connection.eventLoop.inEventLoop {
             connection.value.completed(number, with: outcome, pausing: pause)
+        } else if outcome.memoryByteCount > UntakenAnswers.small {
+            // It may have to be encrypted, and thousands may come together.
+            runUnlessCrowded { connection.value.completed(number, with: outcome, pausing: pause) }
         } else {
             connection.eventLoop.execute { connection.value.completed(number, with: outcome, pausing: pause) }
         }

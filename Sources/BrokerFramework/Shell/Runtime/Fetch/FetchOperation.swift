@@ -262,7 +262,7 @@ final class FetchOperation: Sendable {
         round.finish(handler.timers, for: call) { results in
             if self.call.eventLoop.inEventLoop { return self.judge(results) }
             if self.isHuge, results.mustAnswer { return self.respond(results) }
-            self.call.eventLoop.execute { self.inTurn { self.judge(results) } }
+            self.call.runUnlessCrowded { self.inTurn { self.judge(results) } }
         }
     }
 
