@@ -69,8 +69,8 @@ struct HalfReadFrameTests {
     @Test func `a quarter more than the room is finished at a time`() {
         var frames = Array(repeating: HalfReadFrame(budget: InFlightBudget(limit: 10 << 20), now: 0), count: 100)
         for index in frames.indices { frames[index].note(200_000) }
-        #expect(frames.indices.filter { frames[$0].mayGrow(to: 1 << 20) } == [0, 1, 2])
+        #expect(frames.indices.filter { frames[$0].mayGrow(to: 1 << 20, of: nil) } == [0, 1, 2])
         frames[0].end()
-        #expect((1..<100).filter { frames[$0].mayGrow(to: 1 << 20) } == [1, 2, 3])
+        #expect((1..<100).filter { frames[$0].mayGrow(to: 1 << 20, of: nil) } == [1, 2, 3])
     }
 }

@@ -25,6 +25,27 @@ struct LargeReadersTests {
         #expect(verdicts.last == (reads ? .isWatched : .isGivenUp))
     }
 
+    @Test func `who has much makes no room at the cost of one whose answer has only begun`() {
+        let (readers, second) = (LargeReaders(), Int64(1_000_000_000))
+        readers.note(EmbeddedChannel(), of: "modest", holding: 10, idleAt: 0)
+        readers.note(EmbeddedChannel(), of: "greedy", holding: 100, idleAt: nil)
+        #expect(readers.evict(10, for: "greedy", at: 2 * second) == nil)
+        #expect(readers.evict(10, for: "greedy", at: 3 * second)?.count == 1)
+    }
+
+    @Test func `a frame grows on its owner's credit while others keep all room`() {
+        let budget = InFlightBudget(limit: 8 << 20)
+        var frames = (0..<4).map { _ in HalfReadFrame(budget: budget, now: 0) }
+        for index in frames.indices { frames[index].note(index == 0 ? 8 << 20 : 100 << 10) }
+        let grows = [(0, 100 << 20, "a"), (1, 1 << 20, "b"), (2, 1 << 20, "b"), (3, 1 << 20, nil)].map {
+            frames[$0].mayGrow(to: $1, of: $2)
+        }
+        #expect(grows == [true, true, false, false])
+        frames[1].completed()
+        let goesOn = frames[2].mayGrow(to: 1 << 20, of: "b")
+        #expect(goesOn)
+    }
+
     @Test func `who stands still makes room first, then who has far more than others, and no other that reads`() {
         let (readers, second) = (LargeReaders(), Int64(1_000_000_000))
         let (idle, modest) = (EmbeddedChannel(), EmbeddedChannel())

@@ -11,6 +11,7 @@ from talk import (INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER, end_offs
 
 LAST_SEQUENCE = 2**31 - 1
 UNKNOWN_TOPIC_OR_PARTITION, MESSAGE_TOO_LARGE, NOT_ENOUGH_REPLICAS = 3, 10, 19
+DUPLICATE_SEQUENCE_NUMBER = 46
 
 
 def numbered(identity, sequence, count=1, epoch=0):
@@ -204,6 +205,20 @@ def test_nor_where_the_log_has_let_go_of_records(broker, connection, topic, ours
     cli.ask("configs", "set", "--topic", name, "partitioner.mode=clients")
     errors = [produce(connection, name, numbered(identity, number)).error for number in (2, 1, 2, 3)]
     assert errors == [NOT_ENOUGH_REPLICAS, 0, 0, 0]
+
+
+@pytest.mark.parametrize("mode", ["clients", "route"])
+def test_java_hears_that_a_batch_is_stored_however_many_have_followed(connection, topic, ours, mode):
+    """It repeats what the last leader has not answered when it has long gone on at the next."""
+    if not ours:
+        pytest.skip("Kafka knows the last five")
+    connection.call(API_VERSIONS, 3, software_name="apache-kafka-java", software_version="4.3.1")
+    name, (identity, _) = topic(partitioner_mode=mode), producer_id(connection)
+    for first in range(10, 50, 2):
+        assert produce(connection, name, numbered(identity, first, 2)).error == 0
+    errors = [produce(connection, name, numbered(identity, *span)).error for span in [(10, 2), (38, 2), (8, 2), (9, 2), (38, 20), (52, 2)]]
+    assert errors == [DUPLICATE_SEQUENCE_NUMBER] * 2 + [OUT_OF_ORDER_SEQUENCE_NUMBER] * 4, "only what is stored"
+    assert produce(connection, name, numbered(identity, 50)).error == 0
 
 
 def test_a_repeat_reports_the_time_of_the_first(connection, topic):

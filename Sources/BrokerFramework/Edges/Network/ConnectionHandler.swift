@@ -126,7 +126,7 @@ final class ConnectionHandler: ChannelInboundHandler {
             return true
         }
         if let guest = login?.guest {
-            peer.isLibrdkafka.store(guest.isLibrdkafka.load(ordering: .relaxed), ordering: .relaxed)
+            peer.library.store(guest.library.load(ordering: .relaxed), ordering: .relaxed)
         }
         self.peer = peer
         writer.owner = peer.owner
@@ -387,7 +387,7 @@ final class ConnectionHandler: ChannelInboundHandler {
             if budget.isExhausted { waitForBudget() }
             return
         }
-        guard halfRead.mayGrow(to: accumulator.nextByteCount) else { return waitForBudget() }
+        guard halfRead.mayGrow(to: accumulator.nextByteCount, of: peer?.owner) else { return waitForBudget() }
         wantsRead = false
         context.read()
     }

@@ -57,8 +57,10 @@ package final class Peer: Sendable {
     /// The address and port by which the client reached this process.
     package let localHost: String
     package let localPort: Int
-    /// Whether it has told of librdkafka as its software, or of one that is built on it (KIP-511).
-    package let isLibrdkafka = Atomic(false)
+    /// What it says it is made with: some have to be told things in their own way.
+    package let library = Atomic(Library.other)
+    package enum Library: UInt8, AtomicRepresentable { case other, librdkafka, java }
+    package var isLibrdkafka: Bool { library.load(ordering: .relaxed) == .librdkafka }
     /// What comes behind batches that it was refused lately: hashes of producer, partition and sequence number.
     package let refusals = Mutex<Set<Int>>([])
     /// For how many more requests those are kept; 0 if there are none.

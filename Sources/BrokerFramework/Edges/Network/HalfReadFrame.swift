@@ -24,6 +24,7 @@ struct HalfReadFrame {
     private var hasSign = false
     private var isHeldBack = false
     private var overdraft = 0
+    private var credit: InFlightBudget.Credit?
     private var watchesHeldBack = 0
     /// When a frame was completed, or much of one had come; in nanoseconds.
     private(set) var lastSign: Int64
@@ -56,6 +57,7 @@ struct HalfReadFrame {
 
     private mutating func endOverdraft() {
         if overdraft > 0 { budget.endOverdraft(exchange(&overdraft, with: 0)) }
+        credit = nil
     }
 
     private mutating func noteSign() {
@@ -72,10 +74,16 @@ struct HalfReadFrame {
     }
 
     /// Whether more may be read of a frame that says it is so long.
-    mutating func mayGrow(to byteCount: @autoclosure () -> Int) -> Bool {
-        let lacksRoom = held > Self.small && budget.isExhausted
-        if lacksRoom, overdraft == 0, budget.beginOverdraft(byteCount()) { overdraft = byteCount() }
-        isHeldBack = lacksRoom && overdraft == 0
+    ///
+    /// - Parameter owner: nil for a stranger. Others may keep the room for as long as they like, so each has some of its own.
+    mutating func mayGrow(to byteCount: @autoclosure () -> Int, of owner: @autoclosure () -> String?) -> Bool {
+        isHeldBack = held > Self.small && budget.isExhausted && overdraft == 0 && credit == nil
+        guard isHeldBack else { return true }
+        if budget.beginOverdraft(byteCount()) {
+            (overdraft, isHeldBack) = (byteCount(), false)
+        } else if byteCount() <= 2 << 20, let owner = owner(), budget.hasCredit(for: owner) {
+            (credit, isHeldBack) = (InFlightBudget.Credit(byteCount(), of: owner, in: budget), false)
+        }
         return !isHeldBack
     }
 

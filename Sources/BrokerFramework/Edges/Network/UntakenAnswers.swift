@@ -75,6 +75,8 @@ final class LargeReaders: Sendable {
 
     /// Who reads at once has its answer by then.
     private static let grace: Int64 = 250_000_000
+    /// Who reads slowly has been seen to by then. Nobody who has more cuts that short.
+    private static let longGrace: Int64 = 2_500_000_000
     private let readers = Mutex<[ObjectIdentifier: Reader]>([:])
 
     /// - Parameter now: nil if it is seen to read.
@@ -93,9 +95,11 @@ final class LargeReaders: Sendable {
     func evict(_ byteCount: Int, for owner: String, at now: Int64) -> [any Channel]? {
         readers.withLock { readers in
             let shares = Dictionary(readers.values.map { ($0.owner, $0.byteCount) }, uniquingKeysWith: +)
-            let fair = 2 * (shares[owner, default: 0] + byteCount)
-            let candidates = readers.values.filter {
-                now - ($0.idleSince ?? now) > Self.grace || shares[$0.owner, default: 0] > fair
+            let own = shares[owner, default: 0]
+            let candidates = readers.values.filter { reader in
+                let share = shares[reader.owner, default: 0]
+                return now - (reader.idleSince ?? now) > (share < own ? Self.longGrace : Self.grace)
+                    || share > 2 * (own + byteCount)
             }
             var (chosen, freed) = ([any Channel](), 0)
             for reader in candidates.sorted(by: { $0.idleSince ?? now < $1.idleSince ?? now }) where freed < byteCount {

@@ -297,6 +297,14 @@ package final class PartitionLog: Sendable {
         return !(known.hasLeft && other.hasPassed(known.producerID, epoch: known.epoch, sequence: header.baseSequence))
     }
 
+    /// Whether a batch is here and committed, but no more among its producer's last ones. Not known of transactions.
+    package func hasCommittedEarlier(_ header: RecordBatchHeader) -> Bool {
+        guard !header.attributes.contains(.transactional),
+            let known = state.withLock({ $0.producers[header.producerID] })
+        else { return false }
+        return known.hasStoredEarlier(header) && known.batches.all[0].firstOffset <= highWatermark
+    }
+
     /// Whether a producer's last batch may still be cut off by another leader.
     package func hasUncommitted(of producer: ProducerID) -> Bool {
         state.withLock { $0.producers[producer]?.lastOffset ?? -1 } >= highWatermark

@@ -27,6 +27,10 @@ package struct ProducerState: Hashable, Sendable {
     var maySkipAhead = false
     /// Whether the batch that would come next was handed to another log.
     var hasLeft = false
+    /// How many sequence numbers up to the last have come here without a gap, as far as is known: no snapshot has this.
+    private var unbrokenCount: Int32 = 0
+
+    init(producerID: ProducerID) { self.producerID = producerID }
 
     package var lastSequence: Int32 { batches.last?.lastSequence ?? -1 }
     package var lastOffset: Offset { batches.last?.lastOffset ?? -1 }
@@ -36,6 +40,15 @@ package struct ProducerState: Hashable, Sendable {
         guard header.producerEpoch == epoch else { return nil }
         let lastSequence = header.lastSequence
         return batches.first { $0.lastSequence == lastSequence && $0.firstSequence == header.baseSequence }
+    }
+
+    /// Whether all of a batch came here before the last ones.
+    func hasStoredEarlier(_ header: RecordBatchHeader) -> Bool {
+        guard header.producerEpoch == epoch, let oldest = batches.all.first else { return false }
+        func age(_ sequence: Int32) -> Int32 { (lastSequence &- sequence) & .max }
+        return age(oldest.firstSequence) < age(header.lastSequence)
+            && age(header.lastSequence) <= age(header.baseSequence)
+            && age(header.baseSequence) < unbrokenCount
     }
 
     /// Whether the last batch is not below the one of that epoch and sequence number.
@@ -54,11 +67,14 @@ package struct ProducerState: Hashable, Sendable {
     mutating func enter(_ newEpoch: ProducerEpoch) {
         guard newEpoch != epoch else { return }
         epoch = newEpoch
-        batches = BatchWindow()
+        (batches, unbrokenCount) = (BatchWindow(), 0)
     }
 
     mutating func append(_ header: RecordBatchHeader, at time: Timestamp) {
         enter(header.producerEpoch)
+        let count = Int64(isFollowed(by: header) ? unbrokenCount : 0) + Int64(header.lastOffsetDelta) + 1
+        // Numbers go round: those that are half a circle behind may as well be ahead.
+        unbrokenCount = Int32(clamping: min(count, 1 << 30))
         batches.append(
             Batch(
                 lastSequence: header.lastSequence, lastOffset: header.lastOffset, offsetDelta: header.lastOffsetDelta,

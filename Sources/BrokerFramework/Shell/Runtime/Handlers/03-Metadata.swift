@@ -145,7 +145,7 @@ struct MetadataHandler: APIHandler {
         // Who answers is there, also while the cluster has yet to notice that it is back.
         let mentioned = image.brokers.values.filter {
             !$0.isFenced || $0.id == cluster.nodeID
-                || asksForLeaders && watch.hasJustLeft($0.id) && call.peer.isLibrdkafka.load(ordering: .relaxed)
+                || asksForLeaders && watch.hasJustLeft($0.id) && call.peer.isLibrdkafka
         }
         response.brokers = mentioned.sorted { $0.id < $1.id }.compactMap { broker in
             guard let address = endpoints.address(of: broker, for: call.peer) else { return nil }

@@ -100,7 +100,7 @@ struct OffsetFetchHandler: APIHandler {
             answer.errorCode = error.code
             // librdkafka looks for the coordinator anew, but asks it only about what it is told is undecided: it would never read.
             if error.code == .notCoordinator || error.code == .coordinatorNotAvailable,
-                call.peer.isLibrdkafka.load(ordering: .relaxed)
+                call.peer.isLibrdkafka
             {
                 answer.topics = topics(wanted.topics ?? [], nil, metadata.image, call)
                 answer.hide({ _ in true }, metadata.image, from: call.peer)
@@ -175,7 +175,7 @@ extension OffsetFetchResponse.OffsetFetchResponseGroup {
     fileprivate mutating func hide(_ isUndecided: (TopicPartition) -> Bool, _ image: MetadataImage, from peer: Peer) {
         // If its assignment has changed meanwhile, librdkafka begins at the offset that comes with the error: for −1 where
         // auto.offset.reset says. This is its name for the one that is stored, which it asks for anew.
-        let unknown: Int64 = peer.isLibrdkafka.load(ordering: .relaxed) ? -1000 : -1
+        let unknown: Int64 = peer.isLibrdkafka ? -1000 : -1
         for topic in topics.indices {
             let name = topics[topic].name.isEmpty ? image.topics[topics[topic].topicID]?.name ?? "" : topics[topic].name
             for index in topics[topic].partitions.indices where topics[topic].partitions[index].errorCode == .none {

@@ -26,8 +26,9 @@ struct ApiVersionsHandler: APIHandler {
         }
         // Those who wrap it tell so in the name or in the version.
         let software = "\(request.clientSoftwareName.prefix(60)) \(request.clientSoftwareVersion.prefix(60))"
-        call.peer.isLibrdkafka.store(
-            software.contains("rdkafka") || software.hasPrefix("confluent-kafka"), ordering: .relaxed)
+        let isLibrdkafka = software.contains("rdkafka") || software.hasPrefix("confluent-kafka")
+        call.peer.library.store(
+            isLibrdkafka ? .librdkafka : software.hasPrefix("apache-kafka-java ") ? .java : .other, ordering: .relaxed)
         response.apiKeys = served.sorted { $0.key.rawValue < $1.key.rawValue }.map { key, versions in
             // librdkafka turns compression off where Produce does not reach back to 0, so Kafka says it does
             // (KAFKA-18659).

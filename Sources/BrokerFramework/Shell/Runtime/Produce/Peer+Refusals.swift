@@ -26,9 +26,16 @@ extension Peer {
                         .notEnoughReplicas, "The producer's batch before this one was refused; send both again.")
                 }
             }
-            guard isLibrdkafka.load(ordering: .relaxed) else { return try partition.append(batch, room: &room) }
+            guard isLibrdkafka else { return try partition.append(batch, room: &room) }
             return try appendInOrder(batch, to: partition, room: &room)
         } catch {
+            // Java's producer goes on at a new leader while batches wait for the old one, and repeats those any number later.
+            // Told that they are out of order it gives them up, or stores them again. Others may use numbers twice.
+            if error.code == .outOfOrderSequenceNumber, library.load(ordering: .relaxed) == .java,
+                let header = batch.header, partition.takingLog?.hasCommittedEarlier(header) == true
+            {
+                throw PartitionError(.duplicateSequenceNumber)
+            }
             if !error.lacksRoom { noteRefusal(Self.place(of: batch, in: partition), with: error.code) }
             throw error
         }
@@ -39,10 +46,10 @@ extension Peer {
     private func appendInOrder(
         _ batch: ProducedBatch, to partition: Partition, room: inout Int
     ) throws(PartitionError) -> AppendedBatch {
-        guard let bytes = batch.bytes, let header = try? RecordBatch(bytes).header, header.hasProducerID else {
+        guard let header = batch.header, header.hasProducerID else {
             return try partition.append(batch, room: &room)
         }
-        if header.baseSequence > 0, !partition.knowsSequence(of: header.producerID) {
+        if header.baseSequence > 0, partition.takingLog?.knowsSequence(of: header.producerID) == false {
             try partition.sendBackOnce(header)
         }
         do { return try partition.append(batch, room: &room) } catch {
@@ -110,4 +117,8 @@ extension Peer {
         next.combine(RecordBatchHeader.sequence(header.lastSequence, advancedBy: 1))
         return (own.finalize(), next.finalize(), header.lastOffsetDelta > 0)
     }
+}
+
+extension ProducedBatch {
+    fileprivate var header: RecordBatchHeader? { bytes.flatMap { try? RecordBatch($0).header } }
 }

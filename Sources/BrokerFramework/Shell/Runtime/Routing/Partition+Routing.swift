@@ -6,11 +6,10 @@ import Synchronization
 
 /// What clients send here while the topic's partitioner chooses, or chose until lately.
 extension Partition {
-    /// Whether only one sequence number will do for a producer's next batch, in the log that takes it.
-    func knowsSequence(of producer: ProducerID) -> Bool {
+    /// The log that takes what clients send; nil if that is an intake which is not there.
+    var takingLog: PartitionLog? {
         let settings = settings
-        let taking = settings.hasIntake && !settings.placesNoMore ? try? router().intake.log : log
-        return taking?.knowsSequence(of: producer) != false
+        return settings.hasIntake && !settings.placesNoMore ? try? router().intake.log : log
     }
 
     /// Refuses a batch that may have overtaken another, the first time: what is sent again comes in order.
