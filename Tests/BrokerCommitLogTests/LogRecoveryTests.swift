@@ -331,6 +331,14 @@ struct LogRecoveryTests {
         #expect(try again.read(from: 12, maxBytes: 1, upperBound: .max).batches().count == 1)
     }
 
+    @Test func `I: a log that is cut behind damage at a segment's beginning goes on behind that`() throws {
+        _ = try written(closed: false)
+        try damage(12, at: 70)
+        let again = try reopen(clean: false, recoveryPoint: 18)
+        #expect(try again.truncate(to: 14, now: 0) == 14)
+        #expect(try again.append(batch()).baseOffset == 14)
+    }
+
     @Test func `J: damage up to the end is sealed in, and the log goes on at the recovery point`() throws {
         let log = try written(closed: false)
         let size = try log.segments()[2].size / 3

@@ -1,3 +1,4 @@
+import BrokerCommitLog
 import BrokerModel
 import BrokerNetwork
 import BrokerPrimitives
