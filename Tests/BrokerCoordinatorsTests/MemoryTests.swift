@@ -26,11 +26,11 @@ struct MemoryTests {
         #expect(bench.committed(bench.commit("new", 1)) == ErrorCode.none)
     }
 
-    @Test func `a long group id counts with each offset, since each tombstone will repeat it`() {
+    @Test func `a long group id counts eightfold for lists, and once more with each offset`() {
         let (bench, name) = (GroupBench(room: 1 << 20), String(repeating: "g", count: 30_000))
         _ = bench.commit(name, 1)
         let before = bench.shard.memory.byteCount
-        #expect(before > 2 * name.count)
+        #expect((8 * name.count + 28_000..<10 * name.count).contains(before))
         _ = bench.delete(name)
         #expect(bench.shard.memory.byteCount == 0)
     }

@@ -14,7 +14,7 @@ from groups import fresh, serving
 from messages import FETCH, INCREMENTAL_ALTER_CONFIGS
 from processor import Processor
 from records import batch
-from talk import fetch, place, produce, values
+from talk import end_offset, fetch, place, produce, values
 from test_restart import Flow
 
 
@@ -352,3 +352,19 @@ def test_a_rebalance_while_offsets_are_undecided_sends_librdkafka_back_to_none_t
     until(lambda: read(0.2) or len(first) == 2, 30, what="records")
     reader.close()
     assert first == {0: 4, 1: 4}
+
+
+def test_kafka_python_reports_no_transaction_as_committed_that_has_timed_out(broker, topic, ours):
+    if not ours:
+        pytest.skip("against Kafka it does")
+    name = topic()
+    producer = kafka.KafkaProducer(bootstrap_servers=broker.address, transactional_id=fresh(), transaction_timeout_ms=1000)
+    producer.init_transactions()
+    producer.begin_transaction()
+    producer.send(name, b"first").get(30)
+    with broker.connect() as wire:
+        until(lambda: end_offset(wire, name) == 2, 30, what="the marker")
+    with pytest.raises(kafka.errors.KafkaError):
+        producer.send(name, b"second")
+        producer.commit_transaction()
+    producer.close(5)

@@ -69,6 +69,11 @@ final class InFlightBudget: Sendable {
         !isUsed(halves: 6) && credits.withLock { $0[owner, default: 0] } < limit / 8
     }
 
+    /// The same where nothing bounds what others have: until the credits alone amount to the limit.
+    func mayLend(_ byteCount: Int, to owner: String) -> Bool {
+        credits.withLock { $0[owner, default: 0] + byteCount <= limit / 8 && $0.values.reduce(0, +) < limit }
+    }
+
     /// Counts against an owner for as long as somebody holds it.
     final class Credit {
         private let budget: InFlightBudget

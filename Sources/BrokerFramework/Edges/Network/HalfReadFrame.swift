@@ -81,7 +81,7 @@ struct HalfReadFrame {
         guard isHeldBack else { return true }
         if budget.beginOverdraft(byteCount()) {
             (overdraft, isHeldBack) = (byteCount(), false)
-        } else if byteCount() <= 2 << 20, let owner = owner(), budget.hasCredit(for: owner) {
+        } else if let owner = owner(), budget.mayLend(byteCount(), to: owner) {
             (credit, isHeldBack) = (InFlightBudget.Credit(byteCount(), of: owner, in: budget), false)
         }
         return !isHeldBack

@@ -83,6 +83,11 @@ extension Dictionary {
     }
 }
 
+extension String {
+    /// What a long name counts beyond its bytes, so that all of them together fit into one answer that lists them.
+    var listingByteCount: Int { 7 * max(0, utf8.count - 32) }
+}
+
 extension OffsetCommitKey {
     fileprivate static let byteCount = 150
 
@@ -96,7 +101,7 @@ extension ClassicGroup {
     var byteCount: Int {
         // Its name is part of each timer.
         overhead + id.utf8.count * (1 + memberCount + pendingCount) + (protocolType?.utf8.count ?? 0) + memberByteCount
-            + (subscribedTopics?.count ?? 0) * 50
+            + (subscribedTopics?.count ?? 0) * 50 + id.listingByteCount + (protocolType?.listingByteCount ?? 0)
     }
 
     /// Of an id that was given out.
@@ -131,7 +136,7 @@ extension ClassicMember {
 
 extension ConsumerGroup {
     var byteCount: Int {
-        overhead + id.utf8.count * (1 + members.count) + partitionCount * 150 + nameByteCount
+        overhead + id.utf8.count * (1 + members.count) + partitionCount * 150 + nameByteCount + id.listingByteCount
             + members.values.reduce(0) { $0 + $1.byteCount } + patterns.values.reduce(0) { $0 + $1.byteCount }
     }
 }

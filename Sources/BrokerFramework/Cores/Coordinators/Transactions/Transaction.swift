@@ -70,7 +70,7 @@ package struct Transaction: Hashable, Sendable {
         partitions.reduce(Self.idleByteCount(as: id)) { $0 + 60 + $1.topic.utf8.count }
     }
 
-    static func idleByteCount(as id: String) -> Int { 300 + id.utf8.count }
+    static func idleByteCount(as id: String) -> Int { 300 + id.utf8.count + id.listingByteCount }
 
     // MARK: What happens to it
 

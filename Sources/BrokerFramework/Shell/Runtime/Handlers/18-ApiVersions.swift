@@ -26,9 +26,13 @@ struct ApiVersionsHandler: APIHandler {
         }
         // Those who wrap it tell so in the name or in the version.
         let software = "\(request.clientSoftwareName.prefix(60)) \(request.clientSoftwareVersion.prefix(60))"
-        let isLibrdkafka = software.contains("rdkafka") || software.hasPrefix("confluent-kafka")
-        call.peer.library.store(
-            isLibrdkafka ? .librdkafka : software.hasPrefix("apache-kafka-java ") ? .java : .other, ordering: .relaxed)
+        let library: Peer.Library =
+            switch request.clientSoftwareName {
+            case "apache-kafka-java": .java
+            case "kafka-python": .kafkaPython
+            default: software.contains("rdkafka") || software.hasPrefix("confluent-kafka") ? .librdkafka : .other
+            }
+        call.peer.library.store(library, ordering: .relaxed)
         response.apiKeys = served.sorted { $0.key.rawValue < $1.key.rawValue }.map { key, versions in
             // librdkafka turns compression off where Produce does not reach back to 0, so Kafka says it does
             // (KAFKA-18659).

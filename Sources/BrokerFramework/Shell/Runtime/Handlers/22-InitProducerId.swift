@@ -1,8 +1,10 @@
 import BrokerCoordinators
 import BrokerModel
+import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
+import Synchronization
 
 /// Gives an idempotent or transactional producer its id and epoch.
 struct InitProducerIdHandler: APIHandler {
@@ -61,6 +63,10 @@ struct InitProducerIdHandler: APIHandler {
             return .transactionalIdAuthorizationFailed
         }
         if id.isEmpty || id.isSlowToHash || !isConsistent { return .invalidRequest }
+        // With a new epoch kafka-python forgets its transaction, which that has aborted, and reports it as committed.
+        if request.producerID >= 0, call.peer.library.load(ordering: .relaxed) == .kafkaPython {
+            return .producerFenced
+        }
         return request.keepPreparedTxn ? .unsupportedVersion : nil
     }
 }
