@@ -43,8 +43,7 @@ extension Broker {
             let fetched: FetchedPartition
             do { fetched = try await perform(read, on: topic, partition) } catch { throw KafkaError(error) }
             let begun = next
-            let records = try fetched.records(from: &next)
-            guard let records else { return [] }
+            guard let records = try fetched.records(from: &next) else { return [] }
             // Markers of transactions, and what was aborted, are no records.
             if !records.isEmpty { return records }
             guard next > begun else { throw KafkaError(.corruptMessage, "There is no whole batch at offset \(begun).") }

@@ -177,12 +177,13 @@ extension BrokerConfig {
             }
             return Voter(key: ReplicaKey(id: id), endpoints: [found])
         }
-        guard !isController || voters.contains(where: { $0.key.id == nodeID }) else {
+        let isNamed = voters.contains { $0.key.id == nodeID }
+        if isController, !isNamed {
             throw BrokerStartError(
                 "controller.quorum.voters does not name this node, whose node.id is \(nodeID) and whose process.roles has "
                     + "'controller'. Add it, or take that role away.")
         }
-        guard isController || !voters.contains(where: { $0.key.id == nodeID }) else {
+        if isNamed, !isController {
             throw BrokerStartError(
                 "controller.quorum.voters names this node, whose node.id is \(nodeID), but its process.roles lacks 'controller'. "
                     + "Add that role, or give the node an id of its own.")

@@ -46,9 +46,7 @@ struct ListenerPlan: Sendable {
                 "security.inter.broker.protocol is \(wanted), and inter.broker.listener.name names a listener that is not."
             )
         }
-        if let unknown = advertised.first(where: { wanted in
-            !all.contains { $0.name == wanted.name }
-        }) {
+        if let unknown = advertised.first(where: { !names.contains($0.name) }) {
             throw BrokerStartError("advertised.listeners names \(unknown.name), which is not among listeners.")
         }
     }

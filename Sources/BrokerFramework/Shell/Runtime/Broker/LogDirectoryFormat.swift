@@ -48,9 +48,8 @@ package enum LogDirectoryFormat {
 
         /// - Parameter isFirst: whether this is the first node of a cluster whose quorum can change; nil to go by the configuration.
         package init(_ config: BrokerConfig, isFirst: Bool? = nil) throws(BrokerStartError) {
-            let (voters, servers) = (
-                config.list("controller.quorum.voters"), config.list("controller.quorum.bootstrap.servers")
-            )
+            let voters = config.list("controller.quorum.voters")
+            let servers = config.list("controller.quorum.bootstrap.servers")
             let own = ListenerPlan.controllerEndpoint(config)
             guard config.isController else {
                 self = voters.isEmpty ? .unknown : .configured

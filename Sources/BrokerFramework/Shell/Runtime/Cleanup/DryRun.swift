@@ -23,7 +23,7 @@ struct DryRun {
     private let segments: [CleanupSegment]
     private let mayGoOn: () -> Bool
     /// Whether the pass has noted all that it is to judge by.
-    private(set) var isComplete = true
+    let isComplete: Bool
 
     /// Nil if there is nothing to judge.
     ///
@@ -53,7 +53,7 @@ struct DryRun {
 
     /// Judges batch after batch while `visit` wants more. Answers where it ended if there is more that it leaves out.
     mutating func judge(_ visit: (RecordBatch, Remains) -> Bool) throws -> Offset? {
-        var unjudged: Offset? = pass.end
+        var unjudged = pass.end
         try partition.log.visitBatches(ofSegments: segments.map(\.baseOffset)) { batch in
             let header = batch.header
             guard header.baseOffset < pass.end, mayGoOn() else {
@@ -67,7 +67,7 @@ struct DryRun {
             }
             return visit(batch, remains)
         }
-        if let end = unjudged, let last = segments.last, end >= last.nextOffset { unjudged = nil }
+        if let last = segments.last, unjudged >= last.nextOffset { return nil }
         return unjudged
     }
 }

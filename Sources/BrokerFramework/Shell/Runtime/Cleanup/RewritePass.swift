@@ -171,8 +171,7 @@ package struct RewritePass {
             body(&self)
             return true
         }
-        if case .answer = use.call({ () throws(Never) in body(&self) }) { return true }
-        return false
+        return use.call({ () throws(Never) in body(&self) }).value != nil
     }
 
     /// Whether a batch belongs to an aborted transaction, so that all of its records go.

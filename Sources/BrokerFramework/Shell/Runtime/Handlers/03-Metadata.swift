@@ -273,8 +273,7 @@ private final class PendingCreations: Sendable {
 
     /// Answers those to ask for. Of the rest the client hears that they are unknown, and asks again.
     func begin(_ names: [String]) -> [String] {
-        guard !names.isEmpty else { return [] }
-        return counts.withLock { counts in
+        counts.withLock { counts in
             let begun = names.filter { counts[$0] ?? 0 < 4 }
             for name in begun { counts[name, default: 0] += 1 }
             return begun

@@ -36,11 +36,8 @@ struct DescribeGroupsHandler: APIHandler {
 
     /// A group that is not there is a dead one to old clients, and an error to those that know it (KIP-1043).
     private func missing(_ id: String, _ version: Int16) -> Described {
-        var described = Described(groupID: id, groupState: "Dead")
-        if version >= 6 {
-            described.errorCode = .groupIdNotFound
-            described.errorMessage = "Group \(id) not found."
-        }
-        return described
+        guard version >= 6 else { return Described(groupID: id, groupState: "Dead") }
+        return Described(
+            errorCode: .groupIdNotFound, errorMessage: "Group \(id) not found.", groupID: id, groupState: "Dead")
     }
 }

@@ -17,12 +17,10 @@ struct ApiVersionsHandler: APIHandler {
     func isQuick(_ request: ApiVersionsRequest) -> Bool { true }
 
     func handle(_ request: ApiVersionsRequest, _ call: Call<ApiVersionsRequest>) {
-        var response = ApiVersionsResponse()
         if call.version >= 3,
             !Self.isSoftwareName(request.clientSoftwareName) || !Self.isSoftwareName(request.clientSoftwareVersion)
         {
-            response.errorCode = .invalidRequest
-            return call.respond(response)
+            return call.respond(ApiVersionsResponse(errorCode: .invalidRequest))
         }
         // Those who wrap it tell so in the name or in the version.
         let software = "\(request.clientSoftwareName.prefix(60)) \(request.clientSoftwareVersion.prefix(60))"
@@ -33,6 +31,7 @@ struct ApiVersionsHandler: APIHandler {
             default: software.contains("rdkafka") || software.hasPrefix("confluent-kafka") ? .librdkafka : .other
             }
         call.peer.library.store(library, ordering: .relaxed)
+        var response = ApiVersionsResponse()
         response.apiKeys = served.sorted { $0.key.rawValue < $1.key.rawValue }.map { key, versions in
             // librdkafka turns compression off where Produce does not reach back to 0, so Kafka says it does
             // (KAFKA-18659).

@@ -55,18 +55,15 @@ struct DescribeLogDirsHandler: APIHandler {
             let space = try logs.space()
             result.totalBytes = space.total
             result.usableBytes = space.usable
-            for topic in topics { try describe(topic, in: logs, wanted?[topic.name], &result.topics) }
-        } catch {
-            result.topics = []
-            result.errorCode = .kafkaStorageError
-        }
+            result.topics = try topics.compactMap { try describe($0, in: logs, wanted?[$0.name]) }
+        } catch { result.errorCode = .kafkaStorageError }
         result.isCordoned = image.brokers[cluster.nodeID]?.cordonedLogDirectories?.isEmpty == false
         return result
     }
 
     private func describe(
-        _ topic: TopicImage, in logs: DirectoryLogs, _ wanted: Set<PartitionIndex>?, _ topics: inout [Topic]
-    ) throws(StorageError) {
+        _ topic: TopicImage, in logs: DirectoryLogs, _ wanted: Set<PartitionIndex>?
+    ) throws(StorageError) -> Topic? {
         var entry = Topic(name: topic.name)
         for (number, partition) in topic.partitions.enumerated() where partition.replicas.contains(cluster.nodeID) {
             let number = PartitionIndex(number)
@@ -75,6 +72,6 @@ struct DescribeLogDirsHandler: APIHandler {
             entry.partitions.append(
                 .init(partitionIndex: number, partitionSize: size, offsetLag: 0, isFutureKey: false))
         }
-        if !entry.partitions.isEmpty { topics.append(entry) }
+        return entry.partitions.isEmpty ? nil : entry
     }
 }

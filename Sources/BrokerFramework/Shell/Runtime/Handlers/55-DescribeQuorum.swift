@@ -40,10 +40,7 @@ struct DescribeQuorumHandler: APIHandler {
             guard isForClients, quorum.description.role != .leader, asked.count == 1,
                 asked[0] == (TopicName.clusterMetadata, 0)
             else { return respond(own) }
-            let usual = DescribeQuorumRequest(topics: [
-                .init(topicName: asked[0].0, partitions: [.init(partitionIndex: 0)])
-            ])
-            controller.ask(usual) { respond($0 ?? own) }
+            controller.ask(DescribeQuorumRequest.aboutMetadata) { respond($0 ?? own) }
         }
     }
 
@@ -102,4 +99,10 @@ struct DescribeQuorumHandler: APIHandler {
             }
         }
     }
+}
+
+extension DescribeQuorumRequest {
+    /// The question about the one partition there is.
+    static let aboutMetadata = DescribeQuorumRequest(
+        topics: [.init(topicName: TopicName.clusterMetadata, partitions: [.init(partitionIndex: 0)])])
 }

@@ -31,7 +31,7 @@ struct ListTransactionsHandler: APIHandler {
 
     private func list(_ request: ListTransactionsRequest) throws(KafkaError) -> [Listed] {
         let (states, producers) = (Set(request.stateFilters), Set(request.producerIDFilters))
-        let found = try coordinator.askAll { shard, now in
+        return try coordinator.askAll { shard, now in
             shard.transactions.compactMap { id, transaction -> Listed? in
                 guard states.isEmpty || states.contains(transaction.state.name),
                     producers.isEmpty || producers.contains(transaction.producerID)
@@ -43,8 +43,7 @@ struct ListTransactionsHandler: APIHandler {
                 return .init(
                     transactionalID: id, producerID: transaction.producerID, transactionState: transaction.state.name)
             }
-        }
-        return found.flatMap { $0 }
+        }.flatMap { $0 }
     }
 
     private static func matching(_ text: String, among all: [Listed]) throws(KafkaError) -> [Listed] {

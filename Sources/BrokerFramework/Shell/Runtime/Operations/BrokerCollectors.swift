@@ -174,8 +174,7 @@ struct BrokerCollectors: Sendable {
         page.add(.groupOffsets, census.offsetCount)
         page.add(.groupRebalances, census.rebalanceCount)
         let limit = config.int("metrics.max.partitions")
-        let lags = data.groupLags.current(limit: limit)
-        for lag in lags {
+        for lag in data.groupLags.current(limit: limit) {
             let labels = [lag.group, lag.partition.topic, "\(lag.partition.partition)"]
             page.add(.groupLag, of: labels, lag.recordCount)
             page.add(.groupLagTime, of: labels, Double(lag.milliseconds) / 1000)

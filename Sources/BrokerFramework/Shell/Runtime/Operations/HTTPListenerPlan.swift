@@ -26,13 +26,9 @@ package struct HTTPListenerPlan: Hashable, Sendable {
             )
         }
         if wanted.host.isEmpty { wanted.host = "0.0.0.0" }
-        guard !isWanted else {
-            endpoints = [wanted]
-            return
-        }
         var free = wanted
         free.port = 0
         let usesFreePorts = config.list("listeners").compactMap { Endpoint($0) }.contains { $0.port == 0 }
-        endpoints = usesFreePorts ? [free] : [wanted, free]
+        endpoints = isWanted ? [wanted] : usesFreePorts ? [free] : [wanted, free]
     }
 }

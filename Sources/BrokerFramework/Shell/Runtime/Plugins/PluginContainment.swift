@@ -130,8 +130,7 @@ package final class PluginContainment: Sendable {
 
     /// Looks for nothing any more, and ends the threads.
     package func stop() async {
-        let timer = state.withLock { $0.watching }
-        timer?.cancel()
+        state.withLock { $0.watching }?.cancel()
         for threads in allThreads { await threads.stop() }
     }
 

@@ -23,7 +23,7 @@ package final class PluginUse: Sendable {
     /// The topic; nil for the whole broker.
     package let topic: String?
     private let containment: PluginContainment
-    private let breaker: Mutex<CircuitBreaker>
+    private let breaker = Mutex(CircuitBreaker())
     /// Whether the breaker of a plug-in that is only watched has opened, where reading it costs nothing.
     private let isInTrouble = Atomic(false)
     /// Whether another has taken its place, and what it does is nobody's trouble any more.
@@ -35,7 +35,6 @@ package final class PluginUse: Sendable {
         self.monitor = monitor
         self.topic = topic
         self.containment = containment
-        breaker = Mutex(CircuitBreaker())
     }
 
     /// Calls the plug-in, if it may be called, and judges how that went.
@@ -117,7 +116,7 @@ package final class PluginUse: Sendable {
     /// Calls the plug-in and counts what became of it. Answers also what is to be said against it, and how many nanoseconds
     /// it took beyond `extra`.
     private func measure<Answer, Failure: Error>(
-        _ begun: Int64, extra: Int64 = 0, _ fault: (Failure) -> String?, flaw: (Answer) -> String?,
+        _ begun: Int64, extra: Int64, _ fault: (Failure) -> String?, flaw: (Answer) -> String?,
         sample: UInt64? = nil,
         _ body: () throws(Failure) -> Answer
     ) -> (result: Result<Answer, Failure>, problem: String?, took: Int64) {

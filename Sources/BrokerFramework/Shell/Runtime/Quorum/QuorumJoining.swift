@@ -73,21 +73,21 @@ final class QuorumJoining: Sendable {
     func begin() {
         guard !isStopped.load(ordering: .relaxed) else { return }
         controller.describeQuorum { [self] quorum in
-            guard isController else { return quorum.voters[key.id]?.key == key ? giveUpVote() : () }
+            let voter = quorum.voters[key.id]
+            let hasVote = voter?.key == key
+            guard isController else { return hasVote ? giveUpVote() : () }
             register()
-            if quorum.kraftVersion == 0 || quorum.voters[key.id]?.key == key {
-                awaitsVote.store(false, ordering: .relaxed)
-            }
+            if quorum.kraftVersion == 0 || hasVote { awaitsVote.store(false, ordering: .relaxed) }
             guard quorum.kraftVersion > 0 else { return }
-            guard let own = quorum.voters[key.id], own.key == key else {
-                if !joins, isNamed || quorum.voters[key.id] != nil {
-                    logger.warning(
-                        "this node has no vote, or its vote is with another directory; controller.quorum.auto.join.enable=true gets it"
-                    )
-                }
-                return joins ? join(replacing: quorum.voters[key.id]) : ()
+            if hasVote {
+                if voter?.endpoints != [endpoint] { tellEndpoint(epoch: quorum.description.leader.epoch) }
+            } else if joins {
+                if let voter { takePlace(of: voter) } else { join() }
+            } else if isNamed || voter != nil {
+                logger.warning(
+                    "this node has no vote, or its vote is with another directory; controller.quorum.auto.join.enable=true gets it"
+                )
             }
-            if own.endpoints != [endpoint] { tellEndpoint(epoch: quorum.description.leader.epoch) }
         }
     }
 
@@ -117,8 +117,7 @@ final class QuorumJoining: Sendable {
         }
     }
 
-    private func join(replacing former: Voter?) {
-        if let former { return takePlace(of: former) }
+    private func join() {
         let addition = AddRaftVoterRequest(
             clusterID: clusterID, timeoutMs: 10_000, voterID: key.id, voterDirectoryID: key.directoryID,
             listeners: [.init(name: endpoint.name, host: endpoint.host, port: UInt16(clamping: endpoint.port))])
@@ -131,9 +130,7 @@ final class QuorumJoining: Sendable {
 
     /// The same node before it lost its directory; or another one, which must not lose its vote by that.
     private func takePlace(of former: Voter) {
-        let question = DescribeQuorumRequest(
-            topics: [.init(topicName: TopicName.clusterMetadata, partitions: [.init(partitionIndex: 0)])])
-        controller.ask(question) { [self] answer in
+        controller.ask(DescribeQuorumRequest.aboutMetadata) { [self] answer in
             guard let quorum = answer?.topics.first?.partitions.first, quorum.errorCode == .none else { return again() }
             let voter = quorum.currentVoters.first { $0.replicaID == key.id }
             let newest = quorum.currentVoters.map(\.lastFetchTimestamp).max() ?? 0
@@ -150,7 +147,7 @@ final class QuorumJoining: Sendable {
                 clusterID: clusterID, voterID: key.id, voterDirectoryID: former.key.directoryID)
             controller.submit(removal) { [self] result in
                 // At once: meanwhile the quorum bears one loss less.
-                (try? result.get())?.errorCode == ErrorCode.none ? join(replacing: nil) : again()
+                (try? result.get())?.errorCode == ErrorCode.none ? join() : again()
             }
         }
     }

@@ -234,8 +234,7 @@ struct ServerLogins: LoginHandler {
 extension SASLReply {
     fileprivate var message: [UInt8] {
         switch self {
-        case .challenge(let message): message
-        case .success(_, let message, _, _): message
+        case .challenge(let message), .success(_, let message, _, _): message
         }
     }
 }
