@@ -105,9 +105,7 @@ struct BrokerBuild {
     /// - Parameter answer: the file that its standard output goes to.
     static func run(_ command: [String], answer: String? = nil, failure: String, advice: String? = nil) throws {
         var progress = Progress()
-        var said: [String] = []
-        let code = ChildProcess.run(command, answer: answer) { line in
-            said.append(line)
+        let (said, code) = ChildProcess.run(command, answer: answer) { line in
             if !line.hasPrefix("warning: ") { progress.report(line) }
         }
         Progress.clear()

@@ -59,12 +59,8 @@ extension Candidates {
         words.contains { $0 == "--all-brokers" || $0 == "--broker" || $0.hasPrefix("--broker=") }
     }
 
-    private static func isAboutGroups(_ words: [String]) -> Bool {
-        words.contains { $0 == "--group" || $0.hasPrefix("--group=") }
-    }
-
     private static func schema(_ words: [String]) -> ConfigSchema {
-        if isAboutGroups(words) { return .group }
+        if words.contains(where: { $0 == "--group" || $0.hasPrefix("--group=") }) { return .group }
         return isAboutBrokers(words) ? AdminPlugins.schemas.broker : AdminPlugins.schemas.topic
     }
 }

@@ -60,8 +60,8 @@ struct RecordFormat: Sendable, Hashable {
             case .topic: output.writeString(record.topic)
             case .partition: output.writeString("\(record.partition)")
             case .offset: output.writeString("\(record.offset)")
-            case .key: write(record.key, to: &output)
-            case .value: write(record.value, to: &output)
+            case .key: write(record.key, null: null, to: &output)
+            case .value: write(record.value, null: null, to: &output)
             case .keyLength: output.writeString("\(record.key?.readableBytes ?? -1)")
             case .valueLength: output.writeString("\(record.value?.readableBytes ?? -1)")
             case .valueLengthBinary: output.writeInteger(Int32(clamping: record.value?.readableBytes ?? -1))
@@ -71,17 +71,13 @@ struct RecordFormat: Sendable, Hashable {
                 for (index, header) in record.headers.enumerated() {
                     if index > 0 { output.writeString(",") }
                     output.writeString(header.key + "=")
-                    if let value = header.value {
-                        output.writeImmutableBuffer(value)
-                    } else {
-                        output.writeString("NULL")
-                    }
+                    write(header.value, null: "NULL", to: &output)
                 }
             }
         }
     }
 
-    private func write(_ bytes: ByteBuffer?, to output: inout ByteBuffer) {
+    private func write(_ bytes: ByteBuffer?, null: String, to output: inout ByteBuffer) {
         if let bytes { output.writeImmutableBuffer(bytes) } else { output.writeString(null) }
     }
 }

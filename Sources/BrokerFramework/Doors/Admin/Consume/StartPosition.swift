@@ -33,19 +33,15 @@ enum ConsumePlace: ExpressibleByArgument, Hashable, Sendable {
         case "beginning", "earliest": self = .start(.beginning)
         case "end", "latest": self = .start(.end)
         case "stored": self = .stored
+        case _ where argument.hasPrefix("e@"):
+            guard let moment = Moment(argument: String(argument.dropFirst())) else { return nil }
+            self = .stop(moment.timestamp)
+        case _ where argument.hasPrefix("@") || argument.hasPrefix("s@"):
+            guard let moment = Moment(argument: String(argument.drop { $0 != "@" }.dropFirst())) else { return nil }
+            self = .start(.timestamp(moment.timestamp))
         default:
-            if argument.hasPrefix("e@") {
-                guard let moment = Moment(argument: String(argument.dropFirst())) else { return nil }
-                self = .stop(moment.timestamp)
-                return
-            }
-            for prefix in ["@", "s@"] where argument.hasPrefix(prefix) {
-                guard let moment = Moment(argument: String(argument.dropFirst(prefix.count))) else { return nil }
-                self = .start(.timestamp(moment.timestamp))
-                return
-            }
             guard let number = Int64(argument), number > .min else { return nil }
-            self = .start(number < 0 || argument.hasPrefix("-") ? .last(-number) : .offset(number))
+            self = .start(argument.hasPrefix("-") ? .last(-number) : .offset(number))
         }
     }
 

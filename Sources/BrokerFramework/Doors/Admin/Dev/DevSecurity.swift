@@ -56,8 +56,8 @@ struct DevSecurity: Sendable {
     }
 
     private func openSSL(_ arguments: [String]) throws(CommandFailure) {
-        var said: [String] = []
-        switch ChildProcess.run(["openssl"] + arguments, listener: { said.append($0) }) {
+        let (said, code) = ChildProcess.run(["openssl"] + arguments)
+        switch code {
         case 0: return
         case nil:
             throw CommandFailure(

@@ -47,11 +47,8 @@ struct BundleCommand: AsyncParsableCommand {
         // It would go out in the clear.
         let token = values["http.listener"]?.hasPrefix("https://") == true ? nil : values["http.token"]
         for question in Self.questions + details() {
-            var said: [String] = []
-            let code = ChildProcess.run([CommandLine.arguments[0]] + question + options(for: question[0])) {
-                said.append(Self.redacted($0))
-            }
-            write("broker " + question.joined(separator: " "), said, ended: code.map { Int($0) })
+            let (said, code) = ask(question)
+            write("broker " + question.joined(separator: " "), said.map(Self.redacted), ended: code.map { Int($0) })
         }
         let listener = values["http.listener"].flatMap { $0.contains(":") && !$0.hasSuffix(":0") ? $0 : nil } ?? ":9644"
         let http =
@@ -81,18 +78,17 @@ struct BundleCommand: AsyncParsableCommand {
     /// Questions about each broker, and about the first topics.
     private func details() -> [[String]] {
         func rows(_ question: String...) -> [JSONValue] {
-            var rows: [JSONValue] = []
-            _ = ChildProcess.run(
-                [CommandLine.arguments[0]] + question + options(for: question[0]) + ["--output", "json"]
-            ) {
-                if let row = try? JSONParser.parse(Array($0.utf8)) { rows.append(row) }
-            }
-            return rows
+            ask(question, adding: ["--output", "json"]).said.compactMap { try? JSONParser.parse($0.utf8) }
         }
         guard case .array(let brokers)? = rows("cluster", "describe").first?["brokers"] else { return [] }
         let topics = rows("topics", "list").compactMap { $0["name"]?.text }.filter { !$0.hasPrefix("-") }.prefix(200)
         return brokers.compactMap { $0["id"] }.map { ["configs", "describe", "--broker", "\($0)"] }
             + (topics.isEmpty ? [] : [["topics", "describe"] + topics])
+    }
+
+    /// Runs a command of this executable.
+    private func ask(_ question: [String], adding more: [String] = []) -> (said: [String], code: Int32?) {
+        ChildProcess.run([CommandLine.arguments[0]] + question + options(for: question[0]) + more)
     }
 
     private func options(for command: String) -> [String] {

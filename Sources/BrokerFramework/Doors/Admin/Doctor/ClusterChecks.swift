@@ -6,10 +6,7 @@ enum ClusterChecks {
     ///   - nodeID: this node's, as configured.
     ///   - isRunning: whether a broker has this node's log directory; nil if that is not known.
     static func findings(_ facts: ClusterFacts, nodeID: NodeID, isRunning: Bool?) -> [Finding] {
-        var findings = brokers(facts, nodeID, isRunning)
-        if let first = quorum(facts, nodeID, isRunning) { findings.insert(first, at: 0) }
-        if let last = clock(facts) { findings.append(last) }
-        return findings
+        ([quorum(facts, nodeID, isRunning)] + brokers(facts, nodeID, isRunning) + [clock(facts)]).compactMap(\.self)
     }
 
     private static func quorum(_ facts: ClusterFacts, _ nodeID: NodeID, _ isRunning: Bool?) -> Finding? {

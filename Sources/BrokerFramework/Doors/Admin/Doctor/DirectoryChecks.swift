@@ -17,8 +17,7 @@ enum DirectoryChecks {
                     advice: "Run as the broker's user, or give it the directory: chown -R USER \(path)")
             ]
         }
-        var findings = [state(facts, nodeID)]
-        findings.append(space(facts))
+        var findings = [state(facts, nodeID), space(facts)]
         if facts.freeFileCount < 10_000 {
             findings.append(
                 .warn(

@@ -170,12 +170,12 @@ struct DoctorCommand: AsyncParsableCommand {
 
     private func healthFindings(_ config: BrokerConfig, _ clusterID: String?) -> [Finding] {
         guard server == nil, let plan = try? HTTPListenerPlan(config), !plan.isEncrypted,
-            let endpoint = plan.endpoints.first, endpoint.port != 0,
-            let metrics = HTTPProbe.get(
-                host: endpoint.host, port: endpoint.port, path: "/metrics", token: config.text("http.token")),
-            let readiness = HTTPProbe.get(
-                host: endpoint.host, port: endpoint.port, path: "/readyz?verbose", token: config.text("http.token"))
+            let endpoint = plan.endpoints.first, endpoint.port != 0
         else { return [] }
+        let get = {
+            HTTPProbe.get(host: endpoint.host, port: endpoint.port, path: $0, token: config.text("http.token"))
+        }
+        guard let metrics = get("/metrics"), let readiness = get("/readyz?verbose") else { return [] }
         return HealthChecks.findings(
             at: endpoint.address, metrics: metrics.body, readiness: readiness, clusterID: clusterID)
     }

@@ -34,9 +34,7 @@ enum HTTPProbe {
         guard send(file, request, request.count, Int32(MSG_NOSIGNAL)) == request.count else { return nil }
         var bytes: [UInt8] = []
         var chunk = [UInt8](repeating: 0, count: 16 << 10)
-        while bytes.count < 64 << 20 {
-            let count = recv(file, &chunk, chunk.count, 0)
-            if count <= 0 { break }
+        while bytes.count < 64 << 20, case let count = recv(file, &chunk, chunk.count, 0), count > 0 {
             bytes += chunk[..<count]
         }
         return parse(String(decoding: bytes, as: UTF8.self))

@@ -44,11 +44,11 @@ struct ListenerFacts: Hashable, Sendable {
         do throws(ClientError) {
             facts.answer = .broker(try await ask(address, nodeID: nodeID, logins, seconds: seconds))
         } catch {
-            guard error.code == .connectionFailed else {
+            if error.code != .connectionFailed {
                 facts.answer = .foreign("\(error)")
-                return facts
+            } else if let listener, let problem = await problemOpening(listener) {
+                facts.answer = .unusable(problem)
             }
-            if let listener, let problem = await problemOpening(listener) { facts.answer = .unusable(problem) }
         }
         return facts
     }

@@ -81,20 +81,13 @@ enum NetworkChecks {
 
     /// What can be said of an advertised address without a broker: addresses that mean another machine to each client.
     static func findings(advertised told: Endpoint, for listener: Endpoint) -> [Finding] {
-        let host = told.host
+        let advice = "Set it to a name or address by which clients reach this machine, or leave it unset."
         if told.hasEveryAddress {
-            return [
-                .fail(
-                    "advertised", "advertised.listeners names '\(host)', which is no address to connect to.",
-                    advice: "Set it to a name or address by which clients reach this machine, or leave it unset.")
-            ]
+            let summary = "advertised.listeners names '\(told.host)', which is no address to connect to."
+            return [.fail("advertised", summary, advice: advice)]
         }
         guard told.isLoopback, !listener.isLoopback else { return [] }
-        return [
-            .warn(
-                "advertised",
-                "advertised.listeners names \(host): clients on other machines would connect to themselves.",
-                advice: "Set it to a name or address by which clients reach this machine, or leave it unset.")
-        ]
+        let summary = "advertised.listeners names \(told.host): clients on other machines would connect to themselves."
+        return [.warn("advertised", summary, advice: advice)]
     }
 }

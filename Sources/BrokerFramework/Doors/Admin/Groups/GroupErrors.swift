@@ -12,9 +12,7 @@ extension AdminClient {
         switch error.server {
         case .groupIdNotFound?:
             failure.message = "There is no group '\(group)'."
-            if let near = await nearestGroup(to: group) {
-                failure.advice = "Did you mean '\(near)'? " + (failure.advice ?? "")
-            }
+            failure.suggest(await nearestGroup(to: group))
         case .nonEmptyGroup?: failure.message = "Group '\(group)' has members."
         case .groupSubscribedToTopic?:
             failure.message =

@@ -55,11 +55,10 @@ struct NewPluginCommand: AsyncParsableCommand {
         let kind = PluginKind(rawValue: word) ?? PluginKind.allCases.first { $0.prefix == word }
         if let kind, let template = PackageTemplate.plugin(kind) { return (kind, template) }
         let words = PackageTemplate.kinds.map(\.rawValue)
-        let all = "There are: \(words.joined(separator: ", "))."
+        let near = kind == nil ? EditDistance.nearest(to: word, among: words) : nil
         throw CommandFailure(
             kind == nil ? "There is no kind '\(word)' of plug-in." : "There is no template for a \(word) yet.",
             kind: .usage,
-            advice: kind == nil
-                ? EditDistance.nearest(to: word, among: words).map { "Did you mean '\($0)'?" } ?? all : all)
+            advice: near.map { "Did you mean '\($0)'?" } ?? "There are: \(words.joined(separator: ", ")).")
     }
 }

@@ -229,13 +229,11 @@ struct ProduceCommand: AsyncParsableCommand {
     private func makeProducer(_ cluster: Cluster, _ configuration: ProducerConfiguration) async throws -> Producer {
         let configured = try await ConfiguredPartitioner(of: topic, cluster)
         // Made now, so that what is wrong with it is told before anything is typed.
-        let chosen =
-            try partitioner.map { try configured.instance(from: AdminPlugins.current, named: $0) }
-            ?? configured.instance(forProducerWith: AdminPlugins.current)
-        guard partitioner == nil else {
-            return try Producer(
-                cluster: cluster, configuration: configuration, partitioner: chosen, codec: try codec())
+        if let partitioner {
+            let chosen = try configured.instance(from: AdminPlugins.current, named: partitioner)
+            return try Producer(cluster: cluster, configuration: configuration, partitioner: chosen, codec: try codec())
         }
+        _ = try configured.instance(forProducerWith: AdminPlugins.current)
         return try Producer(
             cluster: cluster, configuration: configuration, plugins: AdminPlugins.current, codec: try codec())
     }

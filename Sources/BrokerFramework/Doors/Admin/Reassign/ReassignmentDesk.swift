@@ -113,9 +113,8 @@ struct ReassignmentDesk {
                         "Start a broker that has it. Or give up its records: delete the topic, or set unclean.leader.election.enable=true for it."
                 )
             }
-            let (copied, total) = moves.reduce((Int64(0), Int64(0))) {
-                ($0.0 + $1.copiedByteCount, $0.1 + $1.byteCount)
-            }
+            let copied = moves.reduce(0) { $0 + $1.copiedByteCount }
+            let total = moves.reduce(0) { $0 + $1.byteCount }
             shown.report("\(moves.count) on the way, \(HumanUnits.size(copied)) of \(HumanUnits.size(total)) copied …")
             try await Task.sleep(for: .milliseconds(200))
         }

@@ -24,8 +24,8 @@ enum ServerConfiguration {
         layers.append(environment())
         layers.append(try parse(overrides))
         var flags: [String: String] = [:]
-        if let http { flags["http.listener"] = http }
-        if let data { flags["log.dirs"] = data }
+        flags["http.listener"] = http
+        flags["log.dirs"] = data
         if let port {
             let joined = layers.reduce(into: [:]) { $0.merge($1) { _, new in new } }
             flags["listeners"] = listeners(of: joined, with: port)
@@ -59,7 +59,7 @@ enum ServerConfiguration {
     }
 
     /// `CLUSTER_ID`, as in Kafka's container images: what a directory is formatted with.
-    static var clusterID: String? { Terminal.variable("CLUSTER_ID").flatMap { $0.isEmpty ? nil : $0 } }
+    static var clusterID: String? { Terminal.setting("CLUSTER_ID") }
 
     /// `KAFKA_LOG_RETENTION_MS` stands for `log.retention.ms`, as in Kafka's container images: `_` for a dot, `__` for
     /// an underscore, `___` for a hyphen. Those write the values into a file, so a backslash means what it means there.

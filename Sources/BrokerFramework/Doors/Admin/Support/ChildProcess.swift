@@ -8,25 +8,30 @@ enum ChildProcess {
     ///   - arguments: begins with the program, which is looked for where a shell would.
     ///   - answer: the file that its standard output goes to; nil for what `listener` hears.
     ///   - listener: is given each line that the program says.
-    /// - Returns: its exit code; nil if there is no such program.
-    static func run(_ arguments: [String], answer: String? = nil, listener: (String) -> Void) -> Int32? {
+    /// - Returns: those lines, and its exit code, which is nil if there is no such program.
+    static func run(
+        _ arguments: [String], answer: String? = nil, listener: (String) -> Void = { _ in }
+    ) -> (said: [String], code: Int32?) {
         var ends: [Int32] = [-1, -1]
-        guard pipe(&ends) == 0, let lines = fdopen(ends[0], "r") else { return nil }
+        guard pipe(&ends) == 0, let lines = fdopen(ends[0], "r") else { return ([], nil) }
         defer { fclose(lines) }
         let process = start(arguments, output: answer, otherOutput: ends)
         close(ends[1])
-        guard let process else { return nil }
+        guard let process else { return ([], nil) }
+        var said: [String] = []
         var line: UnsafeMutablePointer<CChar>?
         var capacity = 0
         defer { free(line) }
-        while getline(&line, &capacity, lines) > 0 {
-            if let line { listener(String(String(cString: line).prefix { !$0.isNewline })) }
+        while getline(&line, &capacity, lines) > 0, let line {
+            let text = String(String(cString: line).prefix { !$0.isNewline })
+            said.append(text)
+            listener(text)
             if Interruption.isRequested { kill(process, SIGTERM) }
         }
         var status: Int32 = 0
         while waitpid(process, &status, 0) < 0, errno == EINTR {}
         // The signal that ended it, as shells tell it, or else its own code.
-        return status & 0x7F == 0 ? status >> 8 & 0xFF : 128 + status & 0x7F
+        return (said, status & 0x7F == 0 ? status >> 8 & 0xFF : 128 + status & 0x7F)
     }
 
     private static func start(_ arguments: [String], output: String?, otherOutput pipe: [Int32]) -> pid_t? {

@@ -4,14 +4,12 @@ import BrokerModel
 extension AdminClient {
     /// Of all topics, as a broker knows them.
     func findPartitions(where isWanted: (TopicPartition, PartitionMetadata) -> Bool) async throws -> [TopicPartition] {
-        var found: [TopicPartition] = []
-        for topic in try await listTopics(includingInternal: true) {
-            for partition in topic.partitions {
+        try await listTopics(includingInternal: true).flatMap { topic in
+            topic.partitions.compactMap { partition in
                 let name = TopicPartition(topic: topic.name, partition: partition.index)
-                if isWanted(name, partition) { found.append(name) }
+                return isWanted(name, partition) ? name : nil
             }
         }
-        return found
     }
 
     /// The partitions of a topic that are meant, all if none is named; those that do not exist are an error.

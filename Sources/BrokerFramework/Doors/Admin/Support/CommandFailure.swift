@@ -60,6 +60,11 @@ public struct CommandFailure: Error, Sendable, Hashable, CustomStringConvertible
     /// What runners other than `CommandRunner` print.
     public var description: String { advice.map { "\(message)\n\($0)" } ?? message }
 
+    /// Begins the advice with the name that was probably meant, if there is one.
+    mutating func suggest(_ near: String?) {
+        if let near { advice = "Did you mean '\(near)'? " + (advice ?? "") }
+    }
+
     var json: JSONValue {
         [
             "code": .string(kind.rawValue), "message": .string(message), "advice": .optional(advice),

@@ -41,11 +41,8 @@ public enum CommandRunner {
         Progress.clear()
         // A shell that asks for completions shows the user what it is told, in the middle of the line.
         if arguments.first == "---completion", root.exitCode(for: error) != .success { return EXIT_FAILURE }
-        switch error {
-        case let failure as CommandFailure: return Speech.tell(failure)
-        case let error as ClientError: return Speech.tell(CommandFailure(error, servers: "its address"))
-        default: break
-        }
+        if let failure = error as? CommandFailure { return Speech.tell(failure) }
+        if let error = error as? ClientError { return Speech.tell(CommandFailure(error, servers: "its address")) }
         switch root.exitCode(for: error) {
         case .success:
             // Help, a version or completions were asked for.

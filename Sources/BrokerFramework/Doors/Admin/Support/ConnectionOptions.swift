@@ -39,11 +39,7 @@ struct ConnectionOptions: ParsableArguments {
     var streamTimeoutMilliseconds: Int64 { Int64((givenTimeout ?? 120) * 1000) }
 
     /// The option, else the environment, else this machine.
-    var servers: String {
-        if let bootstrapServer { return bootstrapServer }
-        if let text = Terminal.variable("BROKER_BOOTSTRAP"), !text.isEmpty { return text }
-        return "localhost:9092"
-    }
+    var servers: String { bootstrapServer ?? Terminal.setting("BROKER_BOOTSTRAP") ?? "localhost:9092" }
 
     /// Nothing that is only asked for is created.
     var configuration: ClientConfiguration {
@@ -62,8 +58,7 @@ struct ConnectionOptions: ParsableArguments {
 
     /// As a file says, or the one that the environment names; nil if none is named.
     static func security(in file: String?) throws(ClientError) -> ClientSecurity? {
-        let variable = Terminal.variable("BROKER_COMMAND_CONFIG").flatMap { $0.isEmpty ? nil : $0 }
-        guard let path = file ?? variable else { return nil }
+        guard let path = file ?? Terminal.setting("BROKER_COMMAND_CONFIG") else { return nil }
         let text: String
         do throws(CommandFailure) { text = try TextFile.text(path) } catch {
             throw ClientError(.invalidArgument, error.message)
@@ -125,9 +120,7 @@ struct ConnectionOptions: ParsableArguments {
         else { return error }
         var failure = CommandFailure(error, servers: servers)
         failure.message = "There is no topic '\(missing)'."
-        if let near = EditDistance.nearest(to: missing, among: known) {
-            failure.advice = "Did you mean '\(near)'? " + (failure.advice ?? "")
-        }
+        failure.suggest(EditDistance.nearest(to: missing, among: known))
         return failure
     }
 }

@@ -9,11 +9,8 @@ enum Habits {
         if ["consume", "produce"].contains(command), let topic = topic(words) {
             return "Name the topic without an option: 'broker \(command) \(topic)'."
         }
-        for word in words.prefix(while: { $0 != "--" }) {
-            let name = word.split(separator: "=", maxSplits: 1).first.map(String.init) ?? word
-            if let advice = known[name] { return advice }
-        }
-        return nil
+        let names = words.prefix { $0 != "--" }.compactMap { $0.split(separator: "=", maxSplits: 1).first }
+        return names.compactMap { known[String($0)] }.first
     }
 
     /// The topic that an option names, as with Kafka's tools and kcat.

@@ -21,14 +21,12 @@ struct Moment: ExpressibleByArgument, Hashable, Sendable {
         default:
             if text.hasPrefix("-"), let ago = HumanUnits.milliseconds(String(text.dropFirst())) {
                 timestamp = max(0, now - ago)
-                return
-            }
-            if text.hasPrefix("+"), let later = HumanUnits.milliseconds(String(text.dropFirst())) {
+            } else if text.hasPrefix("+"), let later = HumanUnits.milliseconds(String(text.dropFirst())) {
                 timestamp = now + later
-                return
+            } else {
+                guard let time = Timestamps.parse(text) else { return nil }
+                timestamp = time
             }
-            guard let time = Timestamps.parse(text) else { return nil }
-            timestamp = time
         }
     }
 }

@@ -9,13 +9,16 @@ enum Terminal {
 
     /// Whether what is written to a file may be coloured: it is a terminal, and NO_COLOR (no-color.org) is not set.
     static func showsColour(_ file: Int32) -> Bool {
-        isatty(file) == 1 && !isDumb && (variable("NO_COLOR") ?? "").isEmpty
+        isatty(file) == 1 && !isDumb && setting("NO_COLOR") == nil
     }
 
     private static var isDumb: Bool { variable("TERM").map { $0 == "dumb" } ?? true }
 
     /// A variable of the environment.
     static func variable(_ name: String) -> String? { getenv(name).map { String(cString: $0) } }
+
+    /// The same where one that is empty counts as not set.
+    static func setting(_ name: String) -> String? { variable(name).flatMap { $0.isEmpty ? nil : $0 } }
 }
 
 /// The few colours there are. On anything but a terminal they leave the text as it is.

@@ -113,11 +113,7 @@ enum Timestamps {
             let isEast = take("+")
             guard isEast || take("-"), let hours = digits(2), hours < 24 else { return nil }
             _ = take(":")
-            var minutes: Int64 = 0
-            if !isAtEnd {
-                guard let value = digits(2), value < 60 else { return nil }
-                minutes = value
-            }
+            guard let minutes = isAtEnd ? 0 : digits(2), minutes < 60 else { return nil }
             return (isEast ? 1 : -1) * (hours * 60 + minutes)
         }
     }
