@@ -10,5 +10,5 @@ public struct Fault: Sendable {
     public var heldCount: Int { faults.heldCount(id) }
 
     /// Ends it. Answers that it holds or delays are sent now; those still being made are sent when they are ready.
-    public func cancel() { faults.cancel(id) }
+    public func cancel() { faults.cancel { $0 == id } }
 }

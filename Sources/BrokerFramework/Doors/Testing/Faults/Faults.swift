@@ -27,12 +27,6 @@ public final class Faults: Sendable {
         var held: [Int: Held] = [:]
         var struck: [Int: Int] = [:]
         weak var broker: TestBroker?
-
-        mutating func takeHeld(where isWanted: (Held) -> Bool) -> [Held] {
-            let taken = held.filter { isWanted($0.value) }.sorted { $0.key < $1.key }
-            for (ticket, _) in taken { held[ticket] = nil }
-            return taken.map(\.value)
-        }
     }
 
     /// An answer that waits.
@@ -120,14 +114,7 @@ public final class Faults: Sendable {
     }
 
     /// Cancels all faults and sends what they hold.
-    public func removeAll() {
-        let held = state.withLock { state in
-            state.rules = []
-            state.open = []
-            return state.takeHeld { _ in true }
-        }
-        for answer in held { answer.send() }
-    }
+    public func removeAll() { cancel { _ in true } }
 
     // MARK: Inside
 
@@ -150,13 +137,16 @@ public final class Faults: Sendable {
         return try broker.running()
     }
 
-    func cancel(_ id: Int) {
+    /// Ends faults by their ids, and sends what they hold.
+    func cancel(where isMeant: (Int) -> Bool) {
         let held = state.withLock { state in
-            state.rules.removeAll { $0.id == id }
-            state.open.remove(id)
-            return state.takeHeld { $0.fault == id }
+            state.rules.removeAll { isMeant($0.id) }
+            state.open = state.open.filter { !isMeant($0) }
+            let taken = state.held.filter { isMeant($0.value.fault) }.sorted { $0.key < $1.key }
+            for (ticket, _) in taken { state.held[ticket] = nil }
+            return taken
         }
-        for answer in held { answer.send() }
+        for (_, answer) in held { answer.send() }
     }
 
     func count(_ id: Int) -> Int { state.withLock { $0.struck[id, default: 0] } }

@@ -113,17 +113,16 @@ final class TestInterceptor: RequestInterceptor {
         _ end: CallEnd<Request.Response>, _ rules: [FaultRule], _ received: Int64, _ call: Call<Request>
     ) {
         for rule in rules {
+            let matching = matching(rule.topic)
             switch rule.effect {
             case .fail(let error):
-                guard let failed = end.failed(with: error, matching(rule.topic)), faults.strike(rule.id) else {
-                    continue
-                }
+                guard let failed = end.failed(with: error, matching), faults.strike(rule.id) else { continue }
                 return call.end(failed)
             case .hold(let duration):
-                guard end.isAbout(matching(rule.topic)), faults.strike(rule.id) else { continue }
+                guard end.isAbout(matching), faults.strike(rule.id) else { continue }
                 return hold(end, of: call, rule, duration, since: received)
             case .drop:
-                guard end.isAbout(matching(rule.topic)), faults.strike(rule.id) else { continue }
+                guard end.isAbout(matching), faults.strike(rule.id) else { continue }
                 return call.close()
             }
         }

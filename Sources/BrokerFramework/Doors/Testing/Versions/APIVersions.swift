@@ -34,17 +34,13 @@ public struct APIVersions: Sendable, Hashable {
     /// What is left of the versions of an API.
     var limit: @Sendable (APIKey, ClosedRange<Int16>) -> ClosedRange<Int16>? {
         get throws(TestBrokerError) {
-            var released: [APIKey: Int16]?
-            if let release {
-                guard let known = KafkaRelease.versions(of: release) else {
-                    throw TestBrokerError(
-                        "'\(release)' is no known release of Kafka; known are "
-                            + KafkaRelease.all.map(\.key).joined(separator: ", ") + ".")
-                }
-                released = known
+            let released = release.flatMap(KafkaRelease.versions)
+            if let release, released == nil {
+                throw TestBrokerError(
+                    "'\(release)' is no known release of Kafka; known are "
+                        + KafkaRelease.all.map(\.key).joined(separator: ", ") + ".")
             }
-            let (caps, missing) = (caps, missing)
-            return { [released] api, served in
+            return { api, served in
                 guard !missing.contains(api) else { return nil }
                 var newest = served.upperBound
                 if let released {
