@@ -100,10 +100,10 @@ public struct AuthorizerExam {
     /// What only somebody asks who means no good.
     private func odd(_ authorizer: any Authorizer, _ findings: inout Findings) {
         guard let stranger else { return }
-        let oddActions = Self.actions(Self.oddNames)
-        let first = allowed(oddActions, stranger, authorizer)
+        let first = allowed(Self.actions(Self.oddNames), stranger, authorizer)
         findings.expect(
-            "a stranger may do nothing, whatever the name", first == nil, first.map(Self.describe) ?? "")
+            "a stranger may do nothing, whatever the name", first == nil,
+            first.map { "\($0.operation) on \($0.resource) \($0.name.prefix(40).debugDescription) is allowed" } ?? "")
         let actions = Self.actions(["a", "kafka-cluster"])
         let principals = [
             "", ":", "User", stranger.principal + "\0", stranger.principal + "\nUser:admin", "\0", "\u{feff}User:",
@@ -137,9 +137,5 @@ public struct AuthorizerExam {
         findings.expect(
             "who cannot know what is allowed does not claim to allow everything", !authorizer.allowsEverything,
             "it does")
-    }
-
-    private static func describe(_ action: AuthorizableAction) -> String {
-        "\(action.operation) on \(action.resource) \(action.name.prefix(40).debugDescription) is allowed"
     }
 }
