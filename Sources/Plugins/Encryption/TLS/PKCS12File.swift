@@ -108,8 +108,8 @@ struct PKCS12File {
 extension ASN1Node {
     fileprivate var parts: [ASN1Node] {
         get throws {
-            guard case .constructed(let nodes) = content else { throw PKCS12File.ParseError.unknown }
-            return Array(nodes)
+            guard let children else { throw PKCS12File.ParseError.unknown }
+            return children
         }
     }
 
