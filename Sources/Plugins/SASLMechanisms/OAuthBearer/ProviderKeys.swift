@@ -84,19 +84,15 @@ actor ProviderKeys {
             let bytes = [UInt8](text)
             let (escape, u) = (UInt8(ascii: "\\"), UInt8(ascii: "u"))
             let unusualCount = zip(bytes, bytes.dropFirst()).count { $0 >= 0x80 || $0 == escape && $1 == u }
-            guard !bytes.contains(0), unusualCount <= 128 else { throw TokenClaims.refusal("it cannot be read") }
+            guard !bytes.contains(0), unusualCount <= 128 else { throw TokenClaims.unreadable }
             guard type == JWTHeader.self else { return try JSONDecoder().decode(type, from: text) }
             // It is read again for each key that is tried, and thousands of items take longer than a signature.
-            guard bytes.count(where: Array(",[{".utf8).contains) <= 64 else {
-                throw TokenClaims.refusal("it cannot be read")
-            }
+            guard bytes.count(where: Array(",[{".utf8).contains) <= 64 else { throw TokenClaims.unreadable }
             let found = try JSONDecoder().decode(Header.self, from: text)
             var header = JWTHeader()
             (header.alg, header.kid) = (found.alg, found.kid)
             // Whoever does not know what it names there must not take the token (RFC 7515, 4.1.11).
-            guard found.crit == nil, let header = header as? Value else {
-                throw TokenClaims.refusal("it cannot be read")
-            }
+            guard found.crit == nil, let header = header as? Value else { throw TokenClaims.unreadable }
             return header
         }
     }
@@ -119,7 +115,7 @@ actor ProviderKeys {
     nonisolated func claims(of token: String, at time: Timestamp) async throws(PluginError) -> TokenClaims {
         guard let header = try? parser.parse(Array(token.utf8), as: Unread.self).header,
             let algorithm = header.alg.flatMap(JWK.Algorithm.init(rawValue:))
-        else { throw TokenClaims.refusal("it cannot be read") }
+        else { throw TokenClaims.unreadable }
         guard let keys = await keys(including: header.kid, at: time) else {
             throw .retry("the identity provider's keys are not there yet")
         }
@@ -131,7 +127,7 @@ actor ProviderKeys {
             let collection = try? await JWTKeyCollection(defaultJWTParser: parser).add(jwk: key)
             guard let signed = try? await collection?.verify(token, as: Unread.self) else { continue }
             guard let claims = try? JSONDecoder().decode(TokenClaims.self, from: signed.text) else {
-                throw TokenClaims.refusal("it cannot be read")
+                throw TokenClaims.unreadable
             }
             return claims
         }

@@ -52,6 +52,8 @@ struct TokenClaims: Decodable {
         return .success(user: user, expiry: Timestamp(Int64((expiry + skew) * 1000)))
     }
 
+    static let unreadable = refusal("it cannot be read")
+
     static func refusal(_ reason: String) -> PluginError {
         .reject("Authentication failed: the token is refused, \(reason)")
     }
