@@ -49,14 +49,8 @@ struct ScramMessage {
         let parts = text.split(separator: "=", omittingEmptySubsequences: false)
         var name = String(parts[0])
         for part in parts.dropFirst() {
-            if part.hasPrefix("2C") {
-                name += ","
-            } else if part.hasPrefix("3D") {
-                name += "="
-            } else {
-                return nil
-            }
-            name += part.dropFirst(2)
+            guard let sign = ["2C": ",", "3D": "="][part.prefix(2)] else { return nil }
+            name += sign + part.dropFirst(2)
         }
         return name
     }
