@@ -50,18 +50,17 @@ public final class MemoryStorageBackend: StorageBackend {
     public func file(_ path: String) -> any StorageFile { MemoryFile(path: path, backend: self) }
 
     public func rename(_ path: String, to newPath: String) throws(StorageError) {
-        let renamed: Bool = tree.withLock { tree in
+        try tree.withLock { tree throws(StorageError) in
             if let node = tree.nodes.removeValue(forKey: path) {
                 if let replaced = tree.nodes.updateValue(node, forKey: newPath) { drop(replaced) }
-                return true
+                return
             }
             let moved = tree.nodes.keys.filter { [folder = path + "/"] in $0.hasPrefix(folder) }
+            if moved.isEmpty { throw StorageError(.notFound, "rename of \(path): no such file") }
             for old in moved {
                 tree.nodes[newPath + old.dropFirst(path.count)] = tree.nodes.removeValue(forKey: old)
             }
-            return !moved.isEmpty
         }
-        if !renamed { throw StorageError(.notFound, "rename of \(path): no such file") }
     }
 
     public func remove(_ path: String) throws(StorageError) {
