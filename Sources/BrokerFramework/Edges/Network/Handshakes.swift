@@ -23,7 +23,7 @@ package final class Handshakes: Sendable {
     package func protect(_ channel: any Channel, by endpoint: any TLSEndpoint) throws {
         let loop = channel.eventLoop
         let turns = turns.withLock { all in
-            let own = all[ObjectIdentifier(loop)] ?? LoopTurns(loop)
+            let own = all[ObjectIdentifier(loop)] ?? LoopTurns(loop, areLong: true)
             all[ObjectIdentifier(loop)] = own
             return own
         }

@@ -47,7 +47,10 @@ final class LoopTurns: Sendable {
     /// Those who want to look again.
     private let polling = Mutex<[Turn]>([])
 
-    init(_ eventLoop: any EventLoop) { self.eventLoop = eventLoop }
+    /// Whether each turn may take milliseconds, or leave that much for later: the sockets are looked at after every such one.
+    private let areLong: Bool
+
+    init(_ eventLoop: any EventLoop, areLong: Bool = false) { (self.eventLoop, self.areLong) = (eventLoop, areLong) }
 
     /// Whether so many had much to do at the same moment that others are to queue. Nobody passes while any do.
     var isCrowded: Bool { busy.load(ordering: .relaxed) > 250_000_000 || isQueueing.load(ordering: .relaxed) }
@@ -138,7 +141,8 @@ final class LoopTurns: Sendable {
         let due = eventLoop.now + .microseconds(100)
         eventLoop.scheduleTask(deadline: due) { [self] in
             let now = eventLoop.now
-            takeTurns(until: now + .nanoseconds(min((now - due).nanoseconds / 2, 50_000_000)))
+            takeTurns(
+                until: now + .nanoseconds(min((now - due).nanoseconds / 2, 50_000_000) + (areLong ? 1_000_000 : 0)))
         }
     }
 
@@ -152,12 +156,12 @@ final class LoopTurns: Sendable {
                 return waiting.first != nil
             }
             count += 1
-        } while isMore && count < 16 && eventLoop.now < end
+        } while isMore && count < (areLong ? 1 : 16) && eventLoop.now < end
         guard isMore else { return }
         eventLoop.execute { [self] in
             if eventLoop.now < end { return takeTurns(until: end) }
             // Now and then for certain: with others that take turns, a timer is always due.
-            let isDue = sliceCount.wrappingAdd(1, ordering: .relaxed).newValue % 8 == 0
+            let isDue = areLong || sliceCount.wrappingAdd(1, ordering: .relaxed).newValue % 8 == 0
             if isDue {
                 eventLoop.afterPoll(within: .milliseconds(100)) { [self] in scheduleNext() }
             } else {

@@ -63,7 +63,7 @@ struct DescribeTopicCommand: AsyncParsableCommand {
     private func write(
         _ topic: TopicMetadata, _ starts: Offsets, _ ends: Offsets, _ entries: [ConfigEntry], to out: inout Output
     ) {
-        out.line("Topic '\(topic.name)', id \(topic.id), \(topic.partitions.count) partitions")
+        out.line("Topic '\(topic.name)', id \(topic.id), \(HumanUnits.count(topic.partitions.count, "partition"))")
         out.table(
             topic.partitions, ["PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END", "RECORDS"], indent: 2
         ) { partition in

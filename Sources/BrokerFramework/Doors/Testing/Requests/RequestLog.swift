@@ -3,7 +3,7 @@ internal import Synchronization
 
 /// The requests that a test broker was sent, in the order in which it read them.
 ///
-/// Keeps the latest 10,000. What cannot be read as a request is not in it. Safe on any thread.
+/// Keeps the latest 9,000 at least. What cannot be read as a request is not in it. Safe on any thread.
 public final class RequestLog: Sendable {
     private static let capacity = 10_000
 
