@@ -25,6 +25,8 @@ final class BrokerLifecycle: Sendable {
     private let timers: Timers
     private let logger: Logger
     private let controlPlane: any EventLoop
+    private let threads: any WorkThreads
+    private let isLooking = Atomic(false)
     private let repetitions = Mutex<[Timers.Timer?]>([])
     private let isBeating = Atomic(false)
     /// Of the metadata in which no election was found to wait for this broker.
@@ -59,6 +61,7 @@ final class BrokerLifecycle: Sendable {
         reserve = directory.reserve
         timers = basis.threads.timers
         controlPlane = basis.threads.controlPlane.next()
+        threads = basis.threads.controlSide
         logger = basis.logger
     }
 
@@ -83,7 +86,7 @@ final class BrokerLifecycle: Sendable {
                 if !isServing { await timers.pause(milliseconds: 10) }
             }
         } catch { throw BrokerStartError("The broker could not register: \(error.message)") }
-        let look = timers.every(milliseconds: intervalMilliseconds) { [weak self] in self?.lookAtLogs() }
+        let look = timers.every(milliseconds: intervalMilliseconds) { [weak self] in self?.beginLook() }
         let beat = try? await controlPlane.submit { [self] in
             timers.every(milliseconds: intervalMilliseconds) { [weak self] in self?.beginBeat() }
         }.get()
@@ -177,7 +180,15 @@ final class BrokerLifecycle: Sendable {
         if answer.errorCode == .staleBrokerEpoch { try await register() }
     }
 
-    /// Apart from the heartbeat, since it waits for who writes to them.
+    /// Apart from the heartbeat and the network threads: it waits for who writes to logs, and there may be hundreds of thousands.
+    private func beginLook() {
+        if isLooking.exchange(true, ordering: .acquiring) { return }
+        threads.run { [self] in
+            lookAtLogs()
+            isLooking.store(false, ordering: .releasing)
+        }
+    }
+
     private func lookAtLogs() {
         if isSuperseded { return }
         tellOfLogs()
