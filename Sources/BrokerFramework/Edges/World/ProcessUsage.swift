@@ -40,11 +40,7 @@ public struct ProcessUsage: Sendable {
         return usage
     }
 
-    private static func seconds(of clock: clockid_t) -> Double {
-        var time = timespec()
-        clock_gettime(clock, &time)
-        return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
-    }
+    private static func seconds(of clock: clockid_t) -> Double { Double(World.nanoseconds(of: clock)) / 1e9 }
 
     private static var age: Double {
         #if os(Linux)

@@ -46,7 +46,7 @@ public struct World: Sendable {
         public mutating func next() -> UInt64 { draw() }
     }
 
-    fileprivate static func nanoseconds(of clock: clockid_t) -> Int64 {
+    static func nanoseconds(of clock: clockid_t) -> Int64 {
         var time = timespec()
         clock_gettime(clock, &time)
         return Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec)

@@ -5,7 +5,6 @@ import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
-import Synchronization
 
 /// Tells how far groups have read.
 struct OffsetFetchHandler: APIHandler {

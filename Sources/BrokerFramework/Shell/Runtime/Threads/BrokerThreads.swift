@@ -18,6 +18,7 @@ struct BrokerThreads: Sendable {
     /// For requests that take long.
     let side: any WorkThreads
     /// For those of the controllers' listeners: heartbeats must not wait behind what waits for a log.
+    /// The look for failed logs has one of them at most.
     let controlSide: any WorkThreads
     /// For the steps of the coordinators' shards. Producers wait for those of transactions, and must not wait for groups.
     let groups: any WorkThreads
