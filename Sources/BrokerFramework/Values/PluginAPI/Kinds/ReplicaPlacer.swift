@@ -2,8 +2,8 @@ public import BrokerModel
 
 /// Chooses the brokers for the replicas of new partitions.
 ///
-/// Asked when a topic is created or grows and nobody says where. Called on the thread that decides for the cluster, which
-/// waits meanwhile: it must not block, and be done within milliseconds for thousands of partitions. Its answer must depend
+/// Asked when a topic is created or grows and nobody says where. Called on a thread that decides for the cluster, perhaps on two at
+/// once; the cluster waits meanwhile, so it must not block, and be done within milliseconds for thousands of partitions. Its answer must depend
 /// on nothing but the request and the placer's configuration; chance is in the request.
 ///
 /// The broker checks the answer. One that has too few or too many partitions or replicas, names a broker twice or one
