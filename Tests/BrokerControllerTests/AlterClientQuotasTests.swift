@@ -112,7 +112,7 @@ struct AlterClientQuotasTests {
         var cluster = try Cluster(brokers: 1)
         let error = KafkaError(.throttlingQuotaExceeded, "")
         var left = 5
-        func charge(_ count: Int) -> KafkaError? {
+        func charge(_: String, _ count: Int) -> KafkaError? {
             guard left > 0 else { return error }
             left -= count
             return nil

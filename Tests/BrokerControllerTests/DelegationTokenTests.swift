@@ -39,7 +39,7 @@ struct DelegationTokenTests {
                 version: version,
                 client: RequestContext(principal: "User:\(user)", host: "", listener: "", clientID: nil),
                 rights: Rights { allowed.contains($0) }
-            ) { _ in nil }
+            ) { _, _ in nil }
             return try cluster.decide { request.decide(DecisionInput($0, context), using: &$1) }
         }
     }

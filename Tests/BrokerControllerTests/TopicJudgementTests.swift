@@ -24,7 +24,7 @@ struct TopicJudgementTests {
                     shown.append(change)
                     return change.topic.hasPrefix("x") ? Self.refusal : nil
                 },
-                charge: { count in
+                charge: { _, count in
                     charged.append(count)
                     return nil
                 }, generator: &generator)

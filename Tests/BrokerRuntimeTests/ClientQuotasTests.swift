@@ -1,6 +1,7 @@
 import BrokerTestKit
 import BrokerMetadata
 import BrokerPluginAPI
+import BrokerPrimitives
 import BrokerWire
 import Logging
 import Testing
@@ -47,6 +48,15 @@ struct ClientQuotasTests {
         #expect(quotas.debt(.consumerByteRate, of: other) == 0, "Another user does not.")
         #expect(newcomers.allSatisfy { quotas.record(0.001, of: .requestPercentage, for: $0) == 0 })
         #expect((0..<10).allSatisfy { quotas.connected(from: "10.1.0.\($0)") == nil }, "A byte is no connection.")
+    }
+
+    @Test func `a request that is decided again pays once, and is refused the same`() throws {
+        let quotas = try quotas([(.controllerMutationRate, 1, ClientQuotaEntity(clientID: .anyOther))])
+        let quota = try #require(quotas.mutationQuota(for: client("one"), isStrict: true))
+        for _ in 0..<2 {
+            #expect(quota.charge("a", 100) == nil)
+            #expect(quota.charge("b", 1)?.code == .throttlingQuotaExceeded)
+        }
     }
 
     private struct Policy: QuotaPolicy {

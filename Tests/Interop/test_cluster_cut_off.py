@@ -64,6 +64,21 @@ def test_a_leader_that_is_cut_off_acknowledges_nothing_alone_at_first(executable
         until(goes_on, 60)
 
 
+def test_a_leader_that_is_cut_off_does_not_call_a_batch_out_of_order_at_first(executable):
+    with running(under_one_controller(executable, 2, more=PATIENT)) as (first, second), second.connect(30) as wire:
+        topic = create({1: first, 2: second}, [2, 1], {})
+        put(second, topic, b"x")
+
+        def answer(sequence):
+            return produce(wire, topic, batch(producer_id=7, epoch=0, sequence=sequence), acks=1).error
+
+        assert answer(0) == 0
+        until(lambda: answer(5) == 45, 20, what="OUT_OF_ORDER_SEQUENCE_NUMBER")
+        time.sleep(0.6)  # it knows of the other
+        first.freeze()
+        until(lambda: answer(5) == 6, 20, what="NOT_LEADER_OR_FOLLOWER")
+
+
 @pytest.mark.parametrize("goes", ["freeze", "kill"], ids=["a silent controller", "one that refuses"])
 def test_a_broker_that_would_not_hear_of_a_missing_replica_keeps_tombstones(executable, goes):
     with running(under_one_controller(executable, 2, more=PATIENT + "log.cleaner.backoff.ms=100\n")) as (first, second):

@@ -18,6 +18,18 @@ import Testing
         #expect(next.map(\.lastFetchedEpoch) == [1])
     }
 
+    @Test func `an observer flushes the beginning of its log, and no more`() {
+        var bench = Bench(local: 4)
+        var fetch = bench.follow()
+        for offset: Int64 in [0, 3] {
+            let effects = bench.answer(
+                fetch, .records([BatchSpan(baseOffset: offset, endOffset: offset + 3, epoch: 1)]))
+            #expect(effects.contains { if case .flushLog = $0 { true } else { false } } == (offset == 0))
+            fetch = effects.sent.first?.correlation
+            #expect(fetch != nil)
+        }
+    }
+
     @Test func `a new leader is not told more than is durable either`() {
         var bench = Bench()
         let fetch = bench.follow()

@@ -9,10 +9,10 @@ extension Controller {
     ///
     /// - Parameters:
     ///   - judge: what is asked about each topic that could grow; nil where nobody is.
-    ///   - charge: counts partitions against the asker's quota; answers the error if that is used up.
+    ///   - charge: counts a topic's partitions against the asker's quota; answers the error if that is used up.
     package func createPartitions(
         _ request: CreatePartitionsRequest, mayAlter: (String) -> Bool, judge: TopicJudge? = nil,
-        charge: (Int) -> KafkaError? = { _ in nil },
+        charge: (String, Int) -> KafkaError? = { _, _ in nil },
         generator: inout some RandomNumberGenerator
     ) -> Decision<CreatePartitionsResponse> {
         var decision = Decision(reply: CreatePartitionsResponse())
@@ -38,7 +38,7 @@ extension Controller {
                         isDryRun: request.validateOnly)
                     if let error = judge(change) { throw error }
                 }
-                if let error = charge(records.count) { throw error }
+                if let error = charge(topic.name, records.count) { throw error }
                 if !request.validateOnly { decision.records += records }
             } catch {
                 result.errorCode = error.code

@@ -10,10 +10,10 @@ extension Controller {
     /// - Parameters:
     ///   - describes: whether the asker may read a topic's configs, so that the answer tells them.
     ///   - judge: what is asked about each topic that could be created; nil where nobody is.
-    ///   - charge: counts partitions against the asker's quota; answers the error if that is used up.
+    ///   - charge: counts a topic's partitions against the asker's quota; answers the error if that is used up.
     package func createTopics(
         _ request: CreateTopicsRequest, describes: (String) -> Bool, judge: TopicJudge? = nil,
-        charge: (Int) -> KafkaError? = { _ in nil }, generator: inout some RandomNumberGenerator
+        charge: (String, Int) -> KafkaError? = { _, _ in nil }, generator: inout some RandomNumberGenerator
     ) -> Decision<CreateTopicsResponse> {
         var decision = Decision(reply: CreateTopicsResponse())
         var placement = ReplicaPlacement(settings.placer, brokers: image.brokers.values)
@@ -39,7 +39,7 @@ extension Controller {
                     let change = creation(of: topic, created, configs: configs, isDryRun: request.validateOnly)
                     if let error = judge(change) { throw error }
                 }
-                if let error = charge(created.partitions.count) { throw error }
+                if let error = charge(topic.name, created.partitions.count) { throw error }
                 result.topicID = created.id
                 if describes(topic.name) {
                     result.numPartitions = Int32(created.partitions.count)

@@ -8,10 +8,10 @@ extension Controller {
     /// Decides a DeleteTopics request, by name or by id. A topic that is named twice, in whichever way, is kept.
     ///
     /// - Parameters:
-    ///   - charge: counts partitions against the asker's quota; answers the error if that is used up.
+    ///   - charge: counts a topic's partitions against the asker's quota; answers the error if that is used up.
     ///   - rights: what the asker may do with the topic of a name.
     package func deleteTopics(
-        _ request: DeleteTopicsRequest, version: Int16, charge: (Int) -> KafkaError? = { _ in nil },
+        _ request: DeleteTopicsRequest, version: Int16, charge: (String, Int) -> KafkaError? = { _, _ in nil },
         rights: (String) -> TopicRights
     ) -> Decision<DeleteTopicsResponse> {
         var decision = Decision(reply: DeleteTopicsResponse())
@@ -44,7 +44,7 @@ extension Controller {
                         .invalidTopicException,
                         "\(topic.name) holds what was sent to the topic \(owner.name), and goes with it.")
                 }
-                if let error = charge(topic.partitions.count) { throw error }
+                if let error = charge(topic.name, topic.partitions.count) { throw error }
                 result.topicID = topic.id
                 decision.records.append(.removeTopic(RemoveTopicRecord(topicID: topic.id)))
             } catch {

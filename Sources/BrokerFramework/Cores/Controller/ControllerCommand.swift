@@ -96,11 +96,12 @@ package struct ControllerRequestContext: Sendable {
     package var isVoterThere = false
     /// Whether nobody waits for the decision any more.
     package var isAbandoned: @Sendable () -> Bool = { false }
-    /// Counts partitions that are created or deleted against a quota; answers the error if that is used up.
-    package var charge: @Sendable (Int) -> KafkaError?
+    /// Counts a topic's partitions that are created or deleted against a quota; answers the error if that is used up.
+    package var charge: @Sendable (String, Int) -> KafkaError?
 
     package init(
-        version: Int16, client: RequestContext?, rights: Rights, charge: @escaping @Sendable (Int) -> KafkaError?
+        version: Int16, client: RequestContext?, rights: Rights,
+        charge: @escaping @Sendable (String, Int) -> KafkaError?
     ) {
         self.version = version
         self.client = client
@@ -109,7 +110,8 @@ package struct ControllerRequestContext: Sendable {
     }
 
     /// What a broker itself wants.
-    package static let broker = ControllerRequestContext(version: .max, client: nil, rights: .everything) { _ in nil }
+    package static let broker = ControllerRequestContext(version: .max, client: nil, rights: .everything) { _, _ in nil
+    }
 }
 
 extension Array where Element: Hashable {

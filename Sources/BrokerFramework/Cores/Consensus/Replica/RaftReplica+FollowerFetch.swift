@@ -65,7 +65,8 @@ extension RaftReplica {
             }
             if voterHistory.changes(from: base) { votersChanged(at: base) }
             emit(.appendFetched(correlation, baseOffset: base, endOffset: end.offset))
-            if isVoter { flushLog() }
+            // One that has no vote yet must not be taken for one that has lost its log, should the power fail.
+            if isVoter || base == 0 { flushLog() }
         }
         advanceHighWatermark(to: min(told, log.endOffset))
         if told >= 0, told <= log.endOffset { hasCaughtUp = true }

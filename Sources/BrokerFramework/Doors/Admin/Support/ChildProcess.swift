@@ -22,12 +22,12 @@ enum ChildProcess {
         var line: UnsafeMutablePointer<CChar>?
         var capacity = 0
         defer { free(line) }
-        while getline(&line, &capacity, lines) > 0, let line {
+        while !Interruption.isRequested, getline(&line, &capacity, lines) > 0, let line {
             let text = String(String(cString: line).prefix { !$0.isNewline })
             said.append(text)
             listener(text)
-            if Interruption.isRequested { kill(process, SIGTERM) }
         }
+        if Interruption.isRequested { kill(process, SIGTERM) }
         var status: Int32 = 0
         while waitpid(process, &status, 0) < 0, errno == EINTR {}
         // The signal that ended it, as shells tell it, or else its own code.

@@ -118,8 +118,11 @@ struct Output: ~Copyable {
         while let start = rest.baseAddress, !rest.isEmpty {
             let count = unsafeWrite(file, start, rest.count)
             if count < 0 {
-                if errno == EINTR || errno == EAGAIN { continue }
-                return errno
+                guard errno == EINTR || errno == EAGAIN else { return errno }
+                // Whoever shares the file may have made it one that does not block.
+                var wanted = pollfd(fd: file, events: Int16(POLLOUT), revents: 0)
+                poll(&wanted, 1, -1)
+                continue
             }
             rest = UnsafeRawBufferPointer(rebasing: rest.dropFirst(count))
         }

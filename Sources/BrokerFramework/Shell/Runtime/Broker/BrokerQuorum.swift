@@ -55,7 +55,7 @@ struct BrokerQuorum: Sendable {
                 facts: opened.facts(for: MetadataLog.partition),
                 hasOthers: !config.isController || configured.voters.count > 1, now: world.wallTime())
             let isEmpty = try log.log.logEndOffset == 0 && log.snapshots.list().allSatisfy { $0.endOffset == 0 }
-            // A node that never votes does not flush its copy, and gets another.
+            // A node that never votes gets another copy.
             if isEmpty, config.isController, let partition {
                 throw BrokerStartError(
                     "There are partitions (\(partition), …) but no metadata: \(MetadataLog.directory) is empty or "

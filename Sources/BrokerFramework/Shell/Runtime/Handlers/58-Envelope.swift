@@ -30,7 +30,7 @@ struct EnvelopeHandler: APIHandler {
                 quotas.mutationQuota(for: client, isStrict: version >= $0)
             }
             var context = ControllerRequestContext(version: version, client: client, rights: rights) {
-                quota?.charge($0)
+                quota?.charge($0, $1)
             }
             context.byteCount = body.readableBytes
             controller.decide(request, for: context, over: call.peer.id) { result in

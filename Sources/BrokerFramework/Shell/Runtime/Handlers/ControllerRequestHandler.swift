@@ -64,7 +64,7 @@ struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
 
 extension ControllerRequestContext {
     init<Request>(_ call: Call<Request>, _ quota: MutationQuota?) {
-        self.init(version: call.version, client: call.context, rights: call.rights) { quota?.charge($0) }
+        self.init(version: call.version, client: call.context, rights: call.rights) { quota?.charge($0, $1) }
         isAbandoned = { call.isAbandoned }
         byteCount = call.byteCount
     }

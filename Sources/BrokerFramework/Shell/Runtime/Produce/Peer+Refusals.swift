@@ -3,6 +3,7 @@ import BrokerModel
 import BrokerNetwork
 import BrokerPrimitives
 import BrokerWire
+import BrokerWorld
 import NIOCore
 import Synchronization
 
@@ -29,7 +30,13 @@ extension Peer {
             }
             guard isLibrdkafka else { return try partition.append(batch, room: &room) }
             return try appendInOrder(batch, to: partition, room: &room)
-        } catch {
+        } catch var error {
+            // What is missing may be with the next leader, and a producer that hears otherwise gives up.
+            if error.code == .outOfOrderSequenceNumber,
+                partition.standstill.mayBeOutdated(at: partition.world.monotonicNanoseconds())
+            {
+                error = PartitionError(.notLeaderOrFollower)
+            }
             // Java's producer goes on at a new leader while batches wait for the old one, and repeats those any number later.
             // Told that they are out of order it gives them up, or stores them again. Others may use numbers twice.
             if error.code == .outOfOrderSequenceNumber, library.load(ordering: .relaxed) == .java,

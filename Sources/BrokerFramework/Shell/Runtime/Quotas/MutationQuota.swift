@@ -8,6 +8,8 @@ package final class MutationQuota: Sendable {
     private let isStrict: Bool
     private let take: @Sendable (Int) -> Int64
     private let wait = Atomic<Int64>(0)
+    /// A request may be decided more than once.
+    private let paid = Mutex<Set<String>>([])
 
     /// - Parameter take: counts changes; answers for how many milliseconds the client must wait, in which case a strict
     ///   quota has not counted them.
@@ -19,11 +21,13 @@ package final class MutationQuota: Sendable {
     /// For how many milliseconds the client must wait.
     package var throttleMilliseconds: Int64 { wait.load(ordering: .relaxed) }
 
-    /// Counts partitions that are created or deleted; answers the error for what they belong to.
-    package func charge(_ partitionCount: Int) -> KafkaError? {
+    /// Counts partitions that are created or deleted, once for each topic; answers the error for that.
+    package func charge(_ topic: String, _ partitionCount: Int) -> KafkaError? {
+        guard paid.withLock({ $0.insert(topic).inserted }) else { return nil }
         let milliseconds = take(partitionCount)
         wait.store(max(milliseconds, throttleMilliseconds), ordering: .relaxed)
         guard isStrict, milliseconds > 0 else { return nil }
+        paid.withLock { _ = $0.remove(topic) }
         return KafkaError(
             .throttlingQuotaExceeded,
             "The throttling quota has been exceeded; try again in \(milliseconds) ms.")
