@@ -375,17 +375,23 @@ def test_librdkafka_is_made_to_ask_the_next_coordinator_for_its_offsets(cluster,
     assert [(row.error, row.offset) for topic in group.topics for row in topic.partitions] == named
 
 
-def test_changes_that_a_broker_forwards_take_turns_with_those_of_another_kind(cluster):
+def test_a_small_change_that_is_forwarded_waits_for_no_round_of_large_ones(cluster):
     (told,) = CommandLine(cluster[1].executable, cluster[1]).rows("cluster", "describe", "--verbose")
-    forwarder, many = cluster[told["quorum"]["leader"] % 3 + 1], [{"name": f"t{n}", "partitions": 1, "replication": 1} for n in range(1500)]
-    frame, wires = framed(request_bytes(CREATE_TOPICS, 5, 1, {"topics": many, "validate_only": True})), []
-    for _ in range(60):
-        wires.append(forwarder.connect(120))
-        wires[-1].write(frame)
-    until(lambda: len(select.select([wire.socket for wire in wires], [], [], 0)[0]) > 8, 120, 0.002, "the first answers")
-    with forwarder.connect(120) as wire:
-        assert wire.call(DELETE_TOPICS, 5, names=["none"]).topics[0].error == 3
-    assert len(select.select([wire.socket for wire in wires], [], [], 0)[0]) < 50
+    forwarder, configs = cluster[told["quorum"]["leader"] % 3 + 1], [{"name": "cleanup.policy", "value": "compact"}]
+    many = [{"name": f"t{n}", "partitions": 1, "replication": 1, "configs": configs} for n in range(5000)]
+    frame = framed(request_bytes(CREATE_TOPICS, 5, 1, {"topics": many, "validate_only": True}))
+    wires = [node.connect(120) for node in cluster.values() for _ in range(8)]
+
+    def answered():
+        return len(select.select([wire.socket for wire in wires], [], [], 0)[0])
+
+    with forwarder.connect(120) as small:
+        assert small.call(CREATE_TOPICS, 5, topics=many[:1], validate_only=True).topics[0].error == 0
+        for wire in wires:
+            wire.write(frame)
+        before = until(answered, 120, 0.002, "the first answer")
+        assert small.call(CREATE_TOPICS, 5, topics=many[:1], validate_only=True).topics[0].error == 0
+    assert answered() - before < 6
     for wire in wires:
         wire.close()
 

@@ -90,8 +90,10 @@ package struct ControllerRequestContext: Sendable {
     package var rights: Rights
     /// Whether the broker of the controller's own node asks, which knows everything that is committed.
     package var isLocal = false
-    /// The size of a client's request, by which deciding it may take seconds.
+    /// The size of a client's request.
     package var byteCount = 0
+    /// Whether deciding it may take seconds.
+    package var isLarge: Bool { byteCount > 8 << 10 && client != nil }
     /// Whether somebody answers where a new voter is to be found.
     package var isVoterThere = false
     /// Whether nobody waits for the decision any more.

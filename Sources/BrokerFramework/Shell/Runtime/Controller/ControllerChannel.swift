@@ -31,7 +31,11 @@ package final class ControllerChannel: Sendable {
     }
 
     /// Each has its connection: a broker's heartbeats must not wait behind what its clients ask for.
-    private enum Asker { case broker, clients }
+    private enum Asker: Hashable {
+        case broker, clients
+        /// The requests of one owner that may wait for seconds.
+        case large(String)
+    }
 
     init(
         _ configuration: OutboundConfiguration, controlPlane: any EventLoopGroup, named: VoterSet?,
@@ -62,7 +66,8 @@ package final class ControllerChannel: Sendable {
         let tell: @Sendable (Command.Response?) -> Void = { answer in
             if let network { network.next().execute { then(answer) } } else { then(answer) }
         }
-        connect(context.client == nil ? .broker : .clients, to: leader) { [self] connection in
+        let asker: Asker = context.client.map { context.isLarge ? .large($0.owner) : .clients } ?? .broker
+        connect(asker, to: leader) { [self] connection in
             guard let connection else { return tell(nil) }
             send(command, for: context, over: connection, tell)
         }
@@ -125,7 +130,7 @@ package final class ControllerChannel: Sendable {
             host: endpoint.host, port: endpoint.port, configuration: configuration
         ) { [self] result in
             let opened = try? result.get()
-            if let opened { connections.withLock { $0[asker] = opened } }
+            if let opened { connections.withLock { $0 = $0.filter(\.value.isOpen).merging([asker: opened]) { $1 } } }
             for then in waiting.withLock({ $0.removeValue(forKey: opening) }) ?? [] { then(opened) }
         }
     }
@@ -152,7 +157,7 @@ package final class ControllerChannel: Sendable {
                 (try? envelope.response(to: Command.self, version: context.version))
                     ?? command.response(to: failure, version: context.version))
         }
-        let name = "\(connection.address) \(Command.apiKey.rawValue) \(client.owner)"
+        let name = "\(connection.address) \(context.isLarge ? -1 : Command.apiKey.rawValue) \(client.owner)"
         _ = turns.wait(for: name, mostWaiting: .max) { [configuration] turn in
             configuration.group.next().execute {
                 if context.isAbandoned() { return then(nil) }

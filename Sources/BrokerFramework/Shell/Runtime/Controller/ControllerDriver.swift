@@ -132,16 +132,33 @@ package final class ControllerDriver: Sendable {
         _ command: Command, for context: ControllerRequestContext, over line: UInt64 = 0,
         then: @escaping @Sendable (Result<Command.Response, KafkaError>) -> Void
     ) {
-        let work: TurnsByName.Work = { [controller] in
+        @Sendable func work(then: @escaping @Sendable (Result<Command.Response, KafkaError>) -> Void) {
             if context.client != nil, context.isAbandoned() { return then(.failure(KafkaError(.requestTimedOut))) }
             controller.value.process(command, context, TopicPolicyReview.Verdicts(), then)
         }
-        guard let client = context.client else { return eventLoop.execute(work) }
-        eventLoop.execute { [controller, turns] in
-            turns.hand(work, of: "\(Command.apiKey.rawValue) \(line) \(client.owner)") {
-                controller.value.inTurn($0)
+        guard let client = context.client else { return eventLoop.execute { work(then: then) } }
+        guard context.isLarge else {
+            return turns.hand(
+                { work(then: then) }, of: "\(Command.apiKey.rawValue) \(line) \(client.owner)", to: inTurn)
+        }
+        // One at a time, by turns of their owners, and with a pause in which all small ones get through.
+        _ = turns.wait(for: "large \(client.owner)", mostWaiting: .max) { [self] own in
+            _ = turns.wait(for: "large", mostWaiting: .max) { [self] only in
+                inTurn { [timers] in
+                    let begun = timers.now()
+                    work { result in
+                        then(result)
+                        _ = timers.schedule(afterMilliseconds: (timers.now() - begun) / 4_000_000) {
+                            [own, only].forEach { $0.end() }
+                        }
+                    }
+                }
             }
         }
+    }
+
+    @Sendable private func inTurn(_ work: @escaping TurnsByName.Work) {
+        eventLoop.execute { [controller] in controller.value.inTurn(work) }
     }
 
     private func submit<Command: ControllerCommand>(

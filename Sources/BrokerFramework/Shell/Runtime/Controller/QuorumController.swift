@@ -358,7 +358,7 @@ final class QuorumController {
             let input = DecisionInput(controller, context, judge: isJudged ? judge : nil)
             return (command.decide(input, using: &generator), unjudged)
         }
-        guard context.byteCount > 8 << 10, context.client != nil else {
+        guard context.isLarge else {
             return conclude(command, decide(), context, verdicts, then)
         }
         // The quorum would depose a leader that is silent for so long.
@@ -370,7 +370,8 @@ final class QuorumController {
                 let controller = bound.value
                 controller.isDecidingAside = false
                 controller.turns.prepend {
-                    if controller.decided == basis {
+                    let now = controller.decided
+                    if now == basis || outcome.0.records.isEmpty && now?.epoch == basis?.epoch {
                         return controller.conclude(command, outcome, context, verdicts, then)
                     }
                     // Brokers have changed something meanwhile, and might again.
