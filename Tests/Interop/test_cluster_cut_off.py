@@ -95,6 +95,31 @@ def test_a_broker_that_would_not_hear_of_a_missing_replica_keeps_tombstones(exec
         assert any(b"deleted" in file.read_bytes() for file in second.data.glob(f"{topic}-0/*.log*") if file.suffix != ".deleted")
 
 
+def test_tombstones_stay_for_a_replica_that_goes_during_a_pass(executable):
+    more = "log.cleaner.backoff.ms=100\nlog.cleaner.io.max.bytes.per.second=200000\n"
+    with running(under_one_controller(executable, 2, more=more)) as (first, second):
+        topic = create({1: first, 2: second}, [1, 2], {
+            "cleanup.policy": "compact", "segment.ms": 1000, "delete.retention.ms": 0, "min.cleanable.dirty.ratio": 0})
+
+        def passes():
+            return first.log().count("compacted a log")
+
+        def write_and_seal(*records):
+            for record in records:
+                put(first, topic, *record)
+            time.sleep(1.2)
+            put(first, topic, b"x", b"other")
+
+        write_and_seal((None, b"deleted"), (bytes(500_000), b"large"))
+        until(passes, 60, what="the pass that notes when the tombstone may go")
+        write_and_seal()
+        until(lambda: list(first.data.glob(f"{topic}-0/*.cleaned")), 60, 0.01, "the next")
+        second.kill()
+        until(lambda: passes() > 1, 60)
+        first.kill()
+        assert any(b"deleted" in file.read_bytes() for file in first.data.glob(f"{topic}-0/*.log*") if file.suffix != ".deleted")
+
+
 def test_a_deposed_leader_acknowledges_nothing_because_fewer_replicas_are_enough_now(executable):
     with running(under_one_controller(executable, 2, 3)) as (first, old, new), old.connect(60) as waiting:
         commands = CommandLine(executable, first)

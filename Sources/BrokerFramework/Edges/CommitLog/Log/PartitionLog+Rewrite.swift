@@ -20,11 +20,13 @@ extension PartitionLog {
     ///
     /// - Parameters:
     ///   - bases: of sealed segments, without a gap.
+    ///   - isWanted: asked when all is written, before anything is replaced.
     ///   - keep: given each batch in order, its checksum checked; the batch to keep in its place, with base offset
     ///     and last offset within the old one's, or nil to drop it.
     /// - Returns: the old files, for `unlink(_:)`; none if the log changed meanwhile and nothing was replaced.
     package func rewriteSegments(
-        _ bases: [Offset], now: Timestamp, keep: (RecordBatch) throws(LogError) -> ByteBuffer?
+        _ bases: [Offset], now: Timestamp, if isWanted: () -> Bool = { true },
+        keep: (RecordBatch) throws(LogError) -> ByteBuffer?
     ) throws(LogError) -> DeletedFiles {
         let nothing = DeletedFiles()
         let (generation, isStale) = state.withLock { ($0.generation, $0.isCleaningStale == true) }
@@ -58,7 +60,7 @@ extension PartitionLog {
             // Whoever lets go of the log waits for the lock: its directory is still its own.
             try checkUsable()
             // After a crash a decision is carried out, whatever became of the old segments.
-            guard state.withLock({ $0.generation }) == generation else {
+            guard state.withLock({ $0.generation }) == generation, isWanted() else {
                 try? storage.remove(rewriting.cleanedPath)
                 return nothing
             }

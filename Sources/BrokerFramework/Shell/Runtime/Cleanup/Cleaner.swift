@@ -168,7 +168,11 @@ package struct Cleaner: Sendable {
             guard partition.isCleaned(by: policy) else { return }
             // An index knows no position beyond 2³¹−1.
             pass.room = max(0, group.reduce(Int(Int32.max)) { $0 - Int($1.byteCount) })
-            let files = try log.rewriteSegments(group.map(\.baseOffset), now: view.now) { batch in
+            // A replica that begins to copy meanwhile may get a record, and come too late for its tombstone.
+            let keeps = pass.keepsTombstones || partition.mayLackReplicas
+            pass.keepsTombstones = keeps
+            let isSafe = { keeps || !partition.mayLackReplicas }
+            let files = try log.rewriteSegments(group.map(\.baseOffset), now: view.now, if: isSafe) { batch in
                 let left = pass.left(of: batch)
                 pace.passed(batch.header.totalByteCount + (left?.readableBytes ?? 0)) { log.failure == nil }
                 return left
