@@ -27,6 +27,13 @@ private func response(
         #expect(metadata.topics["t"]?[1] == nil)
     }
 
+    @Test func `a partition that is named twice is there once`() {
+        var (metadata, answer) = (ClusterMetadata(), response())
+        answer.topics[0].partitions += answer.topics[0].partitions
+        metadata.update(with: answer)
+        #expect(metadata.topics["t"]?.partitions.count == 1)
+    }
+
     @Test func `an older leader epoch does not win over a newer one`() {
         var metadata = ClusterMetadata()
         metadata.update(with: response(leader: 2, epoch: 5))

@@ -44,7 +44,8 @@ struct ReassignmentDesk {
         var sizes: [TopicPartition: [NodeID: Int64]] = [:]
         for directory in try await admin.describeLogDirectories() {
             for replica in directory.replicas where !replica.isFuture {
-                sizes[replica.partition, default: [:]][directory.broker] = replica.byteCount
+                // No sum of them overflows, whatever a broker says.
+                sizes[replica.partition, default: [:]][directory.broker] = min(max(replica.byteCount, 0), 1 << 44)
             }
         }
         return sizes

@@ -42,7 +42,7 @@ struct ReassignmentPlan {
         _ partitions: [Partition], on brokers: [Broker], replicationFactor: Int? = nil, balances: Bool
     ) throws(CommandFailure) {
         self.brokers = brokers.sorted { $0.id < $1.id }
-        racks = Dictionary(uniqueKeysWithValues: brokers.map { ($0.id, $0.rack ?? "broker \($0.id)") })
+        racks = Dictionary(brokers.map { ($0.id, $0.rack ?? "broker \($0.id)") }) { first, _ in first }
         meanByteCount = partitions.reduce(0) { $0 + $1.byteCount } / Int64(max(partitions.count, 1))
         let largestFirst = partitions.sorted { ($1.byteCount, $0.partition) < ($0.byteCount, $1.partition) }
         var next: [[NodeID]] = []

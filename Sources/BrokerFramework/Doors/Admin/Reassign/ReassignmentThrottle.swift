@@ -59,6 +59,6 @@ struct ReassignmentThrottle {
     private func clear(_ resource: ConfigResource, _ keys: [String]) async throws {
         let set = try await admin.describeConfigs(resource, keys: keys).filter(\.isOverridden)
         guard !set.isEmpty else { return }
-        try await admin.alterConfigs(resource, Dictionary(uniqueKeysWithValues: set.map { ($0.name, .delete) }))
+        try await admin.alterConfigs(resource, Dictionary(set.map { ($0.name, .delete) }) { $1 })
     }
 }

@@ -91,7 +91,8 @@ public struct ClusterMetadata: Sendable, Hashable {
     /// An answer from a broker that lags behind may know an older leader; the higher epoch stays.
     private func merged(_ topic: MetadataResponse.MetadataResponseTopic, name: String) -> TopicMetadata {
         let known = topics[name].flatMap { $0.id == topic.topicID ? $0 : nil }
-        let partitions = topic.partitions.map { partition in
+        var seen = Set<Int32>()
+        let partitions = topic.partitions.filter { seen.insert($0.partitionIndex).inserted }.map { partition in
             let new = PartitionMetadata(
                 index: partition.partitionIndex, leader: partition.leaderID >= 0 ? partition.leaderID : nil,
                 leaderEpoch: partition.leaderEpoch, replicas: partition.replicaNodes,
