@@ -378,6 +378,23 @@ def test_a_compacted_replica_whose_move_is_cancelled_and_begun_again_while_it_st
     assert b"stale" not in segment.read_bytes()
 
 
+def test_a_new_compacted_replica_is_not_joined_from_the_logs_of_two_leaders(cluster):
+    topic = create(cluster, [1, 3], {"cleanup.policy": "compact", "follower.replication.throttled.replicas": "*"})
+    line, segment = CommandLine(cluster[3].executable, cluster[3]), cluster[2].data / f"{topic}-0" / f"{0:020}.log"
+    line.ask("configs", "set", "--broker", 2, "follower.replication.throttled.rate=1000")
+    for key in range(8):
+        put(cluster[1], topic, b"value" + bytes(900_000), b"%d" % key)
+    lead(cluster, topic, [1, 3, 2])
+    until(lambda: segment.exists() and segment.stat().st_size > 900_000, what="a first batch")
+    with segment.open("r+b") as file:
+        file.seek(1000)
+        file.write(b"stale")
+    cluster[1].stop()
+    line.ask("configs", "set", "--topic", topic, "follower.replication.throttled.replicas=")
+    assert end({2: cluster[2], 3: cluster[3]}, topic, {2, 3}) == 8
+    assert b"stale" not in segment.read_bytes()
+
+
 def test_a_backup_brings_no_deleted_key_back_and_a_log_without_its_id_no_deleted_topic(cluster, tmp_path):
     compacted, again = (create(cluster, [1, 2], {"cleanup.policy": policy}) for policy in ("compact", "delete"))
     for topic in (compacted, again):

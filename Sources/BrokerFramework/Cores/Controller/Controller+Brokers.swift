@@ -25,7 +25,7 @@ extension Controller {
                 return nil
             }
             // Or what it may turn out to have alone, when the others have told.
-            if (partition.isr + partition.eligibleLeaderReplicas + partition.lastKnownEligibleLeaderReplicas).isEmpty,
+            if partition.countedOn.isEmpty,
                 partition.cameBackWithLog(broker.id)
             {
                 return nil

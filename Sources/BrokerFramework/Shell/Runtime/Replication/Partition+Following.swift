@@ -18,6 +18,16 @@ extension Partition {
         var logStartOffset: Offset
     }
 
+    /// Takes note of who leads; answers whether this is a new copy that was begun from another.
+    func turnsMidway(to image: PartitionImage) -> Bool {
+        let isEmpty = log.gap != nil || log.logStartOffset == log.logEndOffset
+        return state.withLock { state in
+            let isNew = (isEmpty || state.firstSource != nil) && !image.countedOn.contains(state.replica.id)
+            return exchange(&state.firstSource, with: isNew ? image.leader : nil) ?? image.leader != image.leader
+                && isNew
+        }
+    }
+
     /// Only the followers on these brokers may still be waited for.
     func keepFollowers(_ live: Set<NodeID>) {
         if state.withLock({ $0.replica.partition.replicas.count > 1 }) { tell { $0.reachable(live) } }

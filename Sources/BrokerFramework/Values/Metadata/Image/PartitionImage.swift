@@ -84,9 +84,11 @@ public struct PartitionImage: Hashable, Sendable {
         guard addingReplicas.contains(broker), old.replicas.contains(broker) else { return false }
         guard old.addingReplicas.contains(broker) else { return true }
         // A move that is cancelled and begun again leaves no other trace.
-        return leaderEpoch > old.leaderEpoch && partitionEpoch > old.partitionEpoch + 1
-            && !(isr + eligibleLeaderReplicas + lastKnownEligibleLeaderReplicas).contains(broker)
+        return leaderEpoch > old.leaderEpoch && partitionEpoch > old.partitionEpoch + 1 && !countedOn.contains(broker)
     }
+
+    /// The replicas that a clean election may come to.
+    package var countedOn: [NodeID] { isr + eligibleLeaderReplicas + lastKnownEligibleLeaderReplicas }
 
     var hasEligibleLeaders: Bool { !eligibleLeaderReplicas.isEmpty || !lastKnownEligibleLeaderReplicas.isEmpty }
 
