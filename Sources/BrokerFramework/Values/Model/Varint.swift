@@ -1,11 +1,6 @@
 /// Variable-length integers as records spell them: seven bits a byte, low bits first, zig-zag for the sign
 /// (Protocol Buffers' encoding).
 public enum Varint {
-    /// The longest encoding of a 32-bit value.
-    public static let maximumLength32 = 5
-    /// The longest encoding of a 64-bit value.
-    public static let maximumLength64 = 10
-
     /// Reads a zig-zag value at `position` and moves past it; nil if it does not end within `bytes`, or has more bytes
     /// or bits than a 64-bit value can have. More bytes than needed are fine, as in Kafka.
     @inline(__always)

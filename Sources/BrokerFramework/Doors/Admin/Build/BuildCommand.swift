@@ -37,8 +37,7 @@ struct BuildCommand: AsyncParsableCommand {
         help: ArgumentHelp("Where to keep what is compiled; nowhere if left out.", valueName: "path"),
         completion: .directory)
     var scratchPath: String?
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @Argument(
         parsing: .postTerminator,
         help: ArgumentHelp("Behind --, options that each command of Swift is to have, too.", valueName: "swift-option"))

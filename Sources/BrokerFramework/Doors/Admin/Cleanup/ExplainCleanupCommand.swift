@@ -25,8 +25,7 @@ struct ExplainCleanupCommand: AsyncParsableCommand {
         name: [.customShort("c"), .long],
         help: ArgumentHelp("A topic config to try; may be repeated.", valueName: "key=value"))
     var config: [ConfigSetting] = []
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

@@ -27,8 +27,7 @@ struct DescribeClusterCommand: AsyncParsableCommand {
             "Wait until all replicas of the topics that you may describe are in sync and all voters are there, as long as --timeout says."
     )
     var untilInSync = false
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

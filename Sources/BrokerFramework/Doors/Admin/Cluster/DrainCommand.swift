@@ -21,8 +21,7 @@ struct DrainCommand: AsyncParsableCommand {
     var nodes: [Int32]
     @Flag(help: "Only show what would move.")
     var dryRun = false
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

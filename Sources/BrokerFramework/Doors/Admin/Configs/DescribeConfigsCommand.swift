@@ -27,8 +27,7 @@ struct DescribeConfigsCommand: AsyncParsableCommand {
     var overrides = false
     @Flag(name: [.short, .long], help: "Also show documentation, type and every place that has a value.")
     var verbose = false
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

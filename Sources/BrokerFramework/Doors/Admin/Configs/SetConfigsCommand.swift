@@ -25,8 +25,7 @@ struct SetConfigsCommand: AsyncParsableCommand {
     @OptionGroup(title: "Whose") var target: ConfigTarget
     @Flag(help: "Only find out whether it could be done.")
     var dryRun = false
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {
@@ -75,8 +74,7 @@ struct UnsetConfigsCommand: AsyncParsableCommand {
     @OptionGroup(title: "Whose") var target: ConfigTarget
     @Flag(help: "Only find out whether it could be done.")
     var dryRun = false
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

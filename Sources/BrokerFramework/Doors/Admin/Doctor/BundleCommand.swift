@@ -28,8 +28,7 @@ struct BundleCommand: AsyncParsableCommand {
             "Where the broker serves metrics and health. (default: where its file says, or localhost:9644)",
             valueName: "host:port"))
     var http: String?
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     private static let questions = [

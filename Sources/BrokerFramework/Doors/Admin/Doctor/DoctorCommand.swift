@@ -69,8 +69,7 @@ struct DoctorCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("How long to wait for a broker's answer.", valueName: "seconds"))
     var timeout: Double = 5
 
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
 
     /// The option, else the environment, unless the arguments say by themselves where the broker is.
     static func server(option: String?, environment: String?, isPlaced: Bool) -> String? {

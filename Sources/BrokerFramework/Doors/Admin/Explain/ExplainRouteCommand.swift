@@ -44,8 +44,7 @@ struct ExplainRouteCommand: AsyncParsableCommand {
         help: ArgumentHelp("An option to try. May be repeated.", valueName: "key=value"),
         completion: .custom(Candidates.partitionerOptions))
     var config: [KeyValue] = []
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {

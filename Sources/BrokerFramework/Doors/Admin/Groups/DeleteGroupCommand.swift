@@ -18,8 +18,7 @@ struct DeleteGroupCommand: AsyncParsableCommand {
     var names: [String]
     @Flag(help: "Accept groups that are not there.")
     var ifExists = false
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

@@ -23,8 +23,7 @@ struct DeleteOffsetsCommand: AsyncParsableCommand {
         help: ArgumentHelp("A topic, or some of its partitions; may be repeated.", valueName: "topic[:partition,…]"),
         completion: .custom(Candidates.topics))
     var topic: [TopicSelection]
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

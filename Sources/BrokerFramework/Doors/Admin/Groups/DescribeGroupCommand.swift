@@ -23,8 +23,7 @@ struct DescribeGroupCommand: AsyncParsableCommand {
     var names: [String] = []
     @Flag(help: "Describe every group.")
     var all = false
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {

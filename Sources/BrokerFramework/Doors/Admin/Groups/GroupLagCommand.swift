@@ -26,8 +26,7 @@ struct GroupLagCommand: AsyncParsableCommand {
 
     @Argument(help: "The groups' names; all groups if none is given.", completion: .custom(Candidates.groups))
     var names: [String] = []
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     /// What is known of a group by now.

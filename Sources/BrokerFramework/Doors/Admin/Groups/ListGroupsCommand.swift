@@ -18,8 +18,7 @@ struct ListGroupsCommand: AsyncParsableCommand {
     var state: [String] = []
     @Option(help: "Only groups of this type: classic, consumer, share or streams; may be repeated.")
     var type: [String] = []
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

@@ -55,8 +55,7 @@ struct ResetOffsetsCommand: AsyncParsableCommand {
 
     @Flag(help: "Do it. Without this flag nothing is changed.")
     var execute = false
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     private var goals: [OffsetGoal] {

@@ -29,8 +29,7 @@ struct NewPackageOptions: ParsableArguments {
             "Where the framework is: its directory or its repository's URL. If left out: BROKER_FRAMEWORK, or the checkout that this executable lies in.",
             valueName: "path-or-url"), completion: .directory)
     var framework: String?
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
 
     /// Writes the template under that name, and says what to do next.
     ///

@@ -15,8 +15,7 @@ struct DescribePluginCommand: AsyncParsableCommand {
     @Argument(
         help: "The plug-in's name.", completion: .custom { _, _, _ in AdminPlugins.current.registrations.map(\.name) })
     var name: String
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
 
     func run() async throws {
         let found = try AdminPlugins.find(name)

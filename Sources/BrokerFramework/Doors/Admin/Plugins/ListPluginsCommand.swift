@@ -16,8 +16,7 @@ struct ListPluginsCommand: AsyncParsableCommand {
             """,
         aliases: ["ls"])
 
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
 
     func run() async throws {
         let all = AdminPlugins.current.registrations.sorted { $0.kind < $1.kind }

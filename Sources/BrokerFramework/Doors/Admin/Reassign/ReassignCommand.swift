@@ -38,8 +38,7 @@ struct PlanReassignmentCommand: AsyncParsableCommand {
     var replicationFactor: Int?
     @Option(help: "A file for 'broker reassign apply', in the form of kafka-reassign-partitions.", completion: .file())
     var out: String?
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {
@@ -133,8 +132,7 @@ struct ReassignmentStatusCommand: AsyncParsableCommand {
 
     @Flag(help: "Return when everything is there.")
     var watch = false
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

@@ -29,8 +29,7 @@ struct ListAclsCommand: AsyncParsableCommand {
 
     @Option(help: "Only those of a user.")
     var user: String?
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

@@ -16,8 +16,7 @@ struct ExplainAclsCommand: AsyncParsableCommand {
 
     @Argument(help: "The user's name, or a whole principal such as User:alice.")
     var user: String
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var acls: AclOptions
     @OptionGroup var connection: ConnectionOptions
 

@@ -33,8 +33,7 @@ struct CreateTokenCommand: AsyncParsableCommand {
     var renewer: [String] = []
     @Option(help: "For how long it can be renewed, such as 2d. If left out, as long as the brokers allow.")
     var lifetime: TimeSpan?
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     private static func user(_ name: String) -> String { String(name.trimmingPrefix("User:")) }

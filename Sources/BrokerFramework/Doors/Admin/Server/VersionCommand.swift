@@ -13,8 +13,7 @@ struct VersionCommand: AsyncParsableCommand {
               broker version --output json | jq -r '.plugins.codec[]'
             """)
 
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
 
     func run() async throws {
         let kinds = PluginKind.allCases.map { ($0, AdminPlugins.current.all($0).map(\.name)) }

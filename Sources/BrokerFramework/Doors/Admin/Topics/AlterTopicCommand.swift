@@ -30,8 +30,7 @@ struct AlterTopicCommand: AsyncParsableCommand {
     var reset: [String] = []
     @Flag(help: "Only find out whether it could be done.")
     var dryRun = false
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {

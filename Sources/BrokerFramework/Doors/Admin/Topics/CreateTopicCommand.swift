@@ -38,8 +38,7 @@ struct CreateTopicCommand: AsyncParsableCommand {
     var ifNotExists = false
     @Flag(help: "Only find out whether it could be done.")
     var dryRun = false
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {

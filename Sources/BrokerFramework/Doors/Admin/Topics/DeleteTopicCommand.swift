@@ -18,8 +18,7 @@ struct DeleteTopicCommand: AsyncParsableCommand {
     var names: [String]
     @Flag(help: "Accept topics that are not there.")
     var ifExists = false
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

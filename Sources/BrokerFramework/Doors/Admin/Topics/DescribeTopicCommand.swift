@@ -21,8 +21,7 @@ struct DescribeTopicCommand: AsyncParsableCommand {
     var names: [String]
     @Flag(help: "Also show every configuration value and where it comes from.")
     var configs = false
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

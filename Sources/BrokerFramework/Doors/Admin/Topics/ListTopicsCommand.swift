@@ -17,8 +17,7 @@ struct ListTopicsCommand: AsyncParsableCommand {
 
     @Flag(help: "Also list the broker's own topics.")
     var `internal` = false
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

@@ -26,8 +26,7 @@ struct FindHangingCommand: AsyncParsableCommand {
     var topic: [TopicSelection] = []
     @Option(help: "How long a transaction has written nothing.")
     var olderThan = "15m"
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {

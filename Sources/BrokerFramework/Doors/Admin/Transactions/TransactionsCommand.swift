@@ -36,8 +36,7 @@ struct ListTransactionsCommand: AsyncParsableCommand {
 
     @Option(help: "Only those in this state, such as Ongoing or CompleteCommit; may be repeated.")
     var state: [String] = []
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
@@ -59,8 +58,7 @@ struct DescribeTransactionCommand: AsyncParsableCommand {
 
     @Argument(help: "The transactional id.")
     var id: String
-    @Option(help: "How to answer: text or json.")
-    var output: OutputFormat = .text
+    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
