@@ -15,7 +15,7 @@ from broker import free_port, until
 from bystander import MIB, Bystander
 from conftest import REPORT, create_topic
 from messages import (API_VERSIONS, CREATE_PARTITIONS, CREATE_TOPICS, DELETE_TOPICS, DESCRIBE_CLIENT_QUOTAS, FETCH,
-                      METADATA, PRODUCE)
+                      INCREMENTAL_ALTER_CONFIGS, METADATA, PRODUCE)
 from quotas import (ANY, DEFAULT, EVERYONE, EXACT, THROTTLING_QUOTA_EXCEEDED, Rate, alter, describe, entity, limited)
 from records import Record, batch
 from talk import INVALID_REQUEST, NONE, UNSUPPORTED_VERSION, fetch, place, produce, values
@@ -292,6 +292,20 @@ def test_changes_of_the_metadata_are_refused_or_slowed(start_broker):
         wire.client_id = "old"
         errors, throttle = create(wire, 5, ("d", 20))
         assert errors == [NONE] and throttle > 0, "an older client does not know the error"
+
+
+def test_configs_of_many_topics_count_as_changes_and_those_of_a_few_do_not(start_broker):
+    broker, names = start_broker({"controller.quota.window.num": "2"}), [f"t{n}" for n in range(150)]
+    with limited(broker, entity(client_id="changer"), controller_mutation_rate=0.1), broker.connect() as wire:
+        def change(names, value):
+            answer = wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=[
+                {"type": 2, "name": name, "configs": [{"name": "retention.ms", "operation": 0, "value": value}]} for name in names])
+            return [row.error for row in answer.responses]
+
+        create(wire, 6, *[(name, 1) for name in names])
+        wire.client_id = "changer"
+        assert change(names, "1") == [NONE] * 101 + [THROTTLING_QUOTA_EXCEEDED] * 49
+        assert change(names[:3], "2") == [NONE] * 3
 
 
 def test_changes_are_slowed_where_the_controller_is_another_node(executable):

@@ -15,6 +15,8 @@ package protocol ConfigAlteration: ControllerRequest {
 }
 
 extension ConfigAlteration {
+    package static var strictQuotaVersion: Int16? { 0 }
+
     package var excess: KafkaError? {
         let most = Controller.maximumPartitionsPerRequest
         guard alterations.count <= most else {
@@ -30,7 +32,7 @@ extension ConfigAlteration {
     }
 
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        input.controller.alterConfigs(self, judge: input.judge) {
+        input.controller.alterConfigs(self, judge: input.judge, charge: input.context.charge) {
             $0.refusal(of: .alterConfigs, by: input.context.rights)
         }
     }

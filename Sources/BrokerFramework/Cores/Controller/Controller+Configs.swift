@@ -9,15 +9,19 @@ extension Controller {
     ///
     /// - Parameters:
     ///   - judge: what is asked about each topic whose configs could change; nil where nobody is.
+    ///   - charge: counts changes of a topic against the asker's quota; answers the error if that is used up.
     ///   - refusal: the answer to an asker who may not change a resource; nil for one who may.
     package func alterConfigs<Request: ConfigAlteration>(
-        _ request: Request, judge: TopicJudge? = nil, refusal: (ConfigResource) -> KafkaError?
+        _ request: Request, judge: TopicJudge? = nil, charge: (String, Int) -> KafkaError? = { _, _ in nil },
+        refusal: (ConfigResource) -> KafkaError?
     ) -> Decision<Request.Response> {
         let alterations = request.alterations
         let repeated = alterations.map(\.resource).repeated
         var records: [MetadataRecord] = []
         // All that a resource sets is judged anew, however little of it changes.
         var room = 1 << 20
+        // Kafka counts none of this, but every node makes the plug-ins of each topic anew while the quorum waits.
+        var free = 100
         let errors = alterations.map { alteration -> KafkaError? in
             do throws(KafkaError) {
                 let resource = alteration.resource
@@ -44,7 +48,12 @@ extension Controller {
                 {
                     throw error
                 }
-                if !request.validateOnly { records += change }
+                guard !request.validateOnly, !change.isEmpty else { return nil }
+                if resource.kind == .topic, let count = image.topics[resource.name]?.partitions.count {
+                    free -= 1 + count / 10
+                    if free < 0, let error = charge(resource.name, 1 + count / 10) { throw error }
+                }
+                records += change
                 return nil
             } catch { return error }
         }

@@ -4,7 +4,7 @@ public enum ClientQuotaKind: UInt8, CaseIterable, Sendable {
     case consumerByteRate
     /// Percent of one thread's time.
     case requestPercentage
-    /// Partitions created and deleted (KIP-599).
+    /// Partitions created and deleted (KIP-599); and topics, where one request changes the configs of more than a hundred.
     case controllerMutationRate
     /// Connections accepted from an address (KIP-612).
     case connectionCreationRate
