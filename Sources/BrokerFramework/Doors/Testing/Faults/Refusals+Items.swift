@@ -1,5 +1,6 @@
 internal import BrokerController
 internal import BrokerPrimitives
+internal import BrokerRuntime
 internal import BrokerWire
 
 // APIs with an error for each thing that was asked for.
@@ -102,33 +103,11 @@ extension DescribeTransactionsRequest: RefusableRequest {
 
 extension AddPartitionsToTxnRequest: RefusableRequest {
     func refusal(_ error: ErrorCode) -> AddPartitionsToTxnResponse {
-        func results(
-            _ topics: [AddPartitionsToTxnTopic]
-        ) -> [AddPartitionsToTxnResponse.AddPartitionsToTxnTopicResult] {
-            topics.map { topic in
-                .init(
-                    name: topic.name,
-                    resultsByPartition: topic.partitions.map { .init(partitionIndex: $0, partitionErrorCode: error) })
-            }
-        }
-        return AddPartitionsToTxnResponse(
+        AddPartitionsToTxnResponse(
             resultsByTransaction: transactions.map {
-                .init(transactionalID: $0.transactionalID, topicResults: results($0.topics))
-            }, resultsByTopicV3AndBelow: results(v3AndBelowTopics))
+                .init(transactionalID: $0.transactionalID, topicResults: $0.topics.results { _ in error })
+            }, resultsByTopicV3AndBelow: v3AndBelowTopics.results { _ in error })
     }
 }
 
-extension WriteTxnMarkersRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> WriteTxnMarkersResponse {
-        WriteTxnMarkersResponse(
-            markers: markers.map { marker in
-                .init(
-                    producerID: marker.producerID,
-                    topics: marker.topics.map { topic in
-                        .init(
-                            name: topic.name,
-                            partitions: topic.partitionIndexes.map { .init(partitionIndex: $0, errorCode: error) })
-                    })
-            })
-    }
-}
+extension WriteTxnMarkersRequest: RefusableRequest {}

@@ -1,4 +1,5 @@
 internal import BrokerPrimitives
+internal import BrokerRuntime
 internal import BrokerWire
 
 // APIs with an error for each topic or partition.
@@ -83,14 +84,6 @@ extension OffsetCommitRequest: TopicwiseRequest {
     static var paths: TopicPaths<Self, OffsetCommitRequestTopic, OffsetCommitResponse.OffsetCommitResponseTopic> {
         TopicPaths(topics: \.topics, name: \.name, id: \.topicID, answers: \.topics)
     }
-    func refusal(_ error: ErrorCode) -> OffsetCommitResponse {
-        OffsetCommitResponse(
-            topics: topics.map { topic in
-                .init(
-                    name: topic.name, topicID: topic.topicID,
-                    partitions: topic.partitions.map { .init(partitionIndex: $0.partitionIndex, errorCode: error) })
-            })
-    }
 }
 
 extension TxnOffsetCommitRequest: TopicwiseRequest {
@@ -98,13 +91,5 @@ extension TxnOffsetCommitRequest: TopicwiseRequest {
         TopicPaths<Self, TxnOffsetCommitRequestTopic, TxnOffsetCommitResponse.TxnOffsetCommitResponseTopic>
     {
         TopicPaths(topics: \.topics, name: \.name, answers: \.topics)
-    }
-    func refusal(_ error: ErrorCode) -> TxnOffsetCommitResponse {
-        TxnOffsetCommitResponse(
-            topics: topics.map { topic in
-                .init(
-                    name: topic.name,
-                    partitions: topic.partitions.map { .init(partitionIndex: $0.partitionIndex, errorCode: error) })
-            })
     }
 }

@@ -1,8 +1,8 @@
 import BrokerCoordinators
 import BrokerMetadata
 import BrokerPluginAPI
-import BrokerPrimitives
-import BrokerWire
+package import BrokerPrimitives
+package import BrokerWire
 import BrokerWorld
 
 /// Stores how far a group has read.
@@ -25,7 +25,7 @@ struct OffsetCommitHandler: APIHandler {
 
     func handle(_ request: OffsetCommitRequest, _ call: Call<OffsetCommitRequest>) {
         guard call.rights.allows(.group(.read, request.groupID)) else {
-            return call.respond(.failure(.groupAuthorizationFailed, request))
+            return call.respond(request.refusal(.groupAuthorizationFailed))
         }
         let image = metadata.image
         let topics = request.topics.map { topic -> GroupShard.CommitTopic in
@@ -38,7 +38,7 @@ struct OffsetCommitHandler: APIHandler {
         let once = Once()
         let timeout = timers.schedule(afterMilliseconds: timeoutMilliseconds) {
             groups.inTurn(of: request.groupID, for: call) {
-                if once.claim() { call.respond(.failure(.coordinatorNotAvailable, request)) }
+                if once.claim() { call.respond(request.refusal(.coordinatorNotAvailable)) }
             }
         }
         @Sendable func answer(_ response: OffsetCommitResponse) {
@@ -50,7 +50,7 @@ struct OffsetCommitHandler: APIHandler {
         } answer: { reply in
             if case .offsetCommit(let response) = reply { answer(response) }
         } refusal: {
-            answer(.failure($0.code, request))
+            answer(request.refusal($0.code))
         }
     }
 }
@@ -62,10 +62,10 @@ extension OffsetCommitRequest.OffsetCommitRequestTopic {
     }
 }
 
-extension OffsetCommitResponse {
-    static func failure(_ code: ErrorCode, _ request: OffsetCommitRequest) -> OffsetCommitResponse {
+extension OffsetCommitRequest {
+    package func refusal(_ code: ErrorCode) -> OffsetCommitResponse {
         OffsetCommitResponse(
-            topics: request.topics.map { topic in
+            topics: topics.map { topic in
                 .init(
                     name: topic.name, topicID: topic.topicID,
                     partitions: topic.partitions.map { .init(partitionIndex: $0.partitionIndex, errorCode: code) })

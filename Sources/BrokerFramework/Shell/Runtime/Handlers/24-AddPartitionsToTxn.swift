@@ -1,14 +1,13 @@
 import BrokerCoordinators
 import BrokerMetadata
-import BrokerModel
+package import BrokerModel
 import BrokerPluginAPI
-import BrokerPrimitives
-import BrokerWire
+package import BrokerPrimitives
+package import BrokerWire
 
 /// Makes partitions part of transactions: asked by clients, and since version 4 by the partitions' brokers (KIP-890).
 struct AddPartitionsToTxnHandler: APIHandler {
     private typealias Wanted = AddPartitionsToTxnRequest.AddPartitionsToTxnTransaction
-    private typealias TopicResult = AddPartitionsToTxnResponse.AddPartitionsToTxnTopicResult
 
     let coordinator: TransactionCoordinator
     let metadata: MetadataCache
@@ -36,7 +35,7 @@ struct AddPartitionsToTxnHandler: APIHandler {
         for (index, wanted) in transactions.enumerated() {
             decide(wanted, for: call, unless: { isThere($0) ? nil : .unknownTopicOrPartition }) { code in
                 let done = gathering.settle {
-                    $0.resultsByTransaction[index].topicResults = Self.results(wanted.topics, code)
+                    $0.resultsByTransaction[index].topicResults = wanted.topics.results(code)
                 }
                 if let done { call.respond(done) }
             }
@@ -49,7 +48,7 @@ struct AddPartitionsToTxnHandler: APIHandler {
             transactionalID: request.v3AndBelowTransactionalID, producerID: request.v3AndBelowProducerID,
             producerEpoch: request.v3AndBelowProducerEpoch, topics: request.v3AndBelowTopics)
         @Sendable func respond(_ verdict: TransactionGate.Verdict) {
-            let results = Self.results(wanted.topics) { verdict($0).told(in: call.version, fencesSince: 2) }
+            let results = wanted.topics.results { verdict($0).told(in: call.version, fencesSince: 2) }
             call.respond(AddPartitionsToTxnResponse(resultsByTopicV3AndBelow: results))
         }
         guard call.rights.allows(.transaction(.write, wanted.transactionalID)) else {
@@ -81,11 +80,13 @@ struct AddPartitionsToTxnHandler: APIHandler {
         guard !wanted.transactionalID.isEmpty else { return then { _ in .invalidRequest } }
         coordinator.decide(change, adds: !wanted.verifyOnly, for: call, then: then)
     }
+}
 
-    private static func results(
-        _ topics: [AddPartitionsToTxnRequest.AddPartitionsToTxnTopic], _ code: (TopicPartition) -> ErrorCode
-    ) -> [TopicResult] {
-        topics.map { topic in
+extension [AddPartitionsToTxnRequest.AddPartitionsToTxnTopic] {
+    package func results(
+        _ code: (TopicPartition) -> ErrorCode
+    ) -> [AddPartitionsToTxnResponse.AddPartitionsToTxnTopicResult] {
+        map { topic in
             .init(
                 name: topic.name,
                 resultsByPartition: topic.partitions.map {

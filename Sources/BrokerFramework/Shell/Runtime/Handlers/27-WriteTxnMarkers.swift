@@ -1,8 +1,8 @@
 import BrokerCoordinators
 import BrokerModel
 import BrokerPluginAPI
-import BrokerPrimitives
-import BrokerWire
+package import BrokerPrimitives
+package import BrokerWire
 import BrokerWorld
 import Synchronization
 
@@ -24,18 +24,7 @@ struct WriteTxnMarkersHandler: APIHandler {
         // Administrators end transactions that hang.
         let isOfNode = call.rights.allows(.cluster(.clusterAction))
         let isAllowed = isOfNode || call.rights.allows(.cluster(.alter))
-        let response = WriteTxnMarkersResponse(
-            markers: request.markers.map { marker in
-                .init(
-                    producerID: marker.producerID,
-                    topics: marker.topics.map { topic in
-                        .init(
-                            name: topic.name,
-                            partitions: topic.partitionIndexes.map {
-                                .init(partitionIndex: $0, errorCode: .clusterAuthorizationFailed)
-                            })
-                    })
-            })
+        let response = request.refusal(.clusterAuthorizationFailed)
         let count = request.partitionCount
         guard isAllowed, count > 0 else { return call.respond(response) }
         let gathering = Gathering(response, left: count)
@@ -73,6 +62,19 @@ struct WriteTxnMarkersHandler: APIHandler {
 }
 
 extension WriteTxnMarkersRequest {
+    package func refusal(_ code: ErrorCode) -> WriteTxnMarkersResponse {
+        WriteTxnMarkersResponse(
+            markers: markers.map { marker in
+                .init(
+                    producerID: marker.producerID,
+                    topics: marker.topics.map { topic in
+                        .init(
+                            name: topic.name,
+                            partitions: topic.partitionIndexes.map { .init(partitionIndex: $0, errorCode: code) })
+                    })
+            })
+    }
+
     fileprivate var partitionCount: Int {
         markers.reduce(0) { $0 + $1.topics.reduce(0) { $0 + $1.partitionIndexes.count } }
     }

@@ -2,8 +2,8 @@ import BrokerCommitLog
 import BrokerCoordinators
 import BrokerMetadata
 import BrokerPluginAPI
-import BrokerPrimitives
-import BrokerWire
+package import BrokerPrimitives
+package import BrokerWire
 
 /// Stores how far a group has read, within a transaction: it counts when that is committed.
 struct TxnOffsetCommitHandler: APIHandler {
@@ -26,7 +26,7 @@ struct TxnOffsetCommitHandler: APIHandler {
             let mayReadSome = request.topics.contains { call.rights.allows(.topic(.read, $0.name)) }
             guard request.topics.isEmpty || mayReadSome else { throw KafkaError(.topicAuthorizationFailed) }
             partition = try groups.partition(of: request.groupID)
-        } catch { return call.respond(.failure(error.code, request)) }
+        } catch { return call.respond(request.refusal(error.code)) }
         let verification = partition.verification(
             of: request.producerID, epoch: request.producerEpoch, raisesEpoch: call.version >= 5, sequence: -1)
         // The offsets are not the transaction's first here.
@@ -38,7 +38,7 @@ struct TxnOffsetCommitHandler: APIHandler {
             let code = verdict(partition.topic)
             let rest: @Sendable () -> Void = {
                 guard code != .none else { return commit(request, call, verification: verification.token) }
-                call.respond(.failure(code.ofOffsets(knowsAbortable: call.version >= 4), request))
+                call.respond(request.refusal(code.ofOffsets(knowsAbortable: call.version >= 4)))
             }
             // This is an event loop, or the lane of other transactions.
             if call.byteCount <= Self.quickByteCount { rest() } else { call.runLarge(rest) }
@@ -59,12 +59,14 @@ struct TxnOffsetCommitHandler: APIHandler {
         } answer: { reply in
             if case .offsetCommit(let response) = reply { call.respond(TxnOffsetCommitResponse(response)) }
         } refusal: {
-            call.respond(.failure($0.code, request))
+            call.respond(request.refusal($0.code))
         }
     }
 }
 
 extension TxnOffsetCommitRequest {
+    package func refusal(_ code: ErrorCode) -> TxnOffsetCommitResponse { .init(offsets.refusal(code)) }
+
     /// The same outside of a transaction.
     fileprivate var offsets: OffsetCommitRequest {
         var commit = OffsetCommitRequest(
@@ -93,10 +95,6 @@ extension TxnOffsetCommitResponse {
                         .init(partitionIndex: $0.partitionIndex, errorCode: $0.errorCode)
                     })
             })
-    }
-
-    fileprivate static func failure(_ code: ErrorCode, _ request: TxnOffsetCommitRequest) -> TxnOffsetCommitResponse {
-        TxnOffsetCommitResponse(OffsetCommitResponse.failure(code, request.offsets))
     }
 }
 
