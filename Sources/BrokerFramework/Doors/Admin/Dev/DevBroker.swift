@@ -42,7 +42,7 @@ struct DevBroker {
             throw error
         }
         while !Task.isCancelled, parent == nil || parent == getppid() { try? await Task.sleep(for: .milliseconds(200)) }
-        if let readyFile { WholeTextFile.remove(readyFile) }
+        if let readyFile { unlink(readyFile) }
         await stop(brokers)
     }
 

@@ -79,8 +79,7 @@ struct DevCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let logger = (output == .json ? LogFormat.json : .text).logger(
-            level: Logger.Level(rawValue: logLevel) ?? .warning)
+        let logger = output.logger(level: Logger.Level(rawValue: logLevel) ?? .warning)
         Machine.raiseOpenFileLimit()
         // A process that is gone before we look has been replaced by another already.
         let parent = outliveParent ? nil : getppid()

@@ -49,7 +49,7 @@ struct DoctorCommand: AsyncParsableCommand {
     var noFormat = false
 
     @Option(help: .hidden)
-    var logFormat = LogFormat.text
+    var logFormat = OutputFormat.text
 
     @Option(help: .hidden)
     var logLevel = "info"

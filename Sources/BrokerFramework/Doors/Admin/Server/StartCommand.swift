@@ -53,7 +53,7 @@ struct StartCommand: AsyncParsableCommand {
     var noFormat = false
 
     @Option(help: "The form of the logs.")
-    var logFormat = LogFormat.text
+    var logFormat = OutputFormat.text
 
     @Option(help: "What to log: trace, debug, info, notice, warning, error or critical.")
     var logLevel = "info"

@@ -15,8 +15,6 @@ enum WholeTextFile {
         }
     }
 
-    static func remove(_ path: String) { unlink(path) }
-
     private static func failure(_ path: String) -> CommandFailure {
         CommandFailure("Cannot write \(path): \(SystemError.words(errno)).", kind: .inputOutput)
     }

@@ -1,11 +1,7 @@
-internal import ArgumentParser
 internal import Logging
 
-/// The form of the log lines on standard error.
-enum LogFormat: String, ExpressibleByArgument, CaseIterable {
-    case text
-    case json
-
+extension OutputFormat {
+    /// Writes log lines of this form on standard error.
     func logger(level: Logger.Level) -> Logger {
         var logger = Logger(label: "broker") { label in
             switch self {
