@@ -46,12 +46,12 @@ extension Controller {
         Dictionary(logs.map { (Replica(topic: $0.topic, partition: $0.partition), $0) }) { first, _ in first }
     }
 
-    /// The records that `change` asks for, for each partition of some topics or of all, in the order of the topics' ids.
+    /// The records that `change` asks for, for each partition, in the order of the topics' ids.
     func partitionChanges(
-        of topics: [TopicImage]? = nil, _ change: (TopicImage, PartitionIndex, PartitionImage) -> PartitionChangeRecord?
+        _ change: (TopicImage, PartitionIndex, PartitionImage) -> PartitionChangeRecord?
     ) -> [MetadataRecord] {
         var records: [MetadataRecord] = []
-        for topic in (topics ?? Array(image.topics.all)).sorted(by: { $0.id < $1.id }) {
+        for topic in image.topics.all.sorted(by: { $0.id < $1.id }) {
             for (number, partition) in topic.partitions.enumerated() {
                 if let record = change(topic, PartitionIndex(number), partition) {
                     records.append(.partitionChange(record))

@@ -382,10 +382,7 @@ extension GroupReply {
                 }
             }
             return .offsetCommit(response)
-        case .offsetDelete(var response):
-            response.errorCode = code.ofCoordinator()
-            response.topics = []
-            return .offsetDelete(response)
+        case .offsetDelete: return .offsetDelete(OffsetDeleteResponse(errorCode: code.ofCoordinator()))
         case .deleteGroup: return .deleteGroup(code.ofCoordinator())
         case .ended: return .ended(code)
         case .heartbeat: return .heartbeat(.failure(KafkaError(code.ofCoordinator())))
