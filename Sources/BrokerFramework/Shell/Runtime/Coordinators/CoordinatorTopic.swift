@@ -4,7 +4,7 @@ package import BrokerMetadata
 internal import BrokerModel
 package import BrokerPrimitives
 internal import BrokerWire
-internal import Synchronization
+internal import NIOConcurrencyHelpers
 
 /// The topic of a coordinator, which is made when somebody first asks for the coordinator.
 package struct CoordinatorTopic: Sendable {
@@ -17,12 +17,8 @@ package struct CoordinatorTopic: Sendable {
     private let configs: [String: String]
     private let controller: ControllerDriver
     private let metadata: MetadataCache
-    private let creation = Creation()
-
     /// Who waits for the topic; the first of them has asked for it.
-    private final class Creation: Sendable {
-        let waiting = Mutex<[@Sendable (KafkaError?) -> Void]>([])
-    }
+    private let waiting = NIOLockedValueBox<[@Sendable (KafkaError?) -> Void]>([])
 
     /// `__consumer_offsets`.
     package static func groups(
@@ -64,7 +60,7 @@ package struct CoordinatorTopic: Sendable {
     /// Calls `then` when the topic is there, with what is to be answered if it cannot be made; from any thread.
     package func ensure(then: @escaping @Sendable (KafkaError?) -> Void) {
         if metadata.image.topics[name] != nil { return then(nil) }
-        let place = creation.waiting.withLock { waiting -> Int? in
+        let place = waiting.withLockedValue { waiting -> Int? in
             guard waiting.count < 1_000 else { return nil }
             waiting.append(then)
             return waiting.count
@@ -81,7 +77,7 @@ package struct CoordinatorTopic: Sendable {
                 configs: configs.sorted { $0.key < $1.key }.map { .init(name: $0.key, value: $0.value) })
             controller.submit(CreateTopicsRequest(topics: [topic])) { result in
                 let failure = failure(of: result)
-                for then in creation.waiting.withLock({ exchange(&$0, with: []) }) { then(failure) }
+                for then in waiting.withLockedValue({ exchange(&$0, with: []) }) { then(failure) }
             }
         }
     }
