@@ -157,11 +157,6 @@ package final class Partition: Sendable {
         for waiter in state.withLock({ Array($0.waiters.values) }) { waiter.wakeNow() }
     }
 
-    /// Follows what the metadata says of the partition, which another broker leads.
-    func follow(_ image: PartitionImage) {
-        following.withLock { _ in tell { $0.assigned(image, at: world.monotonicMilliseconds) } }
-    }
-
     /// Lets the log know where this leader's records begin, also if there never are any: consumers ask for it.
     func noteEpoch() {
         guard let threads = logs.threads else { return beginEpoch() }

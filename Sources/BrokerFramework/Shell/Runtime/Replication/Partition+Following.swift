@@ -18,13 +18,20 @@ extension Partition {
         var logStartOffset: Offset
     }
 
-    /// Takes note of who leads; answers whether this is a new copy that was begun from another.
-    func turnsMidway(to image: PartitionImage) -> Bool {
-        let isEmpty = log.gap != nil || log.logStartOffset == log.logEndOffset
-        return state.withLock { state in
-            let isNew = (isEmpty || state.firstSource != nil) && !image.countedOn.contains(state.replica.id)
-            return exchange(&state.firstSource, with: isNew ? image.leader : nil) ?? image.leader != image.leader
-                && isNew
+    /// Follows what the metadata says of the partition, which another broker leads. Threads may bring images in any order.
+    func follow(_ image: PartitionImage) {
+        // Under the lock, so that no leader has counted on a log that gets a gap.
+        following.withLock { _ in
+            tell { $0.assigned(image, at: world.monotonicMilliseconds) }
+            let isEmpty = log.gap ?? log.logEndOffset <= log.logStartOffset
+            let hasTurned = state.withLock { state in
+                let (now, before) = (state.replica.partition, state.firstSource)
+                let isNew = (isEmpty || before != nil) && !now.countedOn.contains(state.replica.id)
+                state.firstSource = isNew ? now.leader : nil
+                return isNew && before != nil && before != now.leader
+            }
+            // This leader may have let go of the tombstones and markers that end the other's records.
+            if hasTurned, settings.plugins.rewritesRecords { log.openGap(at: log.logStartOffset) }
         }
     }
 

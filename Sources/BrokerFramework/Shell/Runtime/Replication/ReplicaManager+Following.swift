@@ -147,9 +147,10 @@ extension ReplicaManager {
             }
             configure(partition, topic)
         }
-        // Nobody kept tombstones and markers for it meanwhile; or this leader may have let go of those that end the other's records.
-        let hasReturned = image.addingReplicas.contains(nodeID) && state.withLock { $0.returned.remove(key) } != nil
-        if partition.settings.plugins.rewritesRecords, partition.turnsMidway(to: image) || hasReturned {
+        // Nobody kept tombstones and markers for it meanwhile.
+        if image.addingReplicas.contains(nodeID), state.withLock({ $0.returned.remove(key) }) != nil,
+            partition.settings.plugins.rewritesRecords
+        {
             partition.log.openGap(at: partition.log.logStartOffset)
         }
         partition.follow(image)
