@@ -11,9 +11,9 @@ import pytest
 
 from broker import until
 from command_line import CommandLine
-from messages import FIND_COORDINATOR, INIT_PRODUCER_ID, METADATA, PRODUCE
+from messages import FETCH, FIND_COORDINATOR, INIT_PRODUCER_ID, METADATA, PRODUCE
 from records import batch
-from talk import produce
+from talk import place, produce
 from test_cluster import start_together
 from test_cluster_replicas import create, put, under_one_controller
 from wire import Closed
@@ -118,6 +118,16 @@ def test_tombstones_stay_for_a_replica_that_goes_during_a_pass(executable):
         until(lambda: passes() > 1, 60)
         first.kill()
         assert any(b"deleted" in file.read_bytes() for file in first.data.glob(f"{topic}-0/*.log*") if file.suffix != ".deleted")
+
+
+def test_what_little_a_follower_lacks_does_not_wait_for_the_backlogs_of_others(executable):
+    with running(under_one_controller(executable, 2, more=PATIENT)) as (first, second), first.connect() as wire:
+        topics = [create({1: first, 2: second}, [1, 2], {}) for _ in range(3)]
+        second.freeze()
+        for topic, size in zip(topics, (500_000, 500_000, 2000)):
+            put(first, topic, bytes(size), acks=1)
+        answer = wire.call(FETCH, 11, replica_id=2, max_bytes=1000, topics=[place(topic, 0, 11, 0) for topic in topics])
+        assert [bool(topic.partitions[0].records) for topic in answer.topics] == [True, False, True]
 
 
 def test_a_deposed_leader_acknowledges_nothing_because_fewer_replicas_are_enough_now(executable):

@@ -32,6 +32,8 @@ package struct FetchRead: Sendable {
         let inSync: InSyncReplicas
         /// Where its copy begins.
         var logStart: Offset = -1
+        /// How many bytes it gets though the answer is full, if that is all it lacks and producers wait for them.
+        var spareBytes = 0
     }
 }
 

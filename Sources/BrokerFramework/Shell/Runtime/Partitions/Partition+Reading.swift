@@ -31,7 +31,7 @@ extension Partition {
             partition: self, highWatermark: highWatermark, lastStableOffset: lastStable,
             logStartOffset: log.logStartOffset,
             awaitedEnd: wanted.follower == nil ? highWatermark : limit)
-        var isThrottled = false
+        var (isThrottled, maxBytes) = (false, wanted.maxBytes)
         if wanted.isolation == .readCommitted { fetched.aborted = [] }
         if wanted.lastFetchedEpoch >= 0 {
             // A follower's epoch that never was is damage, which it cuts off as anything else that is not here.
@@ -60,6 +60,11 @@ extension Partition {
             fetched.highWatermark = self.highWatermark
             isThrottled = mayThrottle(follower.id)
             if isThrottled, throttle.note() > 0 { return fetched }
+            if maxBytes < follower.spareBytes, wanted.offset >= highWatermark,
+                state.withLock({ $0.uncommittedByteCount }) <= follower.spareBytes
+            {
+                maxBytes = follower.spareBytes
+            }
         } else if isIntake, wanted.offset >= fetched.logStartOffset {
             // Some clients' patterns find internal topics, and would bring each record twice.
             return fetched
@@ -67,7 +72,7 @@ extension Partition {
         do throws(LogError) {
             while true {
                 let slice = try log.read(
-                    from: wanted.offset, maxBytes: wanted.maxBytes, upperBound: limit,
+                    from: wanted.offset, maxBytes: maxBytes, upperBound: limit,
                     minimumOneBatch: wanted.minOneBatch)
                 if slice.isEmpty { return fetched }
                 fetched.hasMoreBehind = slice.hasMoreBehind
