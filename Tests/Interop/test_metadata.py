@@ -235,8 +235,9 @@ def test_a_change_that_followers_could_not_fetch_is_refused(start_broker):
         (told,) = wire.call(DESCRIBE_CONFIGS, 4, resources=[{"type": group, "name": "g", "keys": None}]).results
         configs = [{"name": c.name, "operation": SET, "value": c.value} for c in told.configs if c.value]
         resources = [{"type": group, "name": f"{n:032000}", "configs": configs} for n in range(2200 // len(configs))]
-        assert {r.error for r in wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=resources).responses} == {policy_violation}
-        assert wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=resources[:1]).responses[0].error == 0
+        errors = [row.error for row in wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=resources).responses]
+        assert errors[0] == 0 and set(errors[5:]) == {policy_violation}
+        assert wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=resources[-1:]).responses[0].error == 0
 
 
 def test_too_many_topics_are_not_deleted_at_once(connection, ours):

@@ -36,12 +36,14 @@ extension Controller {
                 let base = Request.replacesAll ? fixed(of: resource) : image.config(of: resource)
                 guard room > 0 else {
                     throw KafkaError(
-                        .policyViolation, "These have very long configs, or very many: change fewer of them at a time.")
+                        .policyViolation,
+                        "These have very long configs or names, or very many: change fewer of them at a time.")
                 }
                 room -= base.values.reduce(0) { $0 + max(0, $1.utf8.count - 32) }
                 let next = try next(of: resource, from: base, changes)
                 let change = try change(resource, to: next)
-                room -= 32 * change.count
+                // Each record repeats the name, and followers have to get all of them within a fetch's time.
+                room -= max(32, resource.name.utf8.count) * change.count
                 if let judge, resource.kind == .topic, let topic = image.topics[resource.name],
                     let topicChange = self.alteration(of: topic, to: next, isDryRun: request.validateOnly),
                     let error = judge(topicChange)

@@ -19,19 +19,21 @@ extension Partition {
     }
 
     /// Follows what the metadata says of the partition, which another broker leads. Threads may bring images in any order.
-    func follow(_ image: PartitionImage) {
+    ///
+    /// - Parameter hasReturned: whether the replica was taken away in between, so that nobody kept tombstones and markers for it.
+    func follow(_ image: PartitionImage, hasReturned: Bool) {
         // Under the lock, so that no leader has counted on a log that gets a gap.
         following.withLock { _ in
             tell { $0.assigned(image, at: world.monotonicMilliseconds) }
             let isEmpty = log.gap ?? log.logEndOffset <= log.logStartOffset
-            let hasTurned = state.withLock { state in
-                let (now, before) = (state.replica.partition, state.firstSource)
-                let isNew = (isEmpty || before != nil) && !now.countedOn.contains(state.replica.id)
-                state.firstSource = isNew ? now.leader : nil
-                return isNew && before != nil && before != now.leader
+            let beginsAgain = state.withLock { state in
+                let (now, before) = (state.replica.partition, state.firstSource.take())
+                guard !now.countedOn.contains(state.replica.id) else { return false }
+                if isEmpty || hasReturned || before != nil { state.firstSource = now.leader }
+                // This leader may have let go of the tombstones and markers that end the other's records.
+                return hasReturned || before != nil && before != now.leader
             }
-            // This leader may have let go of the tombstones and markers that end the other's records.
-            if hasTurned, settings.plugins.rewritesRecords { log.openGap(at: log.logStartOffset) }
+            if beginsAgain, settings.plugins.rewritesRecords { log.openGap(at: log.logStartOffset) }
         }
     }
 

@@ -147,13 +147,8 @@ extension ReplicaManager {
             }
             configure(partition, topic)
         }
-        // Nobody kept tombstones and markers for it meanwhile.
-        if image.addingReplicas.contains(nodeID), state.withLock({ $0.returned.remove(key) }) != nil,
-            partition.settings.plugins.rewritesRecords
-        {
-            partition.log.openGap(at: partition.log.logStartOffset)
-        }
-        partition.follow(image)
+        let hasReturned = image.addingReplicas.contains(nodeID) && state.withLock { $0.returned.remove(key) } != nil
+        partition.follow(image, hasReturned: hasReturned)
         // What was published meanwhile found nothing to change: whoever leads has been told after this.
         guard let leader = source(of: key) else {
             endFollowing(key)
