@@ -103,6 +103,13 @@ struct MetadataImageTests {
         #expect(gone.image.configs.isEmpty && gone.image.configByteCount == 0)
     }
 
+    @Test func `a group with configs counts as what it takes in memory, until it has none`() throws {
+        let group = ConfigResource(.group, "g")
+        let set = try MetadataImage().applying([.config(.setting("a", to: "", of: group))]).image
+        #expect(set.configByteCount > 512)
+        #expect(try set.applying([.config(.setting("a", to: nil, of: group))]).image.configByteCount == 0)
+    }
+
     @Test func `each item of a list counts as what a plug-in keeps of it`() throws {
         let set = try MetadataImage().applying([.config(.setting("a", to: "1,2,3", of: ConfigResource(.broker, "")))])
         #expect(set.image.configByteCount > 256)

@@ -156,7 +156,8 @@ public struct MetadataImage: Sendable {
 
     private mutating func set(_ values: [String: String], of resource: ConfigResource) {
         func byteCount(of values: [String: String]) -> Int {
-            values.reduce(0) { sum, config in
+            // Nothing else bounds how many groups have configs.
+            values.reduce(resource.kind == .group && !values.isEmpty ? 1024 : 0) { sum, config in
                 let items = config.value.utf8.count { $0 == UInt8(ascii: ",") }
                 return sum + resource.name.utf8.count + config.key.utf8.count + config.value.utf8.count + 128 * items
             }
