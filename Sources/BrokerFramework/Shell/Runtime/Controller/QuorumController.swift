@@ -37,6 +37,8 @@ final class QuorumController {
     private var isTakingTurns = false
     /// Whether a large request is being decided on another thread. The others wait, or it would be decided in vain.
     private var isDecidingAside = false
+    /// Where the log ended after the last change that a client's request could depend on: producer ids are none.
+    private var changedUntil: Offset = 0
     private var timer: Timers.Timer?
     private var isStopped = false
     /// Whether this node has had everything that was committed when it came.
@@ -384,9 +386,9 @@ final class QuorumController {
         }
     }
 
-    /// Changes with every record, and with the leader; nil unless this node leads.
+    /// Changes with the metadata, and with the leader; nil unless this node leads.
     private var decided: OffsetAndEpoch? {
-        active.map { _ in OffsetAndEpoch(offset: quorum.endOffset, epoch: quorum.status.description.leader.epoch) }
+        active.map { _ in OffsetAndEpoch(offset: changedUntil, epoch: quorum.status.description.leader.epoch) }
     }
 
     /// - Parameter outcome: the decision, and what the topic policies have to judge before it counts.
@@ -453,6 +455,7 @@ final class QuorumController {
             records + intakes,
             metadataVersion: next.controller.image.features["metadata.version"] ?? Controller.latestMetadataVersion)
         active = next
+        if records.contains(where: { if case .producerIDs = $0 { false } else { true } }) { changedUntil = end }
         for case .partitionChange(let change) in records where change.leaderRecoveryState == 1 {
             status.uncleanElectionCount.wrappingAdd(1, ordering: .relaxed)
             logger.warning(
