@@ -1,7 +1,9 @@
 """Three nodes, set up as Kafka's documentation does it: what a majority has acknowledged survives the loss of one."""
+import os
 import select
 import shutil
 import signal
+import socket
 import subprocess
 import time
 
@@ -394,6 +396,18 @@ def test_a_small_change_that_is_forwarded_waits_for_no_round_of_large_ones(clust
     assert answered() - before < 6
     for wire in wires:
         wire.close()
+
+
+def test_a_broker_keeps_no_connection_for_each_host_whose_large_change_it_has_forwarded(cluster):
+    (told,) = CommandLine(cluster[1].executable, cluster[1]).rows("cluster", "describe", "--verbose")
+    forwarder = cluster[told["quorum"]["leader"] % 3 + 1]
+    frame, files = framed(request_bytes(DELETE_TOPICS, 5, 1, {"names": ["x" * 9000]})), f"/proc/{forwarder.process.pid}/fd"
+    before = len(os.listdir(files))
+    for host in range(2, 62):
+        with socket.create_connection(("127.0.0.1", forwarder.port), 30, (f"127.0.7.{host}", 0)) as client:
+            client.sendall(frame)
+            assert client.recv(1)
+    until(lambda: len(os.listdir(files)) < before + 30, what="the connections closed")
 
 
 def test_hundreds_of_partitions_that_followers_flush_aside_are_asked_for_again(cluster):

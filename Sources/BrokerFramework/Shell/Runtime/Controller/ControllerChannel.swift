@@ -33,8 +33,8 @@ package final class ControllerChannel: Sendable {
     /// Each has its connection: a broker's heartbeats must not wait behind what its clients ask for.
     private enum Asker: Hashable {
         case broker, clients
-        /// The requests of one owner that may wait for seconds.
-        case large(String)
+        /// One of a few for requests that may wait for seconds, chosen by their owner.
+        case large(Int)
     }
 
     init(
@@ -66,7 +66,7 @@ package final class ControllerChannel: Sendable {
         let tell: @Sendable (Command.Response?) -> Void = { answer in
             if let network { network.next().execute { then(answer) } } else { then(answer) }
         }
-        let asker: Asker = context.client.map { context.isLarge ? .large($0.owner) : .clients } ?? .broker
+        let asker: Asker = context.client.map { context.isLarge ? .large($0.owner.hashValue & 3) : .clients } ?? .broker
         connect(asker, to: leader) { [self] connection in
             guard let connection else { return tell(nil) }
             send(command, for: context, over: connection, tell)
@@ -130,7 +130,7 @@ package final class ControllerChannel: Sendable {
             host: endpoint.host, port: endpoint.port, configuration: configuration
         ) { [self] result in
             let opened = try? result.get()
-            if let opened { connections.withLock { $0 = $0.filter(\.value.isOpen).merging([asker: opened]) { $1 } } }
+            if let opened { connections.withLock { $0[asker] = opened } }
             for then in waiting.withLock({ $0.removeValue(forKey: opening) }) ?? [] { then(opened) }
         }
     }
