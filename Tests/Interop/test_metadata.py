@@ -240,6 +240,18 @@ def test_a_change_that_followers_could_not_fetch_is_refused(start_broker):
         assert wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=resources[-1:]).responses[0].error == 0
 
 
+def test_configs_of_groups_leave_room_for_those_of_topics(start_broker):
+    with start_broker({}).connect(60) as wire:
+        def error(kind, names, key, value):
+            resources = [{"type": kind, "name": name, "configs": [{"name": key, "operation": SET, "value": value}]} for name in names]
+            return wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=resources).responses[0].error
+
+        errors = [error(32, [f"{part}-{n}" for n in range(10_000)], "share.auto.offset.reset", "latest") for part in range(7)]
+        assert errors == [0] * 6 + [44]
+        assert wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "partitions": 1, "replication": 1}]).topics[0].error == 0
+        assert error(2, ["t"], "retention.ms", "1") == 0
+
+
 def test_too_many_topics_are_not_deleted_at_once(connection, ours):
     if not ours:
         pytest.skip("Kafka counts only those that exist")

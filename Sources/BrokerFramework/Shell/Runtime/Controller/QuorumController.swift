@@ -447,9 +447,18 @@ final class QuorumController {
                 "A cluster can have \(Controller.maximumPartitionCount) partitions: delete topics to make room.")
         }
         // Every node holds them in memory, and a snapshot of them beside.
-        let room = max(128 << 20, active?.controller.image.configByteCount ?? 0)
+        let isOfGroup = records.contains {
+            if case .config(let config) = $0 {
+                config.resourceType == ConfigResource.Kind.group.rawValue
+            } else {
+                false
+            }
+        }
+        let room = max((isOfGroup ? 64 : 128) << 20, active?.controller.image.configByteCount ?? 0)
         guard next.controller.image.configByteCount <= room else {
-            throw KafkaError(.policyViolation, "All configs together can take 128 MiB: delete some to make room.")
+            throw KafkaError(
+                .policyViolation,
+                "All configs together can take 128 MiB, and groups get no more beyond 64: delete some to make room.")
         }
         _ = try quorum.append(
             records + intakes,
