@@ -34,8 +34,8 @@ struct RunCleanupCommand: AsyncParsableCommand {
                 ) {
                     try await admin.runCleanup(of: partition, timeoutMilliseconds: Self.patienceMilliseconds)
                 }
-                before += sizes.before
-                after += sizes.after
+                before &+= sizes.before
+                after &+= sizes.after
                 guard output == .json else { continue }
                 var out = Output()
                 out.line(
