@@ -377,6 +377,21 @@ def test_librdkafka_is_made_to_ask_the_next_coordinator_for_its_offsets(cluster,
     assert [(row.error, row.offset) for topic in group.topics for row in topic.partitions] == named
 
 
+def test_changes_that_a_broker_forwards_take_turns_with_those_of_another_kind(cluster):
+    (told,) = CommandLine(cluster[1].executable, cluster[1]).rows("cluster", "describe", "--verbose")
+    forwarder, wide = cluster[told["quorum"]["leader"] % 3 + 1], [{"name": "t", "partitions": 10_000, "replication": 3}]
+    frame = framed(request_bytes(CREATE_TOPICS, 5, 1, {"topics": wide, "validate_only": True}))
+    wires = [forwarder.connect(120) for _ in range(200)]
+    for wire in wires:
+        wire.write(frame)
+    until(lambda: len(select.select([wire.socket for wire in wires], [], [], 0)[0]) > 8, 120, 0.002, "the first answers")
+    with forwarder.connect(120) as wire:
+        assert wire.call(DELETE_TOPICS, 5, names=["none"]).topics[0].error == 3
+    assert len(select.select([wire.socket for wire in wires], [], [], 0)[0]) < 150
+    for wire in wires:
+        wire.close()
+
+
 def test_a_small_change_that_is_forwarded_waits_for_no_round_of_large_ones(cluster):
     (told,) = CommandLine(cluster[1].executable, cluster[1]).rows("cluster", "describe", "--verbose")
     forwarder, configs = cluster[told["quorum"]["leader"] % 3 + 1], [{"name": "cleanup.policy", "value": "compact"}]

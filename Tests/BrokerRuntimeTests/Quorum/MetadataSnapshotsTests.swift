@@ -99,6 +99,19 @@ struct MetadataSnapshotsTests {
         #expect(loader.image.topics.count == 10)
     }
 
+    @Test func `a change that followers could not fetch is not written`() throws {
+        let log = try MetadataLog(
+            storage: storage, configuration: LogConfiguration(),
+            facts: LogRecoveryFacts(wasClean: false, recoveryPoint: 0), now: 0)
+        let record = MetadataRecord.config(
+            .setting("a", to: String(repeating: "x", count: 32_000), of: ConfigResource(.group, "g")))
+        let error = #expect(throws: KafkaError.self) {
+            try log.append(Array(repeating: record, count: 2200), epoch: 1, metadataVersion: 30, now: 0)
+        }
+        #expect(error?.code == .policyViolation && log.log.logEndOffset == 0)
+        #expect(try log.append([record], epoch: 1, metadataVersion: 30, now: 0) == 1)
+    }
+
     @Test func `a log may have less than it had where a snapshot stands for that`() throws {
         func open(had: Offset) throws -> MetadataLog {
             try MetadataLog(

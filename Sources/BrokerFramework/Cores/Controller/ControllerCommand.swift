@@ -98,7 +98,7 @@ package struct ControllerRequestContext: Sendable {
     package var isVoterThere = false
     /// Whether nobody waits for the decision any more.
     package var isAbandoned: @Sendable () -> Bool = { false }
-    /// Counts a topic's partitions that are created or deleted against a quota; answers the error if that is used up.
+    /// Counts so many changes of a topic against a quota; answers the error if that is used up.
     package var charge: @Sendable (String, Int) -> KafkaError?
 
     package init(

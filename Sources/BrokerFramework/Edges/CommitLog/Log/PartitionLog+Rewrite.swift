@@ -23,7 +23,7 @@ extension PartitionLog {
     ///   - isWanted: asked when all is written, before anything is replaced.
     ///   - keep: given each batch in order, its checksum checked; the batch to keep in its place, with base offset
     ///     and last offset within the old one's, or nil to drop it.
-    /// - Returns: the old files, for `unlink(_:)`; none if the log changed meanwhile and nothing was replaced.
+    /// - Returns: the old files, for `unlink(_:)`; none if nothing was replaced: the log changed, or it was not wanted.
     package func rewriteSegments(
         _ bases: [Offset], now: Timestamp, if isWanted: () -> Bool = { true },
         keep: (RecordBatch) throws(LogError) -> ByteBuffer?

@@ -21,8 +21,8 @@ package final class ControllerChannel: Sendable {
     /// Who waits for a connection that is being opened: a login costs both sides milliseconds.
     private let waiting = Mutex<[Opening: [@Sendable (OutboundConnection?) -> Void]]>([:])
 
-    /// Each owner and API has one request under way: the controller takes a connection's in order, and could not drop any that
-    /// are abandoned.
+    /// Each owner has one large request under way, and a small one of each API: the controller takes a connection's in order, and
+    /// could not drop any that are abandoned.
     private let turns = TurnsByName()
 
     private struct Opening: Hashable {

@@ -87,8 +87,8 @@ extension DirectoryLogs {
         return missing(image, of: broker)
             + owned.compactMap { name, topic in
                 let partition = topic.partitions[Int(name.partition)]
-                let countedOn = partition.isr + partition.eligibleLeaderReplicas
-                let isMoved = partition.addingReplicas.contains(broker) && !countedOn.contains(broker)
+                let eligible = partition.isr + partition.eligibleLeaderReplicas
+                let isMoved = partition.addingReplicas.contains(broker) && !eligible.contains(broker)
                 let isLedByOther = partition.leader != -1 && partition.leader != broker
                 // What cannot be opened may have everything, or nothing.
                 guard let log = entries[name]?.log else {
@@ -110,8 +110,8 @@ extension DirectoryLogs {
                 // election must count on its records.
                 let isReplaceable = (!wasInOrder || isDamaged) && isLedByOther
                 let isLeftOut =
-                    !wasInOrder && !countedOn.isEmpty
-                    && !(countedOn + partition.lastKnownEligibleLeaderReplicas).contains(broker)
+                    !wasInOrder && !eligible.isEmpty
+                    && !partition.countedOn.contains(broker)
                 // One that was joined from several has another id, but its broker's last epoch.
                 let isBackup = log.recovery.wasOutdated || (hasStop || wasReplaced) && (isDamaged || isFormer)
                 if (isMoved || isReplaceable && isBackup) && isCompacted(topic)
@@ -122,14 +122,14 @@ extension DirectoryLogs {
                         state.withLock { $0.entries[name]?.isOutdated = true }
                     }
                     return RecoveredLog(
-                        topic.id, name.partition, ends: log.toldEnds(isNeeded: countedOn.isEmpty), isDamaged: isDamaged)
+                        topic.id, name.partition, ends: log.toldEnds(isNeeded: eligible.isEmpty), isDamaged: isDamaged)
                 }
                 log.note(isOutdated: false)
                 // Or it would pass for the next topic of its name, too. Failing that, the next append writes the id.
                 if log.isNameless { try? log.makeDirectory() }
                 // Where all depends on one other replica, the controller has to know who comes next.
                 let isTold =
-                    !wasInOrder || isDamaged || countedOn.count <= 1 && !countedOn.contains(broker)
+                    !wasInOrder || isDamaged || eligible.count <= 1 && !eligible.contains(broker)
                 return isTold ? RecoveredLog(topic.id, name.partition, ends: ends, isDamaged: isDamaged) : nil
             }
     }

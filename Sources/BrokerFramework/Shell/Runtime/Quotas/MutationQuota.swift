@@ -21,7 +21,7 @@ package final class MutationQuota: Sendable {
     /// For how many milliseconds the client must wait.
     package var throttleMilliseconds: Int64 { wait.load(ordering: .relaxed) }
 
-    /// Counts partitions that are created or deleted, once for each topic; answers the error for that.
+    /// Counts so many changes of a topic, unless that was done before; answers the error for the topic.
     package func charge(_ topic: String, _ partitionCount: Int) -> KafkaError? {
         guard paid.withLock({ $0.insert(topic).inserted }) else { return nil }
         let milliseconds = take(partitionCount)
