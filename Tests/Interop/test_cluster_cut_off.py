@@ -122,12 +122,12 @@ def test_tombstones_stay_for_a_replica_that_goes_during_a_pass(executable):
 
 def test_what_little_a_follower_lacks_does_not_wait_for_the_backlogs_of_others(executable):
     with running(under_one_controller(executable, 2, more=PATIENT)) as (first, second), first.connect() as wire:
-        topics = [create({1: first, 2: second}, [1, 2], {}) for _ in range(3)]
+        topics = [create({1: first, 2: second}, [1, 2], {}) for _ in range(5)]
         second.freeze()
-        for topic, size in zip(topics, (500_000, 500_000, 2000)):
+        for topic, size in zip(topics, (900_000, 900_000, 900_000, 200_000, 2000)):
             put(first, topic, bytes(size), acks=1)
         answer = wire.call(FETCH, 11, replica_id=2, max_bytes=1000, topics=[place(topic, 0, 11, 0) for topic in topics])
-        assert [bool(topic.partitions[0].records) for topic in answer.topics] == [True, False, True]
+        assert [bool(topic.partitions[0].records) for topic in answer.topics] == [True, True, False, True, True]
 
 
 def test_a_deposed_leader_acknowledges_nothing_because_fewer_replicas_are_enough_now(executable):

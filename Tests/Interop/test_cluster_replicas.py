@@ -378,20 +378,33 @@ def test_a_compacted_replica_whose_move_is_cancelled_and_begun_again_while_it_st
     assert b"stale" not in segment.read_bytes()
 
 
-def test_a_new_compacted_replica_is_not_joined_from_the_logs_of_two_leaders(cluster):
-    topic = create(cluster, [1, 3], {"cleanup.policy": "compact", "follower.replication.throttled.replicas": "*"})
+@pytest.mark.parametrize("how", ["added", "emptied", "emptied and stopped", "emptied and killed"])
+def test_a_new_compacted_replica_is_not_joined_from_the_logs_of_two_leaders(cluster, how):
+    topic = create(cluster, [1, 3] if how == "added" else [1, 3, 2],
+                   {"cleanup.policy": "compact", "follower.replication.throttled.replicas": "*"})
     line, segment = CommandLine(cluster[3].executable, cluster[3]), cluster[2].data / f"{topic}-0" / f"{0:020}.log"
     line.ask("configs", "set", "--broker", 2, "follower.replication.throttled.rate=1000")
     for key in range(8):
         put(cluster[1], topic, b"value" + bytes(900_000), b"%d" % key)
-    lead(cluster, topic, [1, 3, 2])
+    if how == "added":
+        lead(cluster, topic, [1, 3, 2])
+    else:
+        cluster[2].stop()
+        shutil.rmtree(segment.parent)
+        cluster[2].start()
     until(lambda: segment.exists() and segment.stat().st_size > 900_000, what="a first batch")
+    if " and " in how:
+        (cluster[2].kill if "killed" in how else cluster[2].stop)()
+    # What only the first leader still had.
     with segment.open("r+b") as file:
-        file.seek(1000)
-        file.write(b"stale")
-    cluster[1].stop()
+        file.write(batch([Record(b"stale" + bytes(900_000), b"0")]))
+    if " and " in how:
+        lead(cluster, topic, [3, 1, 2])
+        cluster[2].start()
+    else:
+        cluster[1].stop()
     line.ask("configs", "set", "--topic", topic, "follower.replication.throttled.replicas=")
-    assert end({2: cluster[2], 3: cluster[3]}, topic, {2, 3}) == 8
+    assert end({2: cluster[2], 3: cluster[3]}, topic, {1, 2, 3} if " and " in how else {2, 3}) == 8
     assert b"stale" not in segment.read_bytes()
 
 

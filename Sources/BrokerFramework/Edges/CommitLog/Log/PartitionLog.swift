@@ -29,6 +29,7 @@ package final class PartitionLog: Sendable {
     let hasDirectory: Atomic<Bool>
     private let committed = Atomic<Offset>(0)
     private let gapOffset: Atomic<Offset>
+    private let followedEpoch = Atomic<LeaderEpoch>(-1)
     private let isNotedOutdated: Atomic<Bool>
 
     init(partition: TopicPartition, state: consuming LogState, recovery: LogRecoveryReport, hasDirectory: Bool) {
@@ -49,7 +50,12 @@ package final class PartitionLog: Sendable {
 
     /// Nothing from `offset` on is to be relied on while another replica has it; below its start, not even where it begins.
     package func openGap(at offset: Offset) {
-        if offset < logEndOffset { gapOffset.store(offset, ordering: .relaxed) }
+        if offset < gap ?? logEndOffset { gapOffset.store(offset, ordering: .relaxed) }
+    }
+
+    /// Notes that it is copied from the leader of an epoch, and answers whether that is later than all in which it has followed or led.
+    package func beginsFollowing(in epoch: LeaderEpoch) -> Bool {
+        followedEpoch.max(epoch, ordering: .relaxed).oldValue < epoch && latestEpoch ?? -1 < epoch
     }
 
     /// The log was cut at its gap, to be copied from another replica; or with nobody else what there is counts. May block.

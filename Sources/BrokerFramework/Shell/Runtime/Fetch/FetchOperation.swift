@@ -164,14 +164,14 @@ final class FetchOperation: Sendable {
         var memoryByteCount = 0
         /// How much of it a disk may have to read while it is sent; a seek counts for 64 KiB.
         var diskByteCount = 0
-        /// What a follower may get beyond that, of partitions that have little: they must not wait for others' backlogs.
+        /// What a follower may get beyond that, half of it for one partition: what is less than others' backlogs does not wait for them.
         var spareByteCount = 0
         var firstWithRecords = Int.max
         /// Whether there is something that must not wait: an error, a diverging log, or the rest of an older segment.
         var mustAnswer = false
 
         func fit(_ read: inout FetchRead, at index: Int) {
-            read.follower?.spareBytes = min(read.maxBytes, spareByteCount, 64 << 10)
+            read.follower?.spareBytes = min(read.maxBytes, spareByteCount / 2)
             read.maxBytes = min(read.maxBytes, max(0, maxBytes - byteCount))
             read.minOneBatch = index < firstWithRecords
             read.sparesMemory = memoryByteCount > 1 << 20
@@ -211,7 +211,7 @@ final class FetchOperation: Sendable {
                 // Partitions that are read at the same time do not know of each other.
                 let count = fetched.records.byteCount
                 if byteCount > 0, count > maxBytes - byteCount {
-                    if count <= min(spareByteCount, 64 << 10) {
+                    if count <= spareByteCount / 2 {
                         spareByteCount -= count
                     } else if index == firstWithRecords {
                         makeRoom(for: count)
@@ -243,7 +243,7 @@ final class FetchOperation: Sendable {
         let follower = follower
         let nearest = nearest
         var round = PartitionRound(Results(answers: requests.map { Answer(key: $0.key) }, maxBytes: maxBytes))
-        if follower != nil { round.answers.spareByteCount = 1 << 20 }
+        if follower != nil { round.answers.spareByteCount = 2 << 20 }
         // With many partitions the time counts from the first records on: to get there may take all of it.
         var end =
             requests.count > 1 && requests.count <= Self.quickPartitionCount

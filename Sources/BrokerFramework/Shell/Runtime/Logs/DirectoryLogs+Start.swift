@@ -88,12 +88,12 @@ extension DirectoryLogs {
             + owned.compactMap { name, topic in
                 let partition = topic.partitions[Int(name.partition)]
                 let eligible = partition.isr + partition.eligibleLeaderReplicas
-                let isMoved = partition.addingReplicas.contains(broker) && !eligible.contains(broker)
+                let isNewCopy = partition.hasNewCopy(on: broker)
                 let isLedByOther = partition.leader != -1 && partition.leader != broker
                 // What cannot be opened may have everything, or nothing.
                 guard let log = entries[name]?.log else {
                     let isOutdated =
-                        (isMoved || isLedByOther && (hasStop || wasReplaced) && isFormer) && isCompacted(topic)
+                        (isNewCopy || isLedByOther && (hasStop || wasReplaced) && isFormer) && isCompacted(topic)
                     state.withLock { $0.entries[name]?.isOutdated = isOutdated }
                     return RecoveredLog(topic.id, name.partition, ends: [.unknown], isDamaged: true)
                 }
@@ -105,7 +105,7 @@ extension DirectoryLogs {
                 let ends = log.ends(upTo: min(isCleaned ? .max : log.recovery.firstGap ?? .max, log.logEndOffset))
                 if partition.replicas.count > 1 { cutDamagedEnd(of: log) } else { sealGap(of: log) }
                 let isDamaged = isShort(name, endingAt: ends[0].offset)
-                // Nobody kept tombstones and markers for a log from before a move away, or for a backup; and what a power cut has
+                // Nobody kept tombstones and markers for a copy that was never in sync, or for a backup; and what a power cut has
                 // left without its topic's id may be another topic's of that name. It is copied anew when a leader answers, so no
                 // election must count on its records.
                 let isReplaceable = (!wasInOrder || isDamaged) && isLedByOther
@@ -114,7 +114,7 @@ extension DirectoryLogs {
                     && !partition.countedOn.contains(broker)
                 // One that was joined from several has another id, but its broker's last epoch.
                 let isBackup = log.recovery.wasOutdated || (hasStop || wasReplaced) && (isDamaged || isFormer)
-                if (isMoved || isReplaceable && isBackup) && isCompacted(topic)
+                if (isNewCopy || isReplaceable && isBackup) && isCompacted(topic)
                     || log.isNameless && (isReplaceable || isLeftOut)
                 {
                     log.openGap(at: log.isNameless ? 0 : log.logStartOffset)

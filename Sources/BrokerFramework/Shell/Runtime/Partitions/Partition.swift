@@ -35,8 +35,8 @@ package final class Partition: Sendable {
         var formerStarts: [Offset] = []
         /// Where a follower was last answered with records of a later epoch than its leader's.
         var doubted: FollowedEnd?
-        /// Whom a copy follows that began from nothing, until it is in sync.
-        var firstSource: NodeID?
+        /// Whether it is a copy that began from nothing, and was not in sync since.
+        var isNewCopy = false
         /// Below this a start may trust sealed segments though a follower has cut them: it flushes each answer before the next.
         var trustedEnd: Offset = 0
         var isGone = false

@@ -35,9 +35,8 @@ package final class ReplicaManager: Sendable {
         /// Topics that wait for a worker: each change of one partition would have all of them looked at once more.
         var awaitingCopies: Set<TopicID> = []
         var awaitingRouting: Set<TopicID> = []
-        /// The metadata as it was last told, and the replicas that it has taken away and given back in one piece.
+        /// The metadata as it was last told.
         var image = MetadataImage()
-        var returned: Set<Key> = []
         /// What went in and out of partitions that are no longer here, so that the sum never shrinks.
         var departed = Traffic()
 
@@ -317,9 +316,10 @@ package final class ReplicaManager: Sendable {
         channels.metadataChanged(delta, image)
         if !delta.removedTopics.isEmpty { storages.delete(delta.removedTopics) }
         configsChanged(of: delta.configsChanged.union(topicsWithNewIntakes(delta, image)), image)
+        // Freed outside the lock.
+        _ = state.withLock { exchange(&$0.image, with: image) }
         // By then they know how many replicas must have a record, which those who elect leaders go by.
-        let before = state.withLock { exchange(&$0.image, with: image) }
-        for id in delta.changedTopics { topicChanged(id, image, from: before.topics[id]?.partitions ?? []) }
+        for id in delta.changedTopics { topicChanged(id, image) }
         resumeRouting(after: delta, image)
         if delta.brokersChanged { forgetLostFollowers(image) }
     }
@@ -339,12 +339,8 @@ package final class ReplicaManager: Sendable {
         containment.metrics.forget(topic: topic.name)
     }
 
-    private func topicChanged(_ id: TopicID, _ image: MetadataImage, from before: [PartitionImage]) {
+    private func topicChanged(_ id: TopicID, _ image: MetadataImage) {
         guard let topic = image.topics[id] else { return }
-        for (number, (old, new)) in zip(before, topic.partitions).enumerated()
-        where new.mayHaveReturned(to: nodeID, since: old) {
-            _ = state.withLock { $0.returned.insert(Key(topic: id, partition: PartitionIndex(number))) }
-        }
         let known = state.withLock { state in
             topic.partitions.indices.compactMap { state.partitions[Key(topic: id, partition: PartitionIndex($0))] }
         }

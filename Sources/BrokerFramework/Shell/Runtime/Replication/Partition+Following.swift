@@ -20,20 +20,20 @@ extension Partition {
 
     /// Follows what the metadata says of the partition, which another broker leads. Threads may bring images in any order.
     ///
-    /// - Parameter hasReturned: whether the replica was taken away in between, so that nobody kept tombstones and markers for it.
-    func follow(_ image: PartitionImage, hasReturned: Bool) {
-        // Under the lock, so that no leader has counted on a log that gets a gap.
+    /// A new copy of a compacted log is made within one leader epoch. Another leader may have let go of the tombstones and markers
+    /// that end the first one's records, and nobody has kept them for a replica that was taken away in between.
+    func follow(_ image: PartitionImage) {
         following.withLock { _ in
+            let (id, isNew) = state.withLock { ($0.replica.id, $0.isNewCopy) }
+            // Before it asks in that epoch: no leader may have counted on a log that gets a gap.
+            if log.beginsFollowing(in: image.leaderEpoch), settings.plugins.rewritesRecords,
+                image.hasNewCopy(on: id) || isNew && !image.countedOn.contains(id)
+            {
+                log.openGap(at: log.logStartOffset)
+            }
             tell { $0.assigned(image, at: world.monotonicMilliseconds) }
             let isEmpty = log.gap ?? log.logEndOffset <= log.logStartOffset
-            let beginsAgain = state.withLock { state in
-                let (now, before) = (state.replica.partition, state.firstSource.take())
-                guard !now.countedOn.contains(state.replica.id) else { return false }
-                if isEmpty || hasReturned || before != nil { state.firstSource = now.leader }
-                // This leader may have let go of the tombstones and markers that end the other's records.
-                return hasReturned || before != nil && before != now.leader
-            }
-            if beginsAgain, settings.plugins.rewritesRecords { log.openGap(at: log.logStartOffset) }
+            state.withLock { $0.isNewCopy = (isNew || isEmpty) && !$0.replica.partition.countedOn.contains(id) }
         }
     }
 

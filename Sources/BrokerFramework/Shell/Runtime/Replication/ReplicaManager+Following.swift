@@ -147,8 +147,7 @@ extension ReplicaManager {
             }
             configure(partition, topic)
         }
-        let hasReturned = image.addingReplicas.contains(nodeID) && state.withLock { $0.returned.remove(key) } != nil
-        partition.follow(image, hasReturned: hasReturned)
+        partition.follow(image)
         // What was published meanwhile found nothing to change: whoever leads has been told after this.
         guard let leader = source(of: key) else {
             endFollowing(key)

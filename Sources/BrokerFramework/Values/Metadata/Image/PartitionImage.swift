@@ -79,12 +79,10 @@ public struct PartitionImage: Hashable, Sendable {
 
     package var isLeaderRecovering: Bool { leaderRecoveryState == 1 }
 
-    /// Whether a broker's replica may have been taken away in between, and is being added again.
-    package func mayHaveReturned(to broker: NodeID, since old: Self) -> Bool {
-        guard addingReplicas.contains(broker), old.replicas.contains(broker) else { return false }
-        guard old.addingReplicas.contains(broker) else { return true }
-        // A move that is cancelled and begun again leaves no other trace.
-        return leaderEpoch > old.leaderEpoch && partitionEpoch > old.partitionEpoch + 1 && !countedOn.contains(broker)
+    /// Whether a broker's replica is being added, or has come back without records that count, and was not in sync since.
+    package func hasNewCopy(on broker: NodeID) -> Bool {
+        let isEmptied = fallenReplicas.contains { $0.id == broker && $0.logEnd.epoch < 0 && $0.logEnd != .unknown }
+        return (addingReplicas.contains(broker) || isEmptied) && !countedOn.contains(broker)
     }
 
     /// The replicas that a clean election may come to.
