@@ -408,6 +408,36 @@ def test_a_new_compacted_replica_is_not_joined_from_the_logs_of_two_leaders(clus
     assert b"stale" not in segment.read_bytes()
 
 
+def test_a_compacted_replica_keeps_no_record_whose_tombstone_it_has_to_cut_off(cluster):
+    cluster[2].overrides["log.cleaner.backoff.ms"] = 600_000
+    cluster[1].overrides["log.cleaner.backoff.ms"] = 100
+    for node in (1, 2):
+        cluster[node].restart()
+    topic = create(cluster, [1, 2], {"cleanup.policy": "compact", "min.insync.replicas": 1, "segment.ms": 1, "delete.retention.ms": 1,
+                                     "min.cleanable.dirty.ratio": 0})
+
+    def has(node, value):
+        return any(value in file.read_bytes() for file in cluster[node].data.glob(f"{topic}-0/*.log"))
+
+    def clean(away, by):
+        until(lambda: put(cluster[1], topic, by, b"hot") or not has(1, away), 30, what=f"the end of {away}")
+
+    for key, value in ((b"deleted", b"value"), (b"kept", b"value"), (b"deleted", None)):
+        put(cluster[1], topic, value, key)
+    clean(b"deleted", by=b"early")
+    cluster[2].stop()
+    # In its next epoch it replaces the last records that the other has.
+    cluster[1].restart()
+    clean(b"early", by=b"late")
+    lead(cluster, topic, [3, 1, 2])
+    end(cluster, topic, {1, 3})
+    until(lambda: lead(cluster, topic, [3, 1, 2]) or leader(cluster, topic)[0] == 3, what="the copy's election")
+    assert has(2, b"deleted")
+    cluster[2].start()
+    end(cluster, topic, {1, 2, 3})
+    assert has(2, b"kept") and not has(2, b"deleted")
+
+
 def test_a_backup_brings_no_deleted_key_back_and_a_log_without_its_id_no_deleted_topic(cluster, tmp_path):
     compacted, again = (create(cluster, [1, 2], {"cleanup.policy": policy}) for policy in ("compact", "delete"))
     for topic in (compacted, again):

@@ -189,8 +189,18 @@ extension Partition {
         try log.prepareCut()
         _ = try whileFollowing(from: asked) { () throws(LogError) in
             let own = log.endOffset(for: epoch)
-            let cut = tell { $0.diverged(leaders: (epoch, end), own: (own.epoch, own.endOffset)) }
-            if let cut { try truncate(to: cut) }
+            let committed = log.highWatermark
+            let (cut, isCountedOn) = tell {
+                (
+                    $0.diverged(leaders: (epoch, end), own: (own.epoch, own.endOffset)),
+                    $0.partition.countedOn.contains($0.id)
+                )
+            }
+            guard let cut else { return }
+            // The leader may have let go of the tombstones and markers among those, and they end records that would stay.
+            let beginsAgain = cut < committed && !isCountedOn && settings.plugins.rewritesRecords
+            try truncate(to: beginsAgain ? min(cut, log.logStartOffset) : cut)
+            if beginsAgain { state.withLock { $0.isNewCopy = true } }
             // Where there was nothing to cut, the same question would get the same answer for ever.
             if log.logEndOffset == asked.log.offset { log.replaceEpochIfEmpty(with: epoch) }
         }

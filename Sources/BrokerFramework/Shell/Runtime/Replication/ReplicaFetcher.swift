@@ -316,7 +316,7 @@ final class ReplicaFetcher: Sendable {
                 try partition.cut(epoch: diverging.epoch, end: diverging.endOffset, askedAt: asked)
                 if case let end = partition.log.logEndOffset, end < committed {
                     surroundings.logger.error(
-                        "records that were committed are cut off, since the leader does not have them",
+                        "records that were committed are cut off, since the leader does not have them\(partition.settings.plugins.rewritesRecords ? "; it may have cleaned them away" : "")",
                         metadata: [
                             "partition": "\(partition.topic)", "leader": "\(source)",
                             "offsets": "\(end..<committed)", "keptAsStrayUpTo": "\(kept ?? end)",
