@@ -17,6 +17,7 @@ from certificates import Authority, openssl
 from command_line import CommandLine
 from groups import commit, delete, delete_offset
 from messages import *  # noqa: F403 — the names of the APIs
+from quotas import entity, limited
 from records import Record, batch
 from talk import end_offset, epoch_end, fetch, place, produce
 from test_cluster import PROPERTIES, Node, start_together
@@ -469,7 +470,7 @@ def console(port, node=1):
         yield answers
 
 
-def test_the_console_is_no_way_around_acls_that_name_hosts(secure):
+def test_the_console_is_no_way_around_what_goes_by_addresses(secure):
     broker = secure(http_listener="127.0.0.1:0")
 
     def status():
@@ -477,7 +478,9 @@ def test_the_console_is_no_way_around_acls_that_name_hosts(secure):
             opened.sendall(b"GET /console/facts HTTP/1.1\r\nHost: far.example\r\n\r\n")
             return int(opened.recv(100).split()[1])
 
-    assert status() == 200
+    with limited(broker, entity(ip=None), connection_creation_rate=1000):
+        until(lambda: status() == 401, 3, what="the refusal")
+    until(lambda: status() == 200, 3, what="the way in")
     with broker.connect() as admin, console(broker.ready["http"]["port"]) as answers:
         assert answers()
         allow(admin, "alice", TOPIC, "*", DENY, host="192.0.2.9")

@@ -61,12 +61,15 @@ struct ConsoleDoor: Sendable {
             !((plugins.authorizer as? any AclAuthorizer)?.ignoresAddresses == true
             || plugins.authorizer.allowsEverything)
             || builder?.ignoresAddresses == false
-            || config.int("max.connections.per.ip") == 0
+            // Its users could take all connections of this address, also those that the node needs.
+            || config.int("max.connections.per.ip") < (bound.count == 1 ? Int(Int32.max) : 1)
     }
 
     /// Whether those who use it log in, and gain nothing by coming from the broker's address.
     var isGuardedByLogin: Bool {
-        !mechanisms.isEmpty && !hasOwnRules && metadata.image.acls.countWithHost == 0
+        let image = metadata.image
+        return !mechanisms.isEmpty && !hasOwnRules && image.acls.countWithHost == 0
+            && image.quotas.quota(.connectionCreationRate, ip: "") == nil
     }
 
     /// What the page must know before it can ask a broker.
