@@ -217,6 +217,10 @@ extension Partition {
 
     private func truncate(to offset: Offset) throws(LogError) {
         let (trusted, committed) = (log.recoveryPoint, log.highWatermark)
+        // What it knows of producers from below its start may be ended by a marker that no leader has any more.
+        if offset == log.logStartOffset, offset < log.logEndOffset, settings.plugins.rewritesRecords {
+            try log.truncateFullyAndStart(at: offset, now: world.wallTime())
+        }
         // The batch that holds the offset goes as a whole.
         let end = try log.truncate(to: offset, now: world.wallTime())
         tell { $0.truncated(to: end) }
