@@ -343,9 +343,13 @@ def test_a_compacted_replica_that_is_moved_off_a_stopped_broker_and_back_is_copi
     assert b"stale" not in segment.read_bytes()
 
 
-def test_a_compacted_replica_that_is_moved_off_a_broker_that_stands_still_and_back_is_copied_anew(cluster):
-    topic = create(cluster, [1, 2], {"cleanup.policy": "compact", "min.insync.replicas": 1})
+@pytest.mark.parametrize("start", [0, 1], ids=["its records", "and what it knows from below its start"])
+def test_a_compacted_replica_that_is_moved_off_a_broker_that_stands_still_and_back_is_copied_anew(cluster, start):
+    topic = create(cluster, [1, 2], {"cleanup.policy": "compact,delete", "min.insync.replicas": 1})
     put(cluster[1], topic, b"value", b"key")
+    put(cluster[1], topic, b"other", b"key")
+    with cluster[1].connect() as wire:
+        wire.call(DELETE_RECORDS, 2, topics=[{"name": topic, "partitions": [{"index": 0, "offset": start}]}])
     cluster[2].freeze()
     end(cluster, topic, {1})
     lead(cluster, topic, [1])
@@ -354,8 +358,8 @@ def test_a_compacted_replica_that_is_moved_off_a_broker_that_stands_still_and_ba
     segment = cluster[2].data / f"{topic}-0" / f"{0:020}.log"
     segment.write_bytes(segment.read_bytes().replace(b"value", b"stale"))
     cluster[2].process.send_signal(signal.SIGCONT)
-    assert end(cluster, topic, {1, 2}) == 2
-    assert b"stale" not in segment.read_bytes()
+    assert end(cluster, topic, {1, 2}) == 3
+    assert not any(b"stale" in file.read_bytes() for file in segment.parent.glob("*.log"))
 
 
 def test_a_compacted_replica_whose_move_is_cancelled_and_begun_again_while_it_stands_still_is_copied_anew(cluster):
