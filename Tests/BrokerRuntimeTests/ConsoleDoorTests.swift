@@ -24,7 +24,8 @@ struct ConsoleDoorTests {
         var plugins = try BrokerPlugins(config)
         plugins.authorizer = adds ? Office() : ClusterAcls(.init())
         let listener = Endpoint(name: "SASL_PLAINTEXT", host: "127.0.0.1", port: 1)
-        let door = try ConsoleDoor(config, bound: [listener], plugins: plugins, metadata: broker.metadata)
+        let door = try ConsoleDoor(
+            LiveBrokerConfig(config), bound: [listener], plugins: plugins, metadata: broker.metadata)
         #expect(door?.isGuardedByLogin == !adds)
         await broker.stop()
     }

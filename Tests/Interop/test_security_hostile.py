@@ -186,14 +186,14 @@ def test_who_reads_nothing_over_tls_keeps_nobody_from_reading(secure, authority)
         opened.socket = context.wrap_socket(opened.socket, server_hostname="localhost")
         return opened
 
-    stuck = [reader(4096) for _ in range(40)]
+    before, stuck = broker.status("RssAnon"), [reader(4096) for _ in range(40)]
     for opened in stuck * 6:
         opened.send(FETCH, 11, topics=[{"name": "t", "partitions": [{"index": 0, "offset": 0, "max_bytes": 50 << 20}]}],
                     max_bytes=50 << 20)
     for _ in range(10):
         with reader() as healthy:
             assert len(fetch(healthy, "t", max_bytes=5 << 20, fields={"max_bytes": 5 << 20}).records) == 4 << 20
-    assert broker.rss() < 400 << 20
+    assert broker.status("RssAnon") - before < len(stuck) * 700_000
 
 
 def test_who_finds_no_room_over_tls_keeps_no_connection_by_withholding_the_farewell(secure, authority):

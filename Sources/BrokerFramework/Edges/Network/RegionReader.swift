@@ -11,7 +11,7 @@ final class RegionReader: ChannelDuplexHandler {
     typealias OutboundOut = ByteBuffer
 
     /// Below a power of two even when it is encrypted, or that room would be twice as large.
-    private static let pieceByteCount = 240 << 10
+    private static let pieceByteCount = 112 << 10
     private static let turnByteCount = 8 << 20
 
     /// What waits: the range that is being read, and what was written behind it.
@@ -19,6 +19,7 @@ final class RegionReader: ChannelDuplexHandler {
     private let turns: LoopTurns
     /// Read since others had their turn. A client may take bytes faster than they are encrypted, and ask for gigabytes.
     private var readByteCount = 0
+    private var isAwaitingSocket = false
 
     init(_ turns: LoopTurns) { self.turns = turns }
 
@@ -29,11 +30,6 @@ final class RegionReader: ChannelDuplexHandler {
     func flush(context: ChannelHandlerContext) {
         goOn(context)
         context.flush()
-    }
-
-    func channelWritabilityChanged(context: ChannelHandlerContext) {
-        if !waiting.isEmpty { flush(context: context) }
-        context.fireChannelWritabilityChanged()
     }
 
     func channelInactive(context: ChannelHandlerContext) {
@@ -55,10 +51,14 @@ final class RegionReader: ChannelDuplexHandler {
             var rest = next.data
             switch rest {
             case .byteBuffer(let bytes):
-                piece = bytes.getSlice(at: bytes.readerIndex, length: min(bytes.readableBytes, Self.pieceByteCount))
+                piece = bytes.getSlice(
+                    at: bytes.readerIndex, length: min(bytes.readableBytes, Self.pieceByteCount - unflushed))
             case .fileRegion(let region):
-                guard context.channel.isWritable, readByteCount < Self.turnByteCount else { return }
-                piece = Self.piece(of: region)
+                guard !isAwaitingSocket, readByteCount < Self.turnByteCount else { return }
+                // The system's buffer keeps the line busy; what waits here no budget knows of.
+                let unsent = try? context.channel.syncOptions?.getOption(.bufferedWritableBytes)
+                guard unsent ?? 0 == 0 else { return awaitSocket(context) }
+                piece = Self.piece(of: region, within: Self.pieceByteCount - unflushed)
                 readByteCount += piece?.readableBytes ?? 0
                 if readByteCount >= Self.turnByteCount { awaitTurn(context) }
             }
@@ -76,6 +76,17 @@ final class RegionReader: ChannelDuplexHandler {
         }
     }
 
+    private func awaitSocket(_ context: ChannelHandlerContext) {
+        isAwaitingSocket = true
+        context.write(wrapOutboundOut(ByteBuffer())).assumeIsolated().whenSuccess { [self] in
+            // Not from within the channel's flush.
+            context.eventLoop.assumeIsolated().execute { [self] in
+                isAwaitingSocket = false
+                if !waiting.isEmpty { flush(context: context) }
+            }
+        }
+    }
+
     private func awaitTurn(_ context: ChannelHandlerContext) {
         let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
         turns.wait {
@@ -86,8 +97,8 @@ final class RegionReader: ChannelDuplexHandler {
     }
 
     /// The next bytes of a range; nil if they are not there. May block if they are not cached, as sendfile does.
-    private static func piece(of region: FileRegion) -> ByteBuffer? {
-        let count = min(region.readableBytes, pieceByteCount)
+    private static func piece(of region: FileRegion, within limit: Int) -> ByteBuffer? {
+        let count = min(region.readableBytes, limit)
         return try? region.fileHandle.withUnsafeFileDescriptor { descriptor -> ByteBuffer? in
             ByteBuffer.contents(of: descriptor, at: Int64(region.readerIndex), count: count)
         }

@@ -154,7 +154,7 @@ struct BrokerAssembly {
             shutdown.add { exports.cancel() }
         }
         do throws(PluginError) {
-            operations.open(try ConsoleDoor(config, bound: bound, plugins: plugins, metadata: data.metadata))
+            operations.open(try ConsoleDoor(data.config, bound: bound, plugins: plugins, metadata: data.metadata))
         } catch { logger.error("there is no console", metadata: ["problem": "\(error.message)"]) }
         operations.progress.enter(.started)
         return Broker(

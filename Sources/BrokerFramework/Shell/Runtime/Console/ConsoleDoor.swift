@@ -23,13 +23,15 @@ struct ConsoleDoor: Sendable {
     private let metadata: MetadataCache
     /// Whether the authorizer or the principal builder may go by clients' addresses in a way that the ACLs do not show.
     private let hasOwnRules: Bool
+    private let hasTightLimit: @Sendable () -> Bool
 
     /// Nil where it is off, or where no listener is for clients that have no certificate.
     ///
     /// - Parameter bound: the listeners for clients, with their real ports.
-    init?(_ config: BrokerConfig, bound: [Endpoint], plugins: BrokerPlugins, metadata: MetadataCache)
+    init?(_ live: LiveBrokerConfig, bound: [Endpoint], plugins: BrokerPlugins, metadata: MetadataCache)
         throws(PluginError)
     {
+        let config = live.file
         let mode = config.text("http.console") ?? "off"
         func kind(_ endpoint: Endpoint) -> SecurityProtocol? { try? config.securityProtocol(of: endpoint.name) }
         let guarded = bound.filter { kind($0)?.usesSASL == true }
@@ -61,15 +63,16 @@ struct ConsoleDoor: Sendable {
             !((plugins.authorizer as? any AclAuthorizer)?.ignoresAddresses == true
             || plugins.authorizer.allowsEverything)
             || builder?.ignoresAddresses == false
-            // Its users could take all connections of this address, also those that the node needs.
-            || config.int("max.connections.per.ip") < (bound.count == 1 ? Int(Int32.max) : 1)
+        // Its users could take all connections of this address, also those that the node needs.
+        let leastPerHost = bound.count == 1 ? Int(Int32.max) : 1
+        hasTightLimit = { live.current.int("max.connections.per.ip") < leastPerHost }
     }
 
     /// Whether those who use it log in, and gain nothing by coming from the broker's address.
     var isGuardedByLogin: Bool {
         let image = metadata.image
         return !mechanisms.isEmpty && !hasOwnRules && image.acls.countWithHost == 0
-            && image.quotas.quota(.connectionCreationRate, ip: "") == nil
+            && image.quotas.quota(.connectionCreationRate, ip: "") == nil && !hasTightLimit()
     }
 
     /// What the page must know before it can ask a broker.
