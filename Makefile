@@ -8,7 +8,7 @@ setup:
 
 # Builds the broker and starts it on port 9092 with its data in ./data.
 run: setup
-	$(SWIFT) build -c release --product broker
+	$(SWIFT) build -c release --product broker -debug-info-format none $$(Scripts/precompiled-headers.sh -O2)
 	.build/release/broker start --data data $(ARGS)
 
 # All tests: layers and formatting, units, real clients against the built broker, a short fuzz run.
