@@ -4,7 +4,7 @@ import NIOCore
 /// them. What a client asks for and does not take stays on the disk.
 ///
 /// What is in memory goes in pieces, too, but at once: a connection keeps room for the most that it has ever encrypted together.
-final class RegionReader: ChannelDuplexHandler {
+final class RegionReader: ChannelDuplexHandler, NIOOutboundByteBufferingChannelHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
     typealias OutboundIn = IOData
@@ -22,6 +22,8 @@ final class RegionReader: ChannelDuplexHandler {
     private var isAwaitingSocket = false
 
     init(_ turns: LoopTurns) { self.turns = turns }
+
+    var outboundBufferedBytes: Int { waiting.reduce(0) { $0 + $1.data.readableBytes } }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
         waiting.append((unwrapOutboundIn(data), promise))

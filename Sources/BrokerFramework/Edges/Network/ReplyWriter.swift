@@ -156,7 +156,8 @@ final class ReplyWriter {
 
     private func judgeUntaken() {
         let waiting = try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)
-        switch untaken.judge(waiting: waiting ?? 0) {
+        let unread = context?.pipeline.syncOperations.outboundBufferedBytes()
+        switch untaken.judge(waiting: (waiting ?? 0) + (unread ?? 0)) {
         case .isDone: return
         case .isWatched:
             if let context { noteProgress(of: context.channel) }
