@@ -196,6 +196,25 @@ def test_who_reads_nothing_over_tls_keeps_nobody_from_reading(secure, authority)
     assert broker.status("RssAnon") - before < len(stuck) * 700_000
 
 
+def test_who_steadily_reads_files_over_tls_is_not_given_up_for_what_waits_behind_them(secure, authority):
+    broker = secure(queued_max_request_bytes=100_000, socket_send_buffer_bytes=65536)
+    sizes = [900_000] * 3 + [600] * 200
+    with broker.connect() as admin:
+        admin.call(CREATE_TOPICS, 5, topics=[{"name": "t", "partitions": len(sizes), "replication": 1}])
+        for index, size in enumerate(sizes):
+            until(lambda: produce(admin, "t", batch([Record(bytes(size))]), partition=index).error == 0, what="a record")
+    with Connection("127.0.0.1", broker.ports["SSL"], 15) as opened:
+        opened.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
+        opened.socket = ssl.create_default_context(cafile=authority.certificate).wrap_socket(opened.socket, server_hostname="localhost")
+        opened.send(FETCH, 11, topics=[{"name": "t", "partitions": [{"index": index} for index in range(len(sizes))]}])
+        left = struct.unpack(">i", opened.socket.recv(4))[0]
+        assert left > sum(sizes)
+        while left:
+            assert (piece := opened.socket.recv(16384))
+            left -= len(piece)
+            time.sleep(len(piece) / 500_000)
+
+
 def test_who_finds_no_room_over_tls_keeps_no_connection_by_withholding_the_farewell(secure, authority):
     broker = secure(listeners="PLAINTEXT://127.0.0.1:0,SASL_SSL://127.0.0.1:0", max_connections=8)
     before = len(os.listdir(f"/proc/{broker.process.pid}/fd"))
