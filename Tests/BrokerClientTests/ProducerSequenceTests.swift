@@ -22,6 +22,21 @@ import Testing
         #expect(core.plan(now: 0).requests.map(\.numbers) == [[[0, 1]], [[0, 2]]])
     }
 
+    @Test func `no batch overtakes one that is on its way to a former leader`() {
+        var core = Core(.immediate())
+        core.setReady(2, true)
+        core.establish()
+        for number in 0..<2 { core.add(number) }
+        let former = core.plan(now: 0).requests
+        core.setLeader(2, of: partition())
+        core.add(2)
+        for request in former {
+            #expect(core.plan(now: 0).requests.isEmpty)
+            _ = core.succeed(request)
+        }
+        #expect(core.plan(now: 0).requests.map(\.numbers) == [[[0, 3]]])
+    }
+
     @Test func `after a long silence a batch goes alone, since the broker may have forgotten the producer`() {
         var core = Core(.immediate())
         core.establish()

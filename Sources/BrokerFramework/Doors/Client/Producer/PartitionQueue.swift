@@ -14,7 +14,7 @@ import NIOCore
 ///
 /// Two rules of the broker bound what may be in flight. It knows the last five batches again, so no batch is sent more
 /// than four after the oldest one that is not settled, whether or not those between them are. And it takes any number
-/// from a producer it does not know, so the first batch of an epoch goes alone.
+/// from a producer it does not know, so the first batch of an epoch, and to each leader, goes alone.
 struct PartitionQueue<Waiter: Sendable>: Sendable {
     enum Attempt: Hashable, Sendable {
         case inFlight(request: Int)
@@ -31,7 +31,7 @@ struct PartitionQueue<Waiter: Sendable>: Sendable {
     /// is a failure.
     private let isTransactional: Bool
     /// Nil while unknown.
-    var leader: NodeID?
+    var leader: NodeID? { didSet { if leader != oldValue { isEstablished = false } } }
     /// Full, and not sent yet.
     private var waiting: CircularBuffer<PendingBatch<Waiter>> = []
     /// Takes records. Not an element of `waiting`, whose elements are not changed in place.
@@ -41,7 +41,7 @@ struct PartitionQueue<Waiter: Sendable>: Sendable {
     private(set) var identity: ProducerIdentity?
     private(set) var nextSequence: Int32 = 0
     private var nextOrdinal = 0
-    /// Whether the broker has taken a batch of this epoch.
+    /// Whether the leader has taken a batch of this epoch.
     private var isEstablished = false
     /// When the last record came.
     private var lastRecordAt: Int64 = 0
@@ -230,7 +230,8 @@ struct PartitionQueue<Waiter: Sendable>: Sendable {
 
     /// The broker has the batch, and so everything before it that has numbers.
     private mutating func settled(_ index: Int) {
-        isEstablished = true
+        // Others may still be on their way to a former leader.
+        if unacknowledged.count == 1 { isEstablished = true }
         trouble = nil
         if let gap, gap < unacknowledged[index].batch.ordinal { self.gap = nil }
     }

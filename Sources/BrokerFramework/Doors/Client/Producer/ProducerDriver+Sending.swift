@@ -183,10 +183,12 @@ extension ProducerDriver {
     func learn(_ topic: TopicMetadata) {
         let now = now
         state.withLock { state in
-            state.topics[topic.name] = (topic, now)
+            let former = state.topics.updateValue((topic, now), forKey: topic.name)?.metadata
             for partition in topic.partitions {
-                state.core.setLeader(
-                    partition.leader, of: TopicPartition(topic: topic.name, partition: partition.index))
+                let name = TopicPartition(topic: topic.name, partition: partition.index)
+                // The leader of a topic that was made anew knows no producer, whoever it is.
+                if let former, former.id != topic.id { state.core.setLeader(nil, of: name) }
+                state.core.setLeader(partition.leader, of: name)
             }
         }
     }
