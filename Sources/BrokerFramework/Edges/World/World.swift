@@ -60,13 +60,23 @@ public enum Machine {
         max(1 << 28, Int(sysconf(Int32(_SC_PHYS_PAGES))) * Int(sysconf(Int32(_SC_PAGESIZE))))
     }
 
-    /// What a container's control group allows of it, in bytes; nil for no limit.
-    package static var memoryLimitByteCount: Int? {
-        for path in ["/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"] {
-            // The older kind tells "no limit" by a number near the largest.
-            if let limit = Int(ProcFile.text(path).prefix { $0 != "\n" }), limit < 1 << 60 { return limit }
+    /// What the process's control group, and those above it, allow of it, in bytes; nil for no limit.
+    package static var memoryLimitByteCount: Int? { memoryLimitByteCount(in: ProcFile.text) }
+
+    package static func memoryLimitByteCount(in text: (_ path: String) -> String) -> Int? {
+        let groups = text("/proc/self/cgroup").split(separator: "\n").map {
+            $0.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false).dropFirst()
         }
-        return nil
+        let limits = [("", "memory.max"), ("memory", "memory.limit_in_bytes")].flatMap {
+            (controller: Substring, file: Substring) -> [Int] in
+            let folders = groups.first { $0.first == controller }?.last?.split(separator: "/") ?? []
+            return (0...folders.count).compactMap { depth in
+                let path: [Substring] = ["/sys/fs/cgroup", controller] + folders.prefix(depth) + [file]
+                return Int(text(path.filter { !$0.isEmpty }.joined(separator: "/")).prefix { $0 != "\n" })
+            }
+        }
+        // The older kind tells "no limit" by a number near the largest.
+        return limits.filter { $0 < 1 << 60 }.min()
     }
 
     /// Gives memory that was freed, and that the allocator keeps for itself, back to the system, if it is much.

@@ -49,7 +49,7 @@ public final class OAuthBearer: SASLMechanism, ContextualPlugin, BackgroundPlugi
             var rest = configuration.keysURL.hasPrefix("file:") ? 1000 : configuration.refreshMilliseconds
             do { try await keys.read() } catch {
                 logger.error(
-                    "the identity provider's keys cannot be read; those of before are used",
+                    "the identity provider's keys cannot be read; those of before are used, if there are any",
                     metadata: ["config": "sasl.oauthbearer.jwks.endpoint.url", "problem": "\(error)"])
                 rest = min(configuration.refreshMilliseconds, 10_000)
             }
