@@ -19,6 +19,8 @@ private final class LogBroker: Sendable {
         /// Of a second broker, and which of the two leads.
         var second: BrokerAddress?
         var leader: NodeID = 1
+        /// In the metadata; fetches go by the first.
+        var toldID = TopicID.one
     }
 
     let state = Mutex(State())
@@ -41,7 +43,7 @@ private final class LogBroker: Sendable {
                     controllerID: 1,
                     topics: [
                         .init(
-                            name: "t", topicID: .one,
+                            name: "t", topicID: state.withLock { $0.toldID },
                             partitions: (0..<2).map {
                                 .init(partitionIndex: $0, leaderID: leader, leaderEpoch: leader - 1)
                             })
@@ -190,6 +192,20 @@ private final class LogBroker: Sendable {
             try await expect(consumer, gives: [Array(20..<30), []])
             try await consumer.seek(partition(0), to: .beginning)
             try await expect(consumer, gives: [[0, 1, 2, 3], []])
+        }
+    }
+
+    @Test func `metadata that lags behind a topic made anew does not move the position`() async throws {
+        let model = LogBroker()
+        try await with(model) { consumer, _ in
+            await consumer.assign([partition(0)])
+            try await expect(consumer, gives: [Array(0..<30), []])
+            model.state.withLock { $0.toldID = TopicID(high: 9, low: 9) }
+            try await consumer.cluster.refresh(["t"])
+            for end: Offset in [33, 36, 39] {
+                model.state.withLock { $0.end = end }
+                try await expect(consumer, gives: [Array(end - 3..<end), []])
+            }
         }
     }
 

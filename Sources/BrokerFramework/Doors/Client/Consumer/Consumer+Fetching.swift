@@ -7,7 +7,10 @@ extension Consumer {
     /// What a fetch asked for, to meet the answer.
     struct Asked: Sendable {
         let partition: TopicPartition
+        /// Of the topic that the position is in.
         let topicID: TopicID
+        /// The metadata's, which is another if the topic was made anew, or its broker lags behind.
+        let toldID: TopicID
         let offset: Offset
         let lastEpoch: LeaderEpoch
         let generation: Int
@@ -140,7 +143,7 @@ extension Consumer {
                     refusals[partition.topic] ?? ClientError.server(.leaderNotAvailable, "\(partition)"))
                 continue
             }
-            if isReplaced(partition, by: topic.id) { continue }
+            if partitions[partition]?.topicID == .zero { partitions[partition]?.topicID = topic.id }
             guard let reading = partitions[partition], reading.generation == generation,
                 case .offset(let offset) = reading.position
             else { continue }
@@ -152,7 +155,8 @@ extension Consumer {
             guard !fetching.contains(source) else { continue }
             groups[source, default: []].append(
                 Asked(
-                    partition: partition, topicID: topic.id, offset: offset, lastEpoch: reading.lastEpoch,
+                    partition: partition, topicID: reading.topicID, toldID: topic.id, offset: offset,
+                    lastEpoch: reading.lastEpoch,
                     generation: generation))
         }
         for (source, asked) in groups.sorted(by: { $0.key < $1.key }) {
@@ -161,21 +165,6 @@ extension Consumer {
             Task { await self.fetch(asked, from: source) }
         }
         end(rest)
-    }
-
-    /// Whether the topic was made anew since its partition was last read: then the position is in a log that is gone, and
-    /// the reset policy says where to begin in the new one.
-    private func isReplaced(_ partition: TopicPartition, by id: TopicID) -> Bool {
-        defer { partitions[partition]?.topicID = id }
-        guard let known = partitions[partition]?.topicID, known != id, known != .zero, id != .zero else { return false }
-        partitions[partition]?.committed = nil
-        if let reset = resetPosition {
-            partitions[partition]?.seek(reset, generation: nextGeneration())
-        } else {
-            partitions[partition]?.position = .missing
-        }
-        wake()
-        return true
     }
 
     private func fetch(_ asked: [Asked], from source: NodeID) async {
@@ -189,7 +178,9 @@ extension Consumer {
             let response = try await connection.send(
                 request(asked, version: version), within: version...version, timeoutMilliseconds: timeout)
             try response.errorCode.check("fetch from broker \(source)")
-            let isOutside = response.responses.contains { $0.partitions.contains { $0.errorCode == .offsetOutOfRange } }
+            let isOutside = response.responses.contains {
+                $0.partitions.contains { $0.errorCode == .offsetOutOfRange || $0.errorCode == .unknownTopicId }
+            }
             take(response, isOutside ? try await stillServed(asked, by: source) : asked, isByID: version >= 13)
         } catch {
             // Other connections to a machine that has fallen silent still look open, and all partitions wait for metadata.
@@ -204,16 +195,16 @@ extension Consumer {
     }
 
     /// Those that other brokers, too, would have read from there. A leader that is cut off from them does not know of its successor,
-    /// and takes a position among that one's records for one outside of the log.
+    /// and takes a position among that one's records for one outside of the log; nor of a topic that was made anew.
     private func stillServed(_ asked: [Asked], by source: NodeID) async throws(ClientError) -> [Asked] {
         guard await cluster.metadata.brokers.count > 1 else { return asked }
         await cluster.suspect(source)
         try await cluster.fetchMetadata(Set(asked.map(\.partition.topic)).sorted(), mayCreate: false)
         let topics = await cluster.metadata.topics
         return asked.filter { item in
-            let partition = item.partition
-            return partitions[partition]?.nearest != nil
-                || topics[partition.topic]?[partition.partition]?.leader == source
+            let topic = topics[item.partition.topic]
+            return partitions[item.partition]?.nearest != nil
+                || topic?.id == item.toldID && topic?[item.partition.partition]?.leader == source
         }
     }
 
@@ -289,6 +280,12 @@ extension Consumer {
             // Other records have taken the place of some that were read, or the cleaner has left none of that epoch.
             let offset = min(item.offset, answer.divergingEpoch.endOffset)
             partitions[partition]?.seek(.offset(offset), generation: nextGeneration())
+        case .unknownTopicId where item.toldID != item.topicID:
+            // The position is in a log that is gone: the reset policy says where to begin in the new one.
+            partitions[partition]?.topicID = item.toldID
+            partitions[partition]?.committed = nil
+            partitions[partition]?.position = .missing
+            if let resetPosition { partitions[partition]?.seek(resetPosition, generation: nextGeneration()) }
         case .offsetOutOfRange where item.lastEpoch >= 0:
             // It may be only the epoch that the broker does not know.
             partitions[partition]?.lastEpoch = -1
