@@ -19,7 +19,8 @@ private final class LogBroker: Sendable {
         /// Of a second broker, and which of the two leads.
         var second: BrokerAddress?
         var leader: NodeID = 1
-        /// In the metadata; fetches go by the first.
+        /// The topic's, and what the metadata says of that.
+        var id = TopicID.one
         var toldID = TopicID.one
     }
 
@@ -67,14 +68,19 @@ private final class LogBroker: Sendable {
 
     private func fetch(_ request: ScriptedBroker.Request, start: Offset, end: Offset) -> ScriptedBroker.Reply {
         guard let asked = try? FetchRequest.decode(request.body, version: request.version),
-            asked.topics.first?.topicID == .one
+            let id = asked.topics.first?.topicID
         else { return .close }
+        // Others know better.
+        let isKnown = state.withLock { state in
+            if id != state.id { state.toldID = state.id }
+            return id == state.id
+        }
         let count = state.withLock { state in
             state.fetchCount += 1
             return state.fetchCount
         }
         let cut = state.withLock { $0.cut }
-        let fault = fault(count)
+        let fault = isKnown ? fault(count) : .unknownTopicId
         if fault == .networkException { return .close }
         let answers = (asked.topics.first?.partitions ?? []).map { partition in
             var answer = FetchResponse.PartitionData(partitionIndex: partition.partition, highWatermark: end)
@@ -89,7 +95,7 @@ private final class LogBroker: Sendable {
             }
             return answer
         }
-        return .response(FetchResponse(responses: [.init(topicID: .one, partitions: answers)]), to: request)
+        return .response(FetchResponse(responses: [.init(topicID: id, partitions: answers)]), to: request)
     }
 
     /// Two whole batches, the first of which holds `offset`.
@@ -205,6 +211,23 @@ private final class LogBroker: Sendable {
             for end: Offset in [33, 36, 39] {
                 model.state.withLock { $0.end = end }
                 try await expect(consumer, gives: [Array(end - 3..<end), []])
+            }
+        }
+    }
+
+    @Test func `nor does it at the start, but a topic that is made anew is read from where the policy says`()
+        async throws
+    {
+        let model = LogBroker()
+        model.state.withLock { $0.toldID = TopicID(high: 9, low: 9) }
+        try await with(model) { consumer, _ in
+            await consumer.assign([partition(0)])
+            try await consumer.seek(partition(0), to: .offset(20))
+            try await expect(consumer, gives: [Array(20..<30), []])
+            // Ids have no order: the second is taken for a former one at first.
+            for id in [TopicID(high: 8, low: 8), .one] {
+                model.state.withLock { $0.id = id }
+                try await expect(consumer, gives: [Array(0..<30), []])
             }
         }
     }

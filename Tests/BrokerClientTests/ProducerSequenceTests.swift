@@ -75,7 +75,7 @@ import Testing
         _ = core.fail(requests[1], .outOfOrderSequenceNumber)
         _ = core.fail(requests[2], .outOfOrderSequenceNumber)
         core.setLeader(1, of: partition())
-        for expected in [[[[0, 1]]], [[[0, 2]]], [[[0, 3]], [[0, 4]]]] {
+        for expected in (1...4).map({ [[[0, $0]]] }) {
             let again = core.plan(now: 500).requests
             #expect(again.map(\.numbers) == expected)
             for request in again { _ = core.succeed(request) }

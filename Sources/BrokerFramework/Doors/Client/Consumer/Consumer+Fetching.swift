@@ -143,7 +143,6 @@ extension Consumer {
                     refusals[partition.topic] ?? ClientError.server(.leaderNotAvailable, "\(partition)"))
                 continue
             }
-            if partitions[partition]?.topicID == .zero { partitions[partition]?.topicID = topic.id }
             guard let reading = partitions[partition], reading.generation == generation,
                 case .offset(let offset) = reading.position
             else { continue }
@@ -155,7 +154,7 @@ extension Consumer {
             guard !fetching.contains(source) else { continue }
             groups[source, default: []].append(
                 Asked(
-                    partition: partition, topicID: reading.topicID, toldID: topic.id, offset: offset,
+                    partition: partition, topicID: reading.topicID ?? topic.id, toldID: topic.id, offset: offset,
                     lastEpoch: reading.lastEpoch,
                     generation: generation))
         }
@@ -178,10 +177,10 @@ extension Consumer {
             let response = try await connection.send(
                 request(asked, version: version), within: version...version, timeoutMilliseconds: timeout)
             try response.errorCode.check("fetch from broker \(source)")
-            let isOutside = response.responses.contains {
-                $0.partitions.contains { $0.errorCode == .offsetOutOfRange || $0.errorCode == .unknownTopicId }
-            }
-            take(response, isOutside ? try await stillServed(asked, by: source) : asked, isByID: version >= 13)
+            let errors = response.responses.lazy.flatMap(\.partitions).map(\.errorCode)
+            if errors.contains(.unknownTopicId), asked.contains(where: goesBack) { await cluster.suspect(source) }
+            let served = errors.contains(.offsetOutOfRange) ? try await stillServed(asked, by: source) : asked
+            take(response, served, isByID: version >= 13)
         } catch {
             // Other connections to a machine that has fallen silent still look open, and all partitions wait for metadata.
             if error.server == nil, error.code != .closed { await cluster.suspect(source) }
@@ -195,17 +194,21 @@ extension Consumer {
     }
 
     /// Those that other brokers, too, would have read from there. A leader that is cut off from them does not know of its successor,
-    /// and takes a position among that one's records for one outside of the log; nor of a topic that was made anew.
+    /// and takes a position among that one's records for one outside of the log.
     private func stillServed(_ asked: [Asked], by source: NodeID) async throws(ClientError) -> [Asked] {
         guard await cluster.metadata.brokers.count > 1 else { return asked }
         await cluster.suspect(source)
         try await cluster.fetchMetadata(Set(asked.map(\.partition.topic)).sorted(), mayCreate: false)
         let topics = await cluster.metadata.topics
         return asked.filter { item in
-            let topic = topics[item.partition.topic]
-            return partitions[item.partition]?.nearest != nil
-                || topic?.id == item.toldID && topic?[item.partition.partition]?.leader == source
+            partitions[item.partition]?.nearest != nil
+                || topics[item.partition.topic]?[item.partition.partition]?.leader == source
         }
+    }
+
+    /// Whether the metadata names the topic that was left for this one. Others are asked then, a few times: ids have no order.
+    private func goesBack(_ item: Asked) -> Bool {
+        partitions[item.partition].map { $0.formerTopicID == item.toldID && $0.failures?.count ?? 0 < 5 } ?? false
     }
 
     private func request(_ asked: [Asked], version: Int16) -> FetchRequest {
@@ -262,6 +265,7 @@ extension Consumer {
         switch answer.errorCode {
         case .none where !isCut:
             partitions[partition]?.failures = nil
+            if item.topicID != .zero { partitions[partition]?.topicID = item.topicID }
             partitions[partition]?.highWatermark = answer.highWatermark
             if answer.preferredReadReplica >= 0 {
                 let age = cluster.configuration.metadataMaximumAgeMilliseconds
@@ -280,9 +284,10 @@ extension Consumer {
             // Other records have taken the place of some that were read, or the cleaner has left none of that epoch.
             let offset = min(item.offset, answer.divergingEpoch.endOffset)
             partitions[partition]?.seek(.offset(offset), generation: nextGeneration())
-        case .unknownTopicId where item.toldID != item.topicID:
+        case .unknownTopicId where item.toldID != item.topicID && !goesBack(item):
             // The position is in a log that is gone: the reset policy says where to begin in the new one.
-            partitions[partition]?.topicID = item.toldID
+            partitions[partition]?.formerTopicID = item.topicID
+            partitions[partition]?.topicID = item.toldID == .zero ? nil : item.toldID
             partitions[partition]?.committed = nil
             partitions[partition]?.position = .missing
             if let resetPosition { partitions[partition]?.seek(resetPosition, generation: nextGeneration()) }

@@ -1,5 +1,4 @@
 import BrokerModel
-import BrokerPrimitives
 
 /// What a consumer knows about one partition it reads.
 struct PartitionReading: Sendable {
@@ -21,8 +20,9 @@ struct PartitionReading: Sendable {
     /// Of the batch that led to the position, by which a leader tells that its log was cut (KIP-320); -1 after a seek.
     var lastEpoch: LeaderEpoch = -1
     var isPaused = false
-    /// Of the topic that the position is in; zero before the first fetch.
-    var topicID = TopicID.zero
+    /// Of the topic that the position is in; nil until a leader has served it.
+    var topicID: TopicID?
+    var formerTopicID: TopicID?
     /// How many rebalances keep it from being read just now.
     var holdCount = 0
     /// What the group knows to be done, if that is known.
