@@ -44,10 +44,8 @@ extension ClusterLife {
             }
             do {
                 try await wait("have equal replicas of \(partition)") {
-                    // One that was elected with a gap has sealed a segment, which it compacts by itself.
-                    let isCompacted = ["__consumer_offsets", "__transaction_state"].contains(partition.topic)
                     let bases = try image.replicas.compactMap { try log(of: partition, on: $0)?.activeBaseOffset }
-                    let start = isCompacted ? bases.max() : nil
+                    let start = Compaction.topics.contains(partition.topic) ? bases.max() : nil
                     return Set(try image.replicas.map { try bytes(of: partition, on: $0, from: start) }).count == 1
                 }
             } catch {
