@@ -44,9 +44,7 @@ extension ClusterLife {
             }
             do {
                 try await wait("have equal replicas of \(partition)") {
-                    let bases = try image.replicas.compactMap { try log(of: partition, on: $0)?.activeBaseOffset }
-                    let start = Compaction.topics.contains(partition.topic) ? bases.max() : nil
-                    return Set(try image.replicas.map { try bytes(of: partition, on: $0, from: start) }).count == 1
+                    Set(try image.replicas.map { try bytes(of: partition, on: $0) }).count == 1
                 }
             } catch {
                 let replicas = try image.replicas.map { "\($0): \(try offsets(of: partition, on: $0))" }
@@ -124,15 +122,11 @@ extension ClusterLife {
 
     // MARK: Logs
 
-    private func log(of partition: TopicPartition, on id: NodeID) throws -> PartitionLog? {
-        guard let broker = node(id).broker else { return nil }
+    private func bytes(of partition: TopicPartition, on id: NodeID) throws -> ByteBuffer {
+        guard let broker = node(id).broker else { return ByteBuffer() }
         let known = broker.partitions.all.first { $0.topic == partition }
-        return try (known ?? broker.partitions.leading(partition.topic, partition.partition)).log
-    }
-
-    private func bytes(of partition: TopicPartition, on id: NodeID, from start: Offset? = nil) throws -> ByteBuffer {
-        guard let log = try log(of: partition, on: id) else { return ByteBuffer() }
-        var (all, offset) = (ByteBuffer(), start ?? log.logStartOffset)
+        let log = try (known ?? broker.partitions.leading(partition.topic, partition.partition)).log
+        var (all, offset) = (ByteBuffer(), log.logStartOffset)
         while offset < log.logEndOffset {
             let slice = try log.read(from: offset, maxBytes: 1 << 20, upperBound: log.logEndOffset)
             guard let last = try slice.batches().last else { break }

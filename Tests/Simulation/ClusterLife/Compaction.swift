@@ -1,4 +1,3 @@
-import BrokerModel
 import BrokerPluginAPI
 import BrokerWire
 
@@ -7,8 +6,6 @@ import BrokerWire
 struct Compaction: CleanupPolicy, Plugin {
     static let name = "apart"
     static let summary = "Keeps young segments apart."
-    /// With the coordinators': a replica that is elected with a gap seals a segment, and compacts that by itself.
-    static let topics = [topic, TopicName.consumerOffsets, TopicName.transactionState]
 
     init(_ configuration: NoConfiguration) {}
     var longestSegment: Duration? { .seconds(1) }

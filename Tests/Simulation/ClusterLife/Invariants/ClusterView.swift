@@ -132,7 +132,7 @@ extension PartitionView.Replica {
             for batch in batches {
                 var header = batch.header
                 // Compaction leaves a batch its offsets, epoch, producer and sequence.
-                if Compaction.topics.contains(partition.topic.topic) {
+                if partition.topic.topic == Compaction.topic {
                     (header.batchLength, header.checksum, header.recordCount) = (0, 0, 0)
                     (header.baseTimestamp, header.maxTimestamp) = (0, 0)
                     header.attributes.subtract(.deleteHorizon)

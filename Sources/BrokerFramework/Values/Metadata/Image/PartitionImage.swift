@@ -81,8 +81,8 @@ public struct PartitionImage: Hashable, Sendable {
 
     /// Whether a broker's replica is being added, or has come back without records that count, and was not in sync since.
     package func hasNewCopy(on broker: NodeID) -> Bool {
-        let isEmptied = fallenReplicas.contains { $0.id == broker && $0.logEnd.epoch < 0 && $0.logEnd != .unknown }
-        return (addingReplicas.contains(broker) || isEmptied) && !countedOn.contains(broker)
+        let isEmptied = fallenReplicas.first { $0.id == broker }.map { $0.logEnd.epoch < 0 && $0.logEnd != .unknown }
+        return (addingReplicas.contains(broker) || isEmptied == true) && !countedOn.contains(broker)
     }
 
     /// The replicas that a clean election may come to.
