@@ -37,6 +37,13 @@ struct GroupBroker {
         _ = try await admin.createTopics([NewTopic(topic, partitionCount: partitions, replicationFactor: 1)])[0].get()
     }
 
+    /// Deletes `t`, and makes it again with these numbers in it.
+    func makeAnew(with numbers: Range<Int>, partitions: Int32) async throws {
+        try await admin.deleteTopics(["t"])[0].get()
+        try await create("t", partitions: partitions)
+        try await fill(numbers, partitions: partitions)
+    }
+
     /// Writes numbers into a topic, round robin.
     func fill(_ numbers: Range<Int>, _ topic: String = "t", partitions: Int32 = 4) async throws {
         let producer = try Producer(cluster: cluster, partitioner: RoundRobinPartitioner())

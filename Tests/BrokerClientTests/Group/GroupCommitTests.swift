@@ -1,11 +1,91 @@
 import BrokerModel
 import BrokerPrimitives
 import BrokerTesting
+import NIOCore
+import Partitioners
 import Testing
 
 @testable import BrokerClient
 
 @Suite struct GroupCommitTests {
+    @Test func `a late commit does not count for a topic that was made anew`() async throws {
+        try await GroupBroker.with(partitions: 1) { bench in
+            try await bench.fill(0..<4, partitions: 1)
+            let consumer = bench.consumer { $0.autoCommitIntervalMilliseconds = nil }
+            await consumer.assign([partition()])
+            try await poll([consumer]) { $0.count == 4 }
+            try await bench.makeAnew(with: 10..<20, partitions: 1)
+            let error = await #expect(throws: ClientError.self) {
+                try await consumer.commit([partition(): CommittedOffset(4)])
+            }
+            #expect(error?.code == .topicDeleted)
+            #expect(try await bench.admin.listGroupOffsets("g").isEmpty)
+            let read = try await poll([consumer]) { $0.contains(19) }
+            #expect(read == Array(10..<20))
+            try await consumer.commit()
+            #expect(try await bench.admin.listGroupOffsets("g")[partition()]?.offset == 10)
+            await consumer.close()
+        }
+    }
+
+    @Test func `nor does one in a transaction`() async throws {
+        try await GroupBroker.with(partitions: 1) { bench in
+            try await bench.fill(0..<4, partitions: 1)
+            let consumer = bench.consumer { $0.autoCommitIntervalMilliseconds = nil }
+            await consumer.assign([partition()])
+            var writing = ProducerConfiguration()
+            writing.transactionalID = "late"
+            let producer = try Producer(
+                cluster: bench.cluster, configuration: writing, partitioner: KeyHashPartitioner())
+            let error = await #expect(throws: ClientError.self) {
+                try await producer.process(consumer, timeoutMilliseconds: 60_000) { _, _ in
+                    try await bench.makeAnew(with: 10..<20, partitions: 1)
+                }
+            }
+            #expect(error?.code == .topicDeleted)
+            #expect(try await bench.admin.listGroupOffsets("g").isEmpty)
+            let read = try await poll([consumer]) { $0.contains(19) }
+            #expect(read == Array(10..<20))
+            await consumer.close()
+            await producer.close()
+        }
+    }
+
+    @Test func `a commit waits for a coordinator that has not heard of the topic yet`() async throws {
+        try await GroupBroker.with(partitions: 1) { bench in
+            try await bench.fill(0..<4, partitions: 1)
+            let consumer = bench.consumer { $0.autoCommitIntervalMilliseconds = nil }
+            await consumer.assign([partition()])
+            try await poll([consumer]) { $0.count == 4 }
+            bench.broker.faults.fail(.offsetCommit, with: .unknownTopicId, times: 3)
+            try await consumer.commit()
+            #expect(try await bench.admin.listGroupOffsets("g")[partition()]?.offset == 4)
+            await consumer.close()
+        }
+    }
+
+    @Test func `a partition that was paused while its topic was made anew skips nothing`() async throws {
+        try await GroupBroker.with(partitions: 2) { bench in
+            try await bench.fill(0..<4, partitions: 2)
+            let consumer = bench.consumer()
+            await consumer.assign([partition(0), partition(1)])
+            try await poll([consumer]) { $0.count == 4 }
+            await consumer.pause([partition(1)])
+            try await bench.makeAnew(with: 0..<0, partitions: 2)
+            try await poll([consumer]) { _ in await consumer.position(partition(0)) == 0 }
+            await consumer.resume([partition(1)])
+            let producer = try Producer(cluster: bench.cluster, partitioner: KeyHashPartitioner())
+            _ = await producer.send(
+                contentsOf: (10..<15).map {
+                    ProducerRecord(topic: "t", partition: 1, value: ByteBuffer(string: "\($0)"))
+                })
+            let read = try await poll([consumer]) { $0.contains(14) }
+            #expect(read == Array(10..<15))
+            await consumer.close()
+            await producer.close()
+        }
+    }
+
     @Test func `automatic commits do not pile up while the coordinator does not answer`() async throws {
         try await GroupBroker.with(partitions: 1) { bench in
             let consumer = bench.consumer {

@@ -34,6 +34,8 @@ public struct ClientError: Error, Sendable, CustomStringConvertible {
         public static let bufferFull = Code("buffer full")
         /// The consumer's position lies outside of the log, and no reset policy says where to go on.
         public static let offsetOutOfRange = Code("offset out of range")
+        /// The topic that offsets were to be committed for is gone, though another may have its name.
+        public static let topicDeleted = Code("topic deleted")
         /// The client was closed.
         public static let closed = Code("closed")
         /// The task was cancelled while the client waited to try again.
@@ -71,6 +73,10 @@ public struct ClientError: Error, Sendable, CustomStringConvertible {
     static func server(_ error: ErrorCode, _ what: String, message: String? = nil) -> ClientError {
         let detail = message.flatMap { $0.isEmpty ? nil : ": \($0)" } ?? ""
         return ClientError(.server, "\(what): \(error)\(detail)", server: error)
+    }
+
+    static func deleted(_ topic: String) -> ClientError {
+        ClientError(.topicDeleted, "topic '\(topic)' was deleted after it was read, so its offsets are not committed")
     }
 
     static let closed = ClientError(.closed, "the client is closed")

@@ -132,12 +132,13 @@ private final class GroupReader: Sendable {
     private func commitPositions() async throws(ClientError) {
         do throws(ClientError) { try await consumer.commit() } catch {
             // Nothing that was written depends on it, and the next owner finds the same place.
-            guard Self.rebalanceErrors.contains(error.server) else { throw error }
+            guard Self.rebalanceErrors.contains(error.server) || error.code == .topicDeleted else { throw error }
         }
     }
 
     private func commit(_ offsets: [TopicPartition: CommittedOffset]) async throws(ClientError) {
         do throws(ClientError) { try await consumer.commit(offsets) } catch {
+            if error.code == .topicDeleted { return Output.note("\(error).") }
             guard Self.rebalanceErrors.contains(error.server) else { throw error }
             Output.note("\(error); others may write the last records again.")
         }

@@ -40,9 +40,8 @@ extension AdminClient {
     ) async throws(ClientError) {
         guard !offsets.isEmpty else { return }
         try await withCoordinator(of: group) { connection, _ throws(ClientError) in
-            let request = OffsetRequests.commitRequest(group: group, offsets)
-            let response = try await connection.send(request, within: 2...9)
-            guard let (partition, error) = OffsetRequests.firstFailure(in: response) else { return }
+            let failure = try await OffsetRequests.commit(offsets, to: group, over: connection)
+            guard let (partition, error) = failure else { return }
             let isMembered = error == .unknownMemberId || error == .rebalanceInProgress || error == .illegalGeneration
             throw .server(
                 error, "offset of \(partition) in group '\(group)'",

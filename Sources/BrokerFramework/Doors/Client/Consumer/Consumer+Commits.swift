@@ -8,7 +8,8 @@ extension Consumer {
     /// Only what changed since the last commit is sent. Commits of one consumer are made in the order of the calls.
     /// A group without members forgets an offset a week after its last commit: who assigns quiet partitions by hand names theirs.
     /// - Throws: `.server` with `unknownMemberId` or `illegalGeneration` if the group went on without the consumer, so
-    ///   that others may read the same records; with `rebalanceInProgress` if it has to poll first.
+    ///   that others may read the same records; with `rebalanceInProgress` if it has to poll first. `.topicDeleted`: the offsets of
+    ///   the other topics are committed.
     public func commit() async throws(ClientError) {
         _ = try membership()
         let offsets = uncommitted(partitions.keys)
@@ -16,6 +17,8 @@ extension Consumer {
     }
 
     /// Commits these offsets, each that of the next record to read; any partition may be named.
+    ///
+    /// They count for the topics that the last poll has read, not for ones that were made anew since.
     public func commit(_ offsets: [TopicPartition: CommittedOffset]) async throws(ClientError) {
         _ = try membership()
         try await startCommit(offsets).value.get()
@@ -66,11 +69,12 @@ extension Consumer {
         let before = group?.lastCommit
         // A later generation must not commit what an earlier one has read.
         let identity = group?.committer
+        let ids = topicIDs(of: offsets.keys)
         let commit = Task { () async -> Result<Void, ClientError> in
             _ = await before?.value
             guard let identity else { return .success(()) }
             do throws(ClientError) {
-                try await self.send(offsets, as: identity, until: deadline)
+                try await self.send(offsets, in: ids, as: identity, until: deadline)
                 return .success(())
             } catch { return .failure(error) }
         }
@@ -78,8 +82,14 @@ extension Consumer {
         return commit
     }
 
+    /// Of the topics that the positions are in, where a leader has served them.
+    func topicIDs(of asked: some Sequence<TopicPartition>) -> [TopicPartition: TopicID] {
+        asked.reduce(into: [:]) { $0[$1] = partitions[$1]?.topicID }
+    }
+
     private func send(
-        _ offsets: [TopicPartition: CommittedOffset], as identity: GroupMember.Identity, until deadline: Int64
+        _ offsets: [TopicPartition: CommittedOffset], in ids: [TopicPartition: TopicID],
+        as identity: GroupMember.Identity, until deadline: Int64
     ) async throws(ClientError) {
         guard let group, !offsets.isEmpty else { return }
         if identity.generation < 0, group.choice != nil {
@@ -91,7 +101,9 @@ extension Consumer {
         var identity = identity
         while true {
             do throws(ClientError) {
-                try await send(offsets, as: identity, until: deadline, group)
+                try await cluster.retrying(timeoutMilliseconds: max(0, deadline - now)) { () throws(ClientError) in
+                    try await sendOnce(offsets, in: ids, as: identity, group)
+                }
                 break
             } catch {
                 guard error.server == .rebalanceInProgress || error.server == .illegalGeneration, now < deadline,
@@ -103,24 +115,31 @@ extension Consumer {
                 identity = next
             }
         }
-        for (partition, offset) in offsets { partitions[partition]?.committed = offset.offset }
+        for (partition, offset) in offsets where partitions[partition]?.topicID == ids[partition] {
+            partitions[partition]?.committed = offset.offset
+        }
     }
 
-    private func send(
-        _ offsets: [TopicPartition: CommittedOffset], as identity: GroupMember.Identity, until deadline: Int64,
-        _ group: GroupSession
+    private func sendOnce(
+        _ offsets: [TopicPartition: CommittedOffset], in ids: [TopicPartition: TopicID],
+        as identity: GroupMember.Identity, _ group: GroupSession
     ) async throws(ClientError) {
-        let request = OffsetRequests.commitRequest(
-            group: group.configuration.groupID, memberID: identity.memberID, generation: identity.generation,
-            instanceID: identity.instanceID, offsets)
-        try await cluster.retrying(timeoutMilliseconds: max(0, deadline - now)) { () async throws(ClientError) in
-            let connection = try await group.coordinator.connection(for: .offsets)
-            let oldest: Int16 = identity.instanceID == nil ? 2 : 7
-            let response = try await connection.send(request, within: oldest...9)
-            guard let (partition, error) = OffsetRequests.firstFailure(in: response) else { return }
-            await noteRefusal(error, of: identity, group)
-            throw GroupMember.explained(error, "commit of \(partition) to group '\(group.configuration.groupID)'")
-        }
+        let (groupID, known) = (group.configuration.groupID, await cluster.metadata.topics)
+        var ids = ids
+        for partition in offsets.keys where ids[partition] == nil { ids[partition] = known[partition.topic]?.id }
+        let connection = try await group.coordinator.connection(for: .offsets)
+        let failure = try await OffsetRequests.commit(offsets, in: ids, to: groupID, as: identity, over: connection)
+        guard let (partition, error) = failure else { return }
+        if error == .unknownTopicId { try await checkThatTopicExists(partition.topic, ids[partition], group) }
+        await noteRefusal(error, of: identity, group)
+        throw GroupMember.explained(error, "commit of \(partition) to group '\(groupID)'")
+    }
+
+    /// Asks another broker about a topic that the coordinator does not know: that may only lag behind.
+    func checkThatTopicExists(_ name: String, _ id: TopicID?, _ group: GroupSession) async throws(ClientError) {
+        await cluster.suspect(try await group.coordinator.find().id)
+        try await cluster.fetchMetadata([name], mayCreate: false)
+        guard await cluster.metadata.topics[name]?.id == id else { throw .deleted(name) }
     }
 
     /// Who commits once the rebalance under way is over, if the member has kept the partitions through it.
@@ -175,7 +194,7 @@ extension Consumer {
                     partitions[partition]?.position = .offset(offset)
                     partitions[partition]?.lastEpoch = found[partition]?.leaderEpoch ?? -1
                 } else {
-                    partitions[partition]?.position = resetPosition.map { .unresolved($0) } ?? .missing
+                    partitions[partition]?.position = resetPosition
                 }
                 partitions[partition]?.failures = nil
             }

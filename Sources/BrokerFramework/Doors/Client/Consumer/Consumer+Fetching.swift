@@ -33,7 +33,7 @@ extension Consumer {
             case .unresolved: lost[partition] = reading.generation
             case .committed, .undecided: left[partition] = reading.generation
             case .offset where reading.fetched == nil: wanted[partition] = reading.generation
-            case .offset, .missing: break
+            case .offset, .missing, .replaced: break
             }
         }
         if !lost.isEmpty { resolve(lost) }
@@ -64,6 +64,17 @@ extension Consumer {
     }
 
     // MARK: Positions
+
+    /// Begins topics that were made anew, where the reset policy says.
+    func leaveReplacedTopics() {
+        for (partition, reading) in partitions {
+            guard case .replaced(let id) = reading.position else { continue }
+            partitions[partition]?.formerTopicID = reading.topicID
+            partitions[partition]?.topicID = id == .zero ? nil : id
+            partitions[partition]?.committed = nil
+            partitions[partition]?.go(to: resetPosition, generation: nextGeneration())
+        }
+    }
 
     private func resolve(_ lost: [TopicPartition: Int]) {
         var specs: [TopicPartition: OffsetSpec] = [:]
@@ -218,7 +229,7 @@ extension Consumer {
                 partition: item.partition.partition, currentLeaderEpoch: -1, fetchOffset: item.offset,
                 lastFetchedEpoch: version >= 12 ? item.lastEpoch : -1,
                 partitionMaxBytes: configuration.maximumPartitionFetchByteCount)
-            if topics.last?.topic == item.partition.topic {
+            if topics.last?.topic == item.partition.topic, topics.last?.topicID == item.topicID {
                 topics[topics.count - 1].partitions.append(partition)
             } else {
                 topics.append(
@@ -280,29 +291,24 @@ extension Consumer {
                 ? AbortedTransactions((answer.abortedTransactions ?? []).map { ($0.producerID, $0.firstOffset) }) : nil
             partitions[partition]?.fetched = FetchedRecords(
                 partition: partition, position: item.offset, bytes: bytes, aborted: aborted)
-        case .none where resetPosition != nil || answer.divergingEpoch.endOffset >= item.offset:
+        case .none where resetPosition != .missing || answer.divergingEpoch.endOffset >= item.offset:
             // Other records have taken the place of some that were read, or the cleaner has left none of that epoch.
             let offset = min(item.offset, answer.divergingEpoch.endOffset)
             partitions[partition]?.seek(.offset(offset), generation: nextGeneration())
         case .unknownTopicId where item.toldID != item.topicID && !goesBack(item):
-            // The position is in a log that is gone: the reset policy says where to begin in the new one.
-            partitions[partition]?.formerTopicID = item.topicID
-            partitions[partition]?.topicID = item.toldID == .zero ? nil : item.toldID
-            partitions[partition]?.committed = nil
-            partitions[partition]?.position = .missing
-            if let resetPosition { partitions[partition]?.seek(resetPosition, generation: nextGeneration()) }
+            partitions[partition]?.position = .replaced(by: item.toldID)
         case .offsetOutOfRange where item.lastEpoch >= 0:
             // It may be only the epoch that the broker does not know.
             partitions[partition]?.lastEpoch = -1
         case .none, .offsetOutOfRange:
-            guard let reset = resetPosition else {
+            guard resetPosition != .missing else {
                 failure = ClientError(
                     .offsetOutOfRange, "\(partition): offset \(item.offset) is outside of the log",
                     server: .offsetOutOfRange)
                 partitions[partition]?.notBefore = now.later(by: cluster.configuration.retryBackoffMilliseconds)
                 return
             }
-            partitions[partition]?.seek(reset, generation: nextGeneration())
+            partitions[partition]?.go(to: resetPosition, generation: nextGeneration())
         case let error:
             failed([partition], .server(error, "fetch of \(partition)"))
         }

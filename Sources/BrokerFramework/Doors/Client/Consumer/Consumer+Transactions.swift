@@ -6,6 +6,7 @@ import BrokerWire
 struct ConsumerProgress: Sendable {
     /// From the first record that was given out to the next one that will be.
     let ranges: [TopicPartition: Range<Offset>]
+    let topicIDs: [TopicPartition: TopicID]
     /// Who was given them: a later generation must not commit them.
     let member: GroupMember.Identity
     /// Goes with the offsets as their metadata, and shows whose they are: after a seek back the group may have the same already.
@@ -34,7 +35,7 @@ extension Consumer {
             ranges: starts.reduce(into: [:]) { ranges, start in
                 if let end = ends[start.key], end > start.value { ranges[start.key] = start.value..<end }
             },
-            member: group.committer, mark: String(random(), radix: 36))
+            topicIDs: topicIDs(of: starts.keys), member: group.committer, mark: String(random(), radix: 36))
     }
 
     /// Makes progress part of a transaction.
@@ -60,8 +61,17 @@ extension Consumer {
                     })
             })
         try await cluster.retrying { () async throws(ClientError) in
+            let connection = try await group.coordinator.connection(for: .offsets)
             // From version 5 on the group joins the transaction with its offsets (KIP-890).
-            let response = try await group.coordinator.connection(for: .offsets).send(request, within: 5...5)
+            let response = try await connection.send(request, within: 5...5)
+            // That request has only names. The coordinator tells which topics it has taken them for.
+            let taken = try await connection.send(
+                MetadataRequest(topics: request.topics.map { .init(name: $0.name) }, allowAutoTopicCreation: false))
+            let known = Set(taken.topics.map(\.topicID))
+            if let (partition, id) = progress.topicIDs.first(where: { !known.contains($0.value) }) {
+                try await checkThatTopicExists(partition.topic, id, group)
+                throw .server(.unknownTopicId, "commit of \(partition) to group '\(groupID)' in a transaction")
+            }
             let errors = response.topics.flatMap { $0.partitions.map(\.errorCode) }.filter { $0 != .none }
             guard let error = errors.first(where: { !$0.isRetriable }) ?? errors.first else { return }
             await noteRefusal(error, of: progress.member, group)

@@ -74,9 +74,7 @@ public actor Consumer {
 
     /// A partition that begins where the group or the policy says.
     func newReading() -> PartitionReading {
-        let start: PartitionReading.Position =
-            group == nil ? resetPosition.map { .unresolved($0) } ?? .missing : .committed
-        return PartitionReading(position: start, generation: nextGeneration())
+        PartitionReading(position: group == nil ? resetPosition : .committed, generation: nextGeneration())
     }
 
     func nextGeneration() -> Int {
@@ -147,11 +145,11 @@ public actor Consumer {
     /// The high watermark as of the last fetch; nil before the first.
     public func highWatermark(_ partition: TopicPartition) -> Offset? { partitions[partition]?.highWatermark }
 
-    var resetPosition: SeekPosition? {
+    var resetPosition: PartitionReading.Position {
         switch configuration.offsetReset {
-        case .earliest: .beginning
-        case .latest: .end
-        case .none: nil
+        case .earliest: .unresolved(.beginning)
+        case .latest: .unresolved(.end)
+        case .none: .missing
         }
     }
 
@@ -180,6 +178,7 @@ public actor Consumer {
         let deadline = now.later(by: max(0, timeoutMilliseconds))
         while true {
             guard !isClosed else { throw .closed }
+            leaveReplacedTopics()
             takePartInGroup()
             if let failure {
                 self.failure = nil

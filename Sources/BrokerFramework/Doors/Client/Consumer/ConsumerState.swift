@@ -11,6 +11,8 @@ struct PartitionReading: Sendable {
         case undecided(Range<Offset>, mark: String)
         /// None, and no policy to find one.
         case missing
+        /// In a topic whose name this one has now. It is left at the next poll: until then seeks and commits mean the old one.
+        case replaced(by: TopicID)
         case offset(Offset)
     }
 

@@ -31,9 +31,7 @@ struct GroupSession: Sendable {
     var timer: (at: Int64, timer: Timers.Timer)?
 
     /// In whose name offsets are committed: nobody's, where partitions are assigned by hand.
-    var committer: GroupMember.Identity {
-        choice == nil ? GroupMember.Identity(memberID: "", generation: -1, instanceID: nil) : member.identity
-    }
+    var committer: GroupMember.Identity { choice == nil ? .nobody : member.identity }
 
     init(_ configuration: GroupConfiguration, rack: String?, cluster: Cluster) {
         self.configuration = configuration

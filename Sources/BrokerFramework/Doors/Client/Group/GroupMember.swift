@@ -88,6 +88,8 @@ struct GroupMember: Sendable {
         var memberID: String
         var generation: Int32
         var instanceID: String?
+
+        static let nobody = Identity(memberID: "", generation: -1)
     }
 
     var identity: Identity {

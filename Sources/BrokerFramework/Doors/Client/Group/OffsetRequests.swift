@@ -4,29 +4,35 @@ import BrokerWire
 
 /// The requests about a group's offsets, for members and administrators alike.
 enum OffsetRequests {
-    static func commitRequest(
-        group: String, memberID: String = "", generation: Int32 = -1, instanceID: String? = nil,
-        _ offsets: [TopicPartition: CommittedOffset]
-    ) -> OffsetCommitRequest {
-        let topics = Dictionary(grouping: offsets.sorted { $0.key < $1.key }, by: \.key.topic)
-        return OffsetCommitRequest(
-            groupID: group, generationIDOrMemberEpoch: generation, memberID: memberID, groupInstanceID: instanceID,
-            topics: topics.sorted { $0.key < $1.key }.map { topic, offsets in
+    /// Commits, once.
+    ///
+    /// - Parameter ids: of the topics that the offsets are in. Without one for each partition, or before version 10, their names count.
+    /// - Returns: what went wrong, if anything; an error that lasts before one that passes.
+    static func commit(
+        _ offsets: [TopicPartition: CommittedOffset], in ids: [TopicPartition: TopicID] = [:], to group: String,
+        as member: GroupMember.Identity = .nobody, over connection: BrokerConnection
+    ) async throws(ClientError) -> (partition: TopicPartition, error: ErrorCode)? {
+        var topics: [OffsetCommitRequest.OffsetCommitRequestTopic] = []
+        for (partition, offset) in offsets.sorted(by: { $0.key < $1.key }) {
+            let id = ids[partition] ?? .zero
+            if topics.last?.name != partition.topic || topics.last?.topicID != id {
+                topics.append(.init(name: partition.topic, topicID: id))
+            }
+            topics[topics.count - 1].partitions.append(
                 .init(
-                    name: topic,
-                    partitions: offsets.map { partition, offset in
-                        .init(
-                            partitionIndex: partition.partition, committedOffset: offset.offset,
-                            committedLeaderEpoch: offset.leaderEpoch, committedMetadata: offset.metadata)
-                    })
-            })
-    }
-
-    /// What went wrong, if anything; an error that lasts before one that passes.
-    static func firstFailure(in response: OffsetCommitResponse) -> (TopicPartition, ErrorCode)? {
+                    partitionIndex: partition.partition, committedOffset: offset.offset,
+                    committedLeaderEpoch: offset.leaderEpoch, committedMetadata: offset.metadata))
+        }
+        let names = Dictionary(topics.map { ($0.topicID, $0.name) }) { first, _ in first }
+        let response = try await connection.send(
+            OffsetCommitRequest(
+                groupID: group, generationIDOrMemberEpoch: member.generation, memberID: member.memberID,
+                groupInstanceID: member.instanceID, topics: topics),
+            within: (member.instanceID == nil ? 2 : 7)...(names[.zero] == nil ? 10 : 9))
         let failures = response.topics.flatMap { topic in
-            topic.partitions.filter { $0.errorCode != .none }.map {
-                (TopicPartition(topic: topic.name, partition: $0.partitionIndex), $0.errorCode)
+            let name = topic.topicID == .zero ? topic.name : names[topic.topicID] ?? ""
+            return topic.partitions.filter { $0.errorCode != .none }.map {
+                (TopicPartition(topic: name, partition: $0.partitionIndex), $0.errorCode)
             }
         }
         return failures.first { !$0.1.isRetriable } ?? failures.first
