@@ -34,8 +34,7 @@ extension AdminClient {
                     principal: $0.principal, host: $0.host, operation: $0.operation.code,
                     permissionType: $0.permission.rawValue)
             })
-        try await cluster.retrying { () async throws(ClientError) in
-            let response = try await sendToController(request)
+        try await askController(request) { response throws(ClientError) in
             for result in response.results { try result.errorCode.check("create ACLs", result.errorMessage) }
         }
     }

@@ -53,7 +53,8 @@ extension AdminClient {
         return try await askLeader(of: partition, request) { ($0.errorCode, $0.errorMessage) }.policies.map { plan in
             CleanupForecast(
                 policy: plan.name, segmentCount: plan.segmentCount, recordCount: plan.recordCount,
-                byteCount: plan.byteCount, oldest: time(plan.oldestTimestamp), newest: time(plan.newestTimestamp),
+                byteCount: plan.byteCount, oldest: Timestamp(ifKnown: plan.oldestTimestamp),
+                newest: Timestamp(ifKnown: plan.newestTimestamp),
                 samples: plan.samples.map { .init(offset: $0.offset, reason: $0.reason) },
                 unjudgedOffset: plan.unjudgedOffset < 0 ? nil : plan.unjudgedOffset)
         }
@@ -73,7 +74,7 @@ extension AdminClient {
         let response = try await askLeader(of: partition, request) { ($0.errorCode, $0.errorMessage) }
         let verdicts = response.policies.map {
             CleanupVerdict(
-                policy: $0.name, isRemoved: $0.isKnown ? $0.isRemoved : nil, time: time($0.timestamp),
+                policy: $0.name, isRemoved: $0.isKnown ? $0.isRemoved : nil, time: Timestamp(ifKnown: $0.timestamp),
                 reason: $0.reason)
         }
         return (verdicts, response.inActiveSegment)
@@ -91,22 +92,5 @@ extension AdminClient {
             ($0.errorCode, $0.errorMessage)
         }
         return (response.bytesBefore, response.bytesAfter)
-    }
-
-    private func time(_ milliseconds: Int64) -> Timestamp? { milliseconds < 0 ? nil : Timestamp(milliseconds) }
-
-    func askLeader<Request: WireRequest>(
-        of partition: TopicPartition, _ request: Request, timeoutMilliseconds: Int64? = nil,
-        error: (Request.Response) -> (ErrorCode, String?)
-    ) async throws(ClientError) -> Request.Response {
-        let answers = try await cluster.askLeaders(of: [partition]) {
-            leader, _ async throws(ClientError) -> PartitionAnswers<Request.Response> in
-            let response = try await leader.send(request, timeoutMilliseconds: timeoutMilliseconds)
-            let (code, message) = error(response)
-            guard code == .none else { throw .server(code, "partition \(partition)", message: message) }
-            return [partition: .success(response)]
-        }
-        guard let answer = answers[partition] else { throw .server(.unknownTopicOrPartition, "partition \(partition)") }
-        return answer
     }
 }

@@ -62,9 +62,6 @@ extension AdminClient {
 
     /// The versions of each API that a broker answers.
     public func describeVersions(of broker: NodeID) async throws(ClientError) -> SupportedVersions {
-        try await cluster.retrying { () async throws(ClientError) in
-            if await cluster.metadata.brokers[broker] == nil { try await cluster.refresh([]) }
-            return try await cluster.connection(to: broker).versions
-        }
+        try await cluster.retrying { () async throws(ClientError) in try await connection(to: broker).versions }
     }
 }

@@ -150,8 +150,7 @@ extension AdminClient {
         guard resource.kind == .broker || resource.kind == .brokerLogger, let id = NodeID(resource.name) else {
             return try await cluster.anyConnection()
         }
-        if await cluster.metadata.brokers[id] == nil { try await cluster.refresh([]) }
-        return try await cluster.connection(to: id)
+        return try await connection(to: id)
     }
 }
 

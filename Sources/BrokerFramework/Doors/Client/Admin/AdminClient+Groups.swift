@@ -200,16 +200,4 @@ extension AdminClient {
             return response.members[index].errorCode.result((), "member '\(members[index].id)'")
         }
     }
-
-    /// Asks the coordinator of a group or a transactional id, wherever it is by then, until it succeeds.
-    func withCoordinator<Value: Sendable>(
-        of id: String, _ kind: Coordinator.Kind = .group,
-        _ work: (BrokerConnection, BrokerNode) async throws(ClientError) -> Value
-    ) async throws(ClientError) -> Value {
-        try await cluster.retrying { () async throws(ClientError) in
-            let node = try await cluster.findCoordinator(id, of: kind)
-            if await cluster.metadata.brokers[node.id] == nil { try await cluster.refresh([]) }
-            return try await work(try await cluster.connection(to: node.id), node)
-        }
-    }
 }

@@ -61,16 +61,14 @@ extension AdminClient {
     /// - Throws: `.server` with `voterNotFound` if it is none.
     public func removeVoter(_ id: NodeID, directoryID: KafkaUUID) async throws(ClientError) {
         let request = RemoveRaftVoterRequest(clusterID: nil, voterID: id, voterDirectoryID: directoryID)
-        try await cluster.retrying { () async throws(ClientError) in
-            let response = try await sendToController(request)
+        try await askController(request) { response throws(ClientError) in
             try response.errorCode.check("remove voter \(id)", response.errorMessage)
         }
     }
 
     /// Forgets a broker that has been stopped for good.
     public func unregisterBroker(_ id: NodeID) async throws(ClientError) {
-        try await cluster.retrying { () async throws(ClientError) in
-            let response = try await sendToController(UnregisterBrokerRequest(brokerID: id))
+        try await askController(UnregisterBrokerRequest(brokerID: id)) { response throws(ClientError) in
             try response.errorCode.check("unregister broker \(id)", response.errorMessage)
         }
     }
@@ -78,10 +76,9 @@ extension AdminClient {
 
 extension QuorumDescription.Replica {
     fileprivate init(_ state: DescribeQuorumResponse.ReplicaState) {
-        let known = { (time: Int64) in time >= 0 ? Timestamp(time) : nil }
         self.init(
             id: state.replicaID, directoryID: state.replicaDirectoryID, logEndOffset: state.logEndOffset,
-            lastFetchTimestamp: known(state.lastFetchTimestamp),
-            lastCaughtUpTimestamp: known(state.lastCaughtUpTimestamp))
+            lastFetchTimestamp: Timestamp(ifKnown: state.lastFetchTimestamp),
+            lastCaughtUpTimestamp: Timestamp(ifKnown: state.lastCaughtUpTimestamp))
     }
 }

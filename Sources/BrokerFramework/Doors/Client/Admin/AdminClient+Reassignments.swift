@@ -27,10 +27,8 @@ extension AdminClient {
                     name: topic,
                     partitions: partitions.map { .init(partitionIndex: $0.partition.partition, replicas: $0.replicas) })
             })
-        let response = try await cluster.retrying { () async throws(ClientError) in
-            let response = try await sendToController(request)
+        let response = try await askController(request) { response throws(ClientError) in
             try response.errorCode.check("reassign partitions", response.errorMessage)
-            return response
         }
         var answers: [TopicPartition: Result<Void, ClientError>] = [:]
         for topic in response.responses {
@@ -45,16 +43,15 @@ extension AdminClient {
     /// The reassignments that are under way, by partition.
     public func listReassignments() async throws(ClientError) -> [PartitionReassignment] {
         let request = ListPartitionReassignmentsRequest(timeoutMs: timeoutMilliseconds, topics: nil)
-        return try await cluster.retrying { () async throws(ClientError) in
-            let response = try await sendToController(request)
+        let response = try await askController(request) { response throws(ClientError) in
             try response.errorCode.check("list reassignments", response.errorMessage)
-            return response.topics.flatMap { topic in
-                topic.partitions.map {
-                    PartitionReassignment(
-                        partition: TopicPartition(topic: topic.name, partition: $0.partitionIndex),
-                        replicas: $0.replicas, adding: $0.addingReplicas, removing: $0.removingReplicas)
-                }
-            }.sorted { $0.partition < $1.partition }
         }
+        return response.topics.flatMap { topic in
+            topic.partitions.map {
+                PartitionReassignment(
+                    partition: TopicPartition(topic: topic.name, partition: $0.partitionIndex),
+                    replicas: $0.replicas, adding: $0.addingReplicas, removing: $0.removingReplicas)
+            }
+        }.sorted { $0.partition < $1.partition }
     }
 }

@@ -55,10 +55,8 @@ extension AdminClient {
                     },
                     configs: topic.configs.sorted { $0.key < $1.key }.map { .init(name: $0.key, value: $0.value) })
             }, timeoutMs: timeoutMilliseconds, validateOnly: validateOnly)
-        let response = try await cluster.retrying { () async throws(ClientError) in
-            let response = try await sendToController(request, within: 4...7)
+        let response = try await askController(request, within: 4...7) { response throws(ClientError) in
             try Self.checkController(response.topics.map(\.errorCode))
-            return response
         }
         return topics.map { topic in
             guard let answer = response.topics.first(where: { $0.name == topic.name }) else {
@@ -101,10 +99,8 @@ extension AdminClient {
         let request = CreatePartitionsRequest(
             topics: [.init(name: topic, count: total, assignments: nil)], timeoutMs: timeoutMilliseconds,
             validateOnly: validateOnly)
-        let response = try await cluster.retrying { () async throws(ClientError) in
-            let response = try await sendToController(request)
+        let response = try await askController(request) { response throws(ClientError) in
             try Self.checkController(response.results.map(\.errorCode))
-            return response
         }
         guard let answer = response.results.first else { throw Self.unanswered(topic) }
         try answer.errorCode.check("topic '\(topic)'", answer.errorMessage)
@@ -124,9 +120,5 @@ extension AdminClient {
     /// Fails the whole request if it met a broker that cannot reach the controller, so that it is tried again.
     private static func checkController(_ errors: [ErrorCode]) throws(ClientError) {
         if errors.contains(.notController) { throw .server(.notController, "the controller moved") }
-    }
-
-    static func unanswered(_ name: String) -> ClientError {
-        ClientError(.malformedResponse, "the broker's answer leaves out '\(name)'")
     }
 }

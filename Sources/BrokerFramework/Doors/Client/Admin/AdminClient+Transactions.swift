@@ -76,7 +76,7 @@ extension AdminClient {
             return TransactionDescription(
                 id: id, state: found.transactionState, producerID: found.producerID, producerEpoch: found.producerEpoch,
                 timeoutMilliseconds: found.transactionTimeoutMs,
-                started: found.transactionStartTimeMs < 0 ? nil : Timestamp(found.transactionStartTimeMs),
+                started: Timestamp(ifKnown: found.transactionStartTimeMs),
                 partitions: found.topics.flatMap { topic in
                     topic.partitions.map { TopicPartition(topic: topic.topic, partition: $0) }
                 }.sorted(), coordinator: node)

@@ -1,3 +1,5 @@
+internal import BrokerModel
+internal import BrokerPrimitives
 internal import BrokerWire
 
 /// Asks the cluster to change or describe itself.
@@ -25,5 +27,62 @@ public struct AdminClient: Sendable {
             if error.isRetriable { try? await cluster.refresh([]) }
             throw error
         }
+    }
+
+    /// The same, again and again for as long as sending or `check` throws an error that may pass.
+    @discardableResult
+    func askController<Request: WireRequest>(
+        _ request: Request, within limit: ClosedRange<Int16>? = nil,
+        check: (Request.Response) throws(ClientError) -> Void
+    ) async throws(ClientError) -> Request.Response {
+        try await cluster.retrying { () async throws(ClientError) in
+            let response = try await sendToController(request, within: limit)
+            try check(response)
+            return response
+        }
+    }
+
+    func askLeader<Request: WireRequest>(
+        of partition: TopicPartition, _ request: Request, timeoutMilliseconds: Int64? = nil,
+        error: (Request.Response) -> (ErrorCode, String?)
+    ) async throws(ClientError) -> Request.Response {
+        let answers = try await cluster.askLeaders(of: [partition]) {
+            leader, _ async throws(ClientError) -> PartitionAnswers<Request.Response> in
+            let response = try await leader.send(request, timeoutMilliseconds: timeoutMilliseconds)
+            let (code, message) = error(response)
+            guard code == .none else { throw .server(code, "partition \(partition)", message: message) }
+            return [partition: .success(response)]
+        }
+        guard let answer = answers[partition] else { throw .server(.unknownTopicOrPartition, "partition \(partition)") }
+        return answer
+    }
+
+    /// Asks the coordinator of a group or a transactional id, wherever it is by then, until it succeeds.
+    func withCoordinator<Value: Sendable>(
+        of id: String, _ kind: Coordinator.Kind = .group,
+        _ work: (BrokerConnection, BrokerNode) async throws(ClientError) -> Value
+    ) async throws(ClientError) -> Value {
+        try await cluster.retrying { () async throws(ClientError) in
+            let node = try await cluster.findCoordinator(id, of: kind)
+            return try await work(try await connection(to: node.id), node)
+        }
+    }
+
+    /// Also to a broker that has not been heard of yet.
+    func connection(to broker: NodeID) async throws(ClientError) -> BrokerConnection {
+        if await cluster.metadata.brokers[broker] == nil { try await cluster.refresh([]) }
+        return try await cluster.connection(to: broker)
+    }
+
+    static func unanswered(_ name: String) -> ClientError {
+        ClientError(.malformedResponse, "the broker's answer leaves out '\(name)'")
+    }
+}
+
+extension Timestamp {
+    /// Nil for the negative number that brokers tell where they have no time.
+    init?(ifKnown milliseconds: Int64) {
+        guard milliseconds >= 0 else { return nil }
+        self.init(milliseconds)
     }
 }
