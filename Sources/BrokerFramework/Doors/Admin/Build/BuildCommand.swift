@@ -94,16 +94,14 @@ struct BuildCommand: AsyncParsableCommand {
             steps: [("\(program) start --data ./data", "starts it")]
                 + plugins.compactMap { $0["name"]?.text }.map { ("\(program) plugins describe \($0)", "how to use it") }
         )
-        var answer = Output()
-        switch output {
-        case .text:
+        let json: JSONValue = ["path": .string(out), "plugins": .array(plugins), "next": next.json]
+        output.write(json: [json]) { answer in
             answer.line("Wrote \(out). Beside the built-in plug-ins, or in their place, it has:")
             answer.line("")
             answer.table(plugins, ["KIND", "NAME", "WHAT IT DOES"], indent: 2) { plugin in
                 [plugin["kind"]?.text, plugin["name"]?.text, plugin["summary"]?.text]
             }
             next.write(to: &answer)
-        case .json: answer.line(["path": .string(out), "plugins": .array(plugins), "next": next.json])
         }
     }
 }

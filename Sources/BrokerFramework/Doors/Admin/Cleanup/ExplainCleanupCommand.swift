@@ -34,27 +34,17 @@ struct ExplainCleanupCommand: AsyncParsableCommand {
             let (verdicts, isInActiveSegment) = try await admin.explainCleanup(
                 of: offset, in: place,
                 configs: Dictionary(config.map { ($0.key, $0.value) }) { $1 })
-            var out = Output()
-            switch output {
-            case .text:
+            let json = place.json.merged([
+                "offset": .integer(offset), "inActiveSegment": .bool(isInActiveSegment),
+                "policies": .array(verdicts.map(Self.json)),
+            ])
+            output.write(json: [json]) { out in
                 for verdict in verdicts { out.line(Self.sentence(verdict)) }
                 if isInActiveSegment {
                     out.line(
                         "Its segment is written to, and cleaned once it is sealed: by segment.ms, segment.bytes, or as soon as a policy's promise wants it."
                     )
                 }
-            case .json:
-                out.line([
-                    "topic": .string(topic), "partition": .integer(partition), "offset": .integer(offset),
-                    "inActiveSegment": .bool(isInActiveSegment),
-                    "policies": .array(
-                        verdicts.map {
-                            [
-                                "name": .string($0.policy), "removes": $0.isRemoved.map(JSONValue.bool) ?? .null,
-                                "at": .optional($0.time.map(Timestamps.format)), "reason": .optional($0.reason),
-                            ]
-                        }),
-                ])
             }
         }
     }
@@ -66,5 +56,12 @@ struct ExplainCleanupCommand: AsyncParsableCommand {
         guard isRemoved else { return "\(verdict.policy) keeps it\(end)" }
         let time = verdict.time.map { "from \(Timestamps.format($0)) on" } ?? "with its next pass"
         return "\(verdict.policy) removes it \(time)\(end)"
+    }
+
+    private static func json(_ verdict: CleanupVerdict) -> JSONValue {
+        [
+            "name": .string(verdict.policy), "removes": verdict.isRemoved.map(JSONValue.bool) ?? .null,
+            "at": .optional(verdict.time.map(Timestamps.format)), "reason": .optional(verdict.reason),
+        ]
     }
 }

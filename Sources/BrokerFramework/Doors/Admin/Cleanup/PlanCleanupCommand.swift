@@ -36,11 +36,7 @@ struct PlanCleanupCommand: AsyncParsableCommand {
                     plans.append((partition.partition, forecast))
                 }
             }
-            var out = Output()
-            switch output {
-            case .text: write(plans, to: &out)
-            case .json: for (partition, forecast) in plans { out.line(json(partition, forecast)) }
-            }
+            output.write(json: plans.map(json)) { write(plans, to: &$0) }
         }
     }
 

@@ -34,11 +34,7 @@ struct DescribeClusterCommand: AsyncParsableCommand {
         try await connection.withAdmin { admin in
             if untilInSync { try await waitUntilInSync(admin) }
             let report = try await ClusterReport(admin, isVerbose: verbose)
-            var out = Output()
-            switch output {
-            case .text: report.write(to: &out)
-            case .json: out.line(report.json)
-            }
+            output.write(json: [report.json], text: report.write)
         }
     }
 

@@ -38,14 +38,8 @@ struct LogDirsCommand: AsyncParsableCommand {
             if let brokers { try await admin.cluster.check(brokers) }
             let directories = try await admin.describeLogDirectories(
                 of: brokers, topics: topics.isEmpty ? nil : topics)
-            var out = Output()
-            for (index, directory) in directories.enumerated() {
-                switch output {
-                case .json: out.line(json(directory))
-                case .text:
-                    if index > 0 { out.line("") }
-                    write(directory, to: &out)
-                }
+            output.write(json: directories.map(json)) { out in
+                for directory in directories { write(directory, to: &out) }
             }
         }
     }
@@ -65,6 +59,7 @@ struct LogDirsCommand: AsyncParsableCommand {
         if let total = directory.totalByteCount, let usable = directory.usableByteCount {
             line += ", \(HumanUnits.size(usable)) free of \(HumanUnits.size(total))"
         }
+        out.beginParagraph()
         out.line(line)
         guard !directory.replicas.isEmpty else { return }
         guard !partitions else { return writePartitions(directory.replicas, to: &out) }

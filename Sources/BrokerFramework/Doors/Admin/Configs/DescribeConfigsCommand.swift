@@ -40,12 +40,9 @@ struct DescribeConfigsCommand: AsyncParsableCommand {
             let entries = known.filter {
                 (keys.isEmpty || keys.contains($0.name)) && (!overrides || $0.isOverridden)
             }
-            var out = Output()
-            switch output {
-            case .json: for entry in entries { out.line(json(entry)) }
-            case .text where entries.isEmpty: Output.note("Nothing is set on \(target.resource).")
-            case .text where verbose: writeLong(entries, to: &out)
-            case .text: writeTable(entries, to: &out)
+            output.write(json: entries.map(json)) { out in
+                guard !entries.isEmpty else { return Output.note("Nothing is set on \(target.resource).") }
+                if verbose { writeLong(entries, to: &out) } else { writeTable(entries, to: &out) }
             }
         }
     }
@@ -68,8 +65,8 @@ struct DescribeConfigsCommand: AsyncParsableCommand {
     }
 
     private func writeLong(_ entries: [ConfigEntry], to out: inout Output) {
-        for (index, entry) in entries.enumerated() {
-            if index > 0 { out.line("") }
+        for entry in entries {
+            out.beginParagraph()
             out.line(Style.heading(entry.name) + " = " + text(entry))
             if let documentation = entry.documentation { out.line("  " + documentation) }
             let type = entry.type.map { "a \($0.name), " } ?? ""

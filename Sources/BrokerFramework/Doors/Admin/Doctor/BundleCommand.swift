@@ -100,17 +100,14 @@ struct BundleCommand: AsyncParsableCommand {
     }
 
     private func write(_ question: String, _ answer: [String], ended code: Int?) {
-        var out = Output()
-        switch output {
-        case .text:
+        let json: JSONValue = [
+            "question": .string(question), "code": .optional(code),
+            "answer": .string(answer.joined(separator: "\n")),
+        ]
+        output.write(json: [json]) { out in
             out.line("== \(question)\(code.map { " (\($0))" } ?? "")")
             for line in answer { out.line(TextTable.escaped(line)) }
             out.line("")
-        case .json:
-            out.line([
-                "question": .string(question), "code": .optional(code),
-                "answer": .string(answer.joined(separator: "\n")),
-            ])
         }
     }
 }

@@ -89,10 +89,7 @@ struct DoctorCommand: AsyncParsableCommand {
 
     func run() async throws {
         let findings = try await findings()
-        var out = Output()
-        switch output {
-        case .json: for finding in findings { out.line("\(finding.json)") }
-        case .text:
+        output.write(json: findings.map(\.json)) { out in
             for finding in findings {
                 let verdict = finding.verdict == .ok ? "ok  " : finding.verdict.rawValue
                 out.line("\(verdict)  \(finding.summary)")
@@ -101,7 +98,6 @@ struct DoctorCommand: AsyncParsableCommand {
             let (failed, warned) = (findings.count { $0.verdict == .fail }, findings.count { $0.verdict == .warn })
             out.line("\(findings.count) checks: \(failed) failed, \(warned) to look at.")
         }
-        out.flush()
         if findings.contains(where: { $0.verdict == .fail }) { throw ExitCode.failure }
     }
 

@@ -34,17 +34,17 @@ struct DescribeGroupCommand: AsyncParsableCommand {
         try await connection.withAdmin { admin in
             let groups = all ? try await admin.listGroups().map(\.id) : names
             var out = Output()
-            for (index, result) in await admin.describeGroups(groups).enumerated() {
+            for (id, result) in zip(groups, await admin.describeGroups(groups)) {
                 let group: GroupDescription
                 do throws(ClientError) { group = try result.get() } catch {
                     out.flush()
-                    throw await admin.failure(error, ofGroup: groups[index], connection)
+                    throw await admin.failure(error, ofGroup: id, connection)
                 }
                 let held = group.members.flatMap { $0.assignment ?? [] }
                 let progress = try await admin.groupLag(group.id, others: held)
                 switch output {
                 case .text:
-                    if index > 0 { out.line("") }
+                    out.beginParagraph()
                     write(group, progress, to: &out)
                 case .json: out.line(json(group, progress))
                 }

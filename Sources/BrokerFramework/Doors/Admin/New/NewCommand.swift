@@ -45,17 +45,14 @@ struct NewPackageOptions: ParsableArguments {
         let files = template.files(named: name, framework: framework)
         try PackageWriter.write(files, to: path)
         let next = NextSteps(steps: [("cd \(NextSteps.quoted(path))", "")] + next)
-        var out = Output()
-        switch output {
-        case .text:
+        let json: JSONValue = [
+            "path": .string(path), "kind": .string(kind), "name": .string(name.text),
+            "type": .string(name.typeName + template.typeSuffix), "files": .array(files.map { .string($0.path) }),
+            "next": next.json,
+        ]
+        output.write(json: [json]) { out in
             out.line("Wrote \(what) to \(path). Next:")
             next.write(to: &out)
-        case .json:
-            out.line([
-                "path": .string(path), "kind": .string(kind), "name": .string(name.text),
-                "type": .string(name.typeName + template.typeSuffix), "files": .array(files.map { .string($0.path) }),
-                "next": next.json,
-            ])
         }
     }
 }

@@ -19,15 +19,13 @@ struct DescribePluginCommand: AsyncParsableCommand {
 
     func run() async throws {
         let found = try AdminPlugins.find(name)
-        var out = Output()
-        switch output {
-        case .text: for (index, plugin) in found.enumerated() { describe(plugin, isFirst: index == 0, to: &out) }
-        case .json: for plugin in found { out.line(plugin.json) }
+        output.write(json: found.map(\.json)) { out in
+            for plugin in found { describe(plugin, to: &out) }
         }
     }
 
-    private func describe(_ plugin: PluginRegistration, isFirst: Bool, to out: inout Output) {
-        if !isFirst { out.line("") }
+    private func describe(_ plugin: PluginRegistration, to out: inout Output) {
+        out.beginParagraph()
         out.line(Style.heading("\(plugin.name)") + ", a \(plugin.kind.words): \(plugin.summary)")
         out.line("  type: \(plugin.typeName)")
         out.line("  chosen with: \(choice(of: plugin))")

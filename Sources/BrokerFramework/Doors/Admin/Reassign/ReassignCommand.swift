@@ -140,11 +140,8 @@ struct ReassignmentStatusCommand: AsyncParsableCommand {
             let desk = ReassignmentDesk(admin: admin)
             if watch { try await desk.waitForTheEnd() }
             let moves = try await desk.progress()
-            var out = Output()
-            switch output {
-            case .json: for move in moves { out.line(move.json) }
-            case .text where moves.isEmpty: out.line("No partition is on its way.")
-            case .text:
+            output.write(json: moves.map(\.json)) { out in
+                guard !moves.isEmpty else { return out.line("No partition is on its way.") }
                 out.table(moves, ["PARTITION", "REPLICAS", "ADDING", "REMOVING", "COPIED", "OF"]) { $0.row }
             }
         }

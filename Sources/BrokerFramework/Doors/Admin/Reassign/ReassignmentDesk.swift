@@ -152,18 +152,15 @@ struct ReassignmentDesk {
     }
 
     static func show(_ plan: ReassignmentPlan, _ output: OutputFormat) {
-        var out = Output()
-        switch output {
-        case .json:
-            let changes = plan.changes.map { change -> JSONValue in
-                change.partition.json.merged([
-                    "before": change.before.json, "after": change.after.json,
-                    "bytesToCopy": .integer(change.copiedByteCount),
-                ])
-            }
-            out.line(["changes": .array(changes), "bytesToCopy": .integer(plan.copiedByteCount)] as JSONValue)
-        case .text where plan.changes.isEmpty: out.line("Everything is where it should be.")
-        case .text:
+        let changes = plan.changes.map { change -> JSONValue in
+            change.partition.json.merged([
+                "before": change.before.json, "after": change.after.json,
+                "bytesToCopy": .integer(change.copiedByteCount),
+            ])
+        }
+        let json: JSONValue = ["changes": .array(changes), "bytesToCopy": .integer(plan.copiedByteCount)]
+        output.write(json: [json]) { out in
+            guard !plan.changes.isEmpty else { return out.line("Everything is where it should be.") }
             out.table(plan.changes, ["PARTITION", "NOW", "THEN", "TO COPY"]) { change in
                 ["\(change.partition)", change.before.text, change.after.text, HumanUnits.size(change.copiedByteCount)]
             }

@@ -48,17 +48,13 @@ struct CreateTokenCommand: AsyncParsableCommand {
         try await connection.withAdmin { admin in
             let token = try await admin.createToken(
                 owner: owner.map(Self.user), renewers: renewer.map(Self.user), lifetime: lifetime?.milliseconds)
-            var out = Output()
-            switch output {
-            case .text:
+            let bits = admin.cluster.configuration.security.mechanism == "SCRAM-SHA-256" ? 256 : 512
+            output.write(json: [token.json]) { out in
                 out.line("# Logs in as \(token.owner) until \(Timestamps.format(token.expiry)).")
-                out.line(
-                    "sasl.mechanism=SCRAM-SHA-\(admin.cluster.configuration.security.mechanism == "SCRAM-SHA-256" ? 256 : 512)"
-                )
+                out.line("sasl.mechanism=SCRAM-SHA-\(bits)")
                 out.line(
                     "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required "
                         + #"username="\#(token.id)" password="\#(Base64.encode(token.secret))" tokenauth="true";"#)
-            case .json: out.line(token.json)
             }
         }
     }
@@ -148,8 +144,8 @@ extension IssuedToken {
     fileprivate var json: JSONValue {
         [
             "token": .string(id), "password": .string(Base64.encode(secret)), "owner": .string(owner),
-            "renewers": .array(renewers.map { .string($0) }), "expiry": .integer(Int(expiry.milliseconds)),
-            "end": .integer(Int(end.milliseconds)),
+            "renewers": .array(renewers.map { .string($0) }), "expiry": .milliseconds(expiry),
+            "end": .milliseconds(end),
         ]
     }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import BrokerRuntime
 
 /// The whole command line of a broker.
 struct BrokerCommand: AsyncParsableCommand {
@@ -31,7 +32,7 @@ struct BrokerCommand: AsyncParsableCommand {
               BROKER_BOOTSTRAP         the brokers to ask, where -b is not given
               BROKER_COMMAND_CONFIG    how to log in there, where --command-config is not given
               NO_COLOR                 no colours, even on a terminal
-            """, version: Version.current,
+            """, version: BrokerRelease.version,
         subcommands: [
             StartCommand.self, DevCommand.self, FormatCommand.self,
             DumpLogCommand.self,

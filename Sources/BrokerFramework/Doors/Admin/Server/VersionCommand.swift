@@ -17,34 +17,25 @@ struct VersionCommand: AsyncParsableCommand {
 
     func run() async throws {
         let kinds = PluginKind.allCases.map { ($0, AdminPlugins.current.all($0).map(\.name)) }
-        var out = Output()
-        switch output {
-        case .text:
-            out.line("broker \(Version.current), speaks \(Version.protocol)")
-            out.line("Swift \(Version.swift)")
+        let kafka = "Kafka \(BrokerRelease.kafkaVersion)"
+        let plugins = kinds.map { JSONValue.Member(name: $0.rawValue, value: .array($1.map(JSONValue.string))) }
+        let json: JSONValue = [
+            "version": .string(BrokerRelease.version), "protocol": .string(kafka),
+            "swift": .string(Self.swift), "plugins": .object(plugins),
+        ]
+        output.write(json: [json]) { out in
+            out.line("broker \(BrokerRelease.version), speaks \(kafka)")
+            out.line("Swift \(Self.swift)")
             for (kind, names) in kinds { out.line("\(kind.rawValue): " + names.joined(separator: ", ")) }
-        case .json:
-            let plugins = kinds.map { JSONValue.Member(name: $0.rawValue, value: .array($1.map(JSONValue.string))) }
-            out.line([
-                "version": .string(Version.current), "protocol": .string(Version.protocol),
-                "swift": .string(Version.swift), "plugins": .object(plugins),
-            ])
         }
     }
-}
-
-/// What this build calls itself.
-enum Version {
-    static let current = BrokerRelease.version
-    /// The protocol's version, as that of the Kafka that speaks it.
-    static let `protocol` = "Kafka \(BrokerRelease.kafkaVersion)"
 
     /// The compiler's version; it does not tell more than can be compared with.
     #if compiler(>=6.4)
-        static let swift = "6.4 or later"
+        private static let swift = "6.4 or later"
     #elseif compiler(>=6.3)
-        static let swift = "6.3"
+        private static let swift = "6.3"
     #else
-        static let swift = "6.2"
+        private static let swift = "6.2"
     #endif
 }

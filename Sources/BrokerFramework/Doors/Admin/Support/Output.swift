@@ -1,7 +1,7 @@
-import BrokerWorld
 import ArgumentParser
 import BrokerCLibrary
 import BrokerPrimitives
+import BrokerWorld
 import NIOCore
 
 /// How a command writes its answer.
@@ -29,16 +29,25 @@ extension OutputFormat {
         out.line(self == .json ? json.description : text)
     }
 
+    /// Writes an answer to standard output: a line for each value of `json`, or what `text` writes.
+    func write(json: [JSONValue], text: (inout Output) -> Void) {
+        var out = Output()
+        switch self {
+        case .text: text(&out)
+        case .json: for value in json { out.line(value) }
+        }
+    }
+
     /// Writes things to standard output: as a table with a row for each, or as a line of JSON for each.
     ///
     /// - Parameter none: what people are told in place of a table without rows.
     func list<Item>(
         _ items: [Item], _ header: [String], none: String? = nil, row: (Item) -> [String?], json: (Item) -> JSONValue
     ) {
-        var out = Output()
-        if self == .json { return items.forEach { out.line(json($0)) } }
-        if items.isEmpty, let none { return Output.note(none) }
-        out.table(items, header, row: row)
+        write(json: items.map(json)) { out in
+            if items.isEmpty, let none { return Output.note(none) }
+            out.table(items, header, row: row)
+        }
     }
 }
 
@@ -47,6 +56,7 @@ struct Output: ~Copyable {
     private var pending = ByteBuffer()
     private let limit = 1 << 16
     private let outlivesReader: Bool
+    private var hasParagraph = false
     /// Whether nobody takes what is written, for one that outlives its reader.
     private(set) var isUnread = false
     /// Why what was written is lost, for one that outlives its reader; nil also where the reader has just left.
@@ -63,6 +73,12 @@ struct Output: ~Copyable {
     }
 
     mutating func line(_ value: JSONValue) { line(value.description) }
+
+    /// Sets what follows apart from the paragraph before it, if there is one.
+    mutating func beginParagraph() {
+        if hasParagraph { line("") }
+        hasParagraph = true
+    }
 
     mutating func write(_ bytes: ByteBuffer) {
         pending.writeImmutableBuffer(bytes)
@@ -91,7 +107,7 @@ struct Output: ~Copyable {
     private static func hand(_ bytes: ByteBuffer) -> Int32 {
         guard bytes.readableBytes > 0 else { return 0 }
         Progress.clear()
-        return bytes.withUnsafeReadableBytes { write($0, to: STDOUT_FILENO) }
+        return bytes.withUnsafeReadableBytes { writeAll($0, to: STDOUT_FILENO) }
     }
 
     private static func end(_ code: Int32) -> Never {
@@ -114,25 +130,23 @@ struct Output: ~Copyable {
     }
 
     static func standardErrorPiece(_ text: String) {
-        Array(text.utf8).withUnsafeBytes { _ = write($0, to: STDERR_FILENO) }
-    }
-
-    /// The system's error, or 0.
-    private static func write(_ bytes: UnsafeRawBufferPointer, to file: Int32) -> Int32 {
-        var rest = bytes
-        while let start = rest.baseAddress, !rest.isEmpty {
-            let count = unsafeWrite(file, start, rest.count)
-            if count < 0 {
-                guard errno == EINTR || errno == EAGAIN else { return errno }
-                // Whoever shares the file may have made it one that does not block.
-                var wanted = pollfd(fd: file, events: Int16(POLLOUT), revents: 0)
-                poll(&wanted, 1, -1)
-                continue
-            }
-            rest = UnsafeRawBufferPointer(rebasing: rest.dropFirst(count))
-        }
-        return 0
+        Array(text.utf8).withUnsafeBytes { _ = writeAll($0, to: STDERR_FILENO) }
     }
 }
 
-private func unsafeWrite(_ file: Int32, _ start: UnsafeRawPointer, _ count: Int) -> Int { write(file, start, count) }
+/// The system's error, or 0.
+private func writeAll(_ bytes: UnsafeRawBufferPointer, to file: Int32) -> Int32 {
+    var rest = bytes
+    while let start = rest.baseAddress, !rest.isEmpty {
+        let count = write(file, start, rest.count)
+        if count < 0 {
+            guard errno == EINTR || errno == EAGAIN else { return errno }
+            // Whoever shares the file may have made it one that does not block.
+            var wanted = pollfd(fd: file, events: Int16(POLLOUT), revents: 0)
+            poll(&wanted, 1, -1)
+            continue
+        }
+        rest = UnsafeRawBufferPointer(rebasing: rest.dropFirst(count))
+    }
+    return 0
+}

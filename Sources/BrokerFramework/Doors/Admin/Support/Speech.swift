@@ -24,7 +24,7 @@ enum Speech {
     @discardableResult
     static func tell(_ failure: CommandFailure, usage: String = "") -> Int32 {
         if isJSON {
-            Output.standardError(JSONValue.object([.init(name: "error", value: failure.json)]).description)
+            Output.standardError((["error": failure.json] as JSONValue).description)
         } else {
             Output.standardError(Style.error("Error:") + " " + failure.message)
             if let advice = failure.advice { Output.standardError(advice) }

@@ -27,7 +27,7 @@ struct DescribeTopicCommand: AsyncParsableCommand {
     func run() async throws {
         try await connection.withAdmin(topics: names) { admin in
             var out = Output()
-            for (index, name) in names.enumerated() {
+            for name in names {
                 let topic = try await admin.describeTopic(name)
                 let reachable = topic.available.map { TopicPartition(topic: name, partition: $0) }
                 let bounds = PartitionBounds(partitions: reachable, isolation: .readUncommitted, admin: admin)
@@ -46,12 +46,12 @@ struct DescribeTopicCommand: AsyncParsableCommand {
                 }
                 switch output {
                 case .text:
-                    if index > 0 { out.line("") }
+                    out.beginParagraph()
                     write(topic, starts, ends, shown ?? [], to: &out)
                     if case let replicas = await ReplicaReport([topic], asking: admin), !replicas.isWhole {
                         replicas.write(to: &out)
                     }
-                case .json: out.line("\(json(topic, starts, ends, shown))")
+                case .json: out.line(json(topic, starts, ends, shown))
                 }
             }
         }

@@ -64,9 +64,15 @@ struct DescribeTransactionCommand: AsyncParsableCommand {
     func run() async throws {
         try await connection.withAdmin { admin in
             let found = try await admin.describeTransaction(id)
-            var out = Output()
-            switch output {
-            case .text:
+            let json: JSONValue = [
+                "transactionalId": .string(found.id), "state": .string(found.state),
+                "producerId": .integer(found.producerID), "producerEpoch": .integer(found.producerEpoch),
+                "timeoutMs": .integer(found.timeoutMilliseconds),
+                "startTimeMs": .optional(found.started?.milliseconds),
+                "coordinator": .integer(found.coordinator.id),
+                "partitions": .array(found.partitions.map(\.json)),
+            ]
+            output.write(json: [json]) { out in
                 out.line(
                     "Transactional id '\(TextTable.escaped(found.id))': \(found.state); coordinator \(found.coordinator.id) at "
                         + "\(found.coordinator.address)")
@@ -77,15 +83,6 @@ struct DescribeTransactionCommand: AsyncParsableCommand {
                 if !found.partitions.isEmpty {
                     out.line("  It has written to \(found.partitions.map(\.description).joined(separator: ", "))")
                 }
-            case .json:
-                out.line([
-                    "transactionalId": .string(found.id), "state": .string(found.state),
-                    "producerId": .integer(found.producerID), "producerEpoch": .integer(found.producerEpoch),
-                    "timeoutMs": .integer(found.timeoutMilliseconds),
-                    "startTimeMs": .optional(found.started?.milliseconds),
-                    "coordinator": .integer(found.coordinator.id),
-                    "partitions": .array(found.partitions.map(\.json)),
-                ])
             }
         }
     }
