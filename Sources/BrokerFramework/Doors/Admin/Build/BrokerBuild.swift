@@ -36,7 +36,7 @@ struct BrokerBuild {
     let options: [String]
 
     func write(_ package: BrokerPackage) throws(CommandFailure) {
-        for file in package.files { try WholeTextFile.write(file.text, to: "\(folder)/\(file.path)") }
+        for file in package.files { try TextFile.write(file.text, to: "\(folder)/\(file.path)") }
     }
 
     /// Fetches the packages that this one names, and reads their manifests.

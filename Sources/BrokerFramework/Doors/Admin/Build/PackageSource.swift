@@ -22,7 +22,7 @@ struct PackageSource: ExpressibleByArgument, Hashable, Sendable {
     /// As a manifest lists it among its dependencies.
     func dependency() throws(CommandFailure) -> String {
         guard let folder else { return ".package(url: \(PackageTemplate.literal(place)), \(requirement))" }
-        guard let path = FrameworkLocation.absolute(folder), TextFile.read(path + "/Package.swift") != nil else {
+        guard let path = Paths.resolved(folder), TextFile.read(path + "/Package.swift") != nil else {
             throw CommandFailure(
                 "There is no package in '\(folder)'.", kind: .notFound,
                 advice: "Name a folder with a Package.swift, or a repository as "

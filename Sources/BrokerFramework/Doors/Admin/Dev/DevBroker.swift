@@ -34,7 +34,7 @@ struct DevBroker {
             try await seed(broker)
             let ready = ReadyLine(
                 broker, others: Array(brokers.dropFirst()), topics: topics.topics.map(\.name), security: security)
-            if let readyFile { try WholeTextFile.write(ready.value.description + "\n", to: readyFile) }
+            if let readyFile { try TextFile.write(ready.value.description + "\n", to: readyFile) }
             ready.print()
             hint(broker)
         } catch {

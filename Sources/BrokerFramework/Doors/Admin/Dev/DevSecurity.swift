@@ -23,7 +23,7 @@ struct DevSecurity: Sendable {
             uniqueKeysWithValues: Self.users.map { ($0, KafkaUUID.random(using: &generator).description) })
         do throws(CommandFailure) {
             try makeCertificates(host)
-            for user in Self.users { try WholeTextFile.write(client(user), to: clientFile(of: user)) }
+            for user in Self.users { try TextFile.write(client(user), to: clientFile(of: user)) }
         } catch {
             remove()
             throw error
@@ -45,12 +45,12 @@ struct DevSecurity: Sendable {
             ["req"] + curve + [
                 "-keyout", "\(directory)/broker.key", "-out", "\(directory)/broker.csr", "-subj", "/CN=localhost",
             ])
-        try WholeTextFile.write(names, to: "\(directory)/names")
+        try TextFile.write(names, to: "\(directory)/names")
         try openSSL([
             "x509", "-req", "-in", "\(directory)/broker.csr", "-CA", authority, "-CAkey", "\(directory)/authority.key",
             "-CAcreateserial", "-out", "\(directory)/broker.crt", "-days", "30", "-extfile", "\(directory)/names",
         ])
-        try WholeTextFile.write(
+        try TextFile.write(
             try TextFile.text("\(directory)/broker.key") + TextFile.text("\(directory)/broker.crt"),
             to: "\(directory)/broker.pem")
     }

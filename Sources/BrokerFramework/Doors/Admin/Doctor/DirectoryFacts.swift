@@ -58,13 +58,7 @@ struct DirectoryFacts: Hashable, Sendable {
 
     /// The nearest directory above a path that exists.
     private static func nearest(above path: String) -> String {
-        var path = path
-        while let slash = path.lastIndex(of: "/") {
-            path = String(path[..<slash])
-            if path.isEmpty { return "/" }
-            if access(path, F_OK) == 0 { return path }
-        }
-        return "."
+        Paths.folders(above: path).first { access($0, F_OK) == 0 } ?? "."
     }
 
     private static func isEmpty(_ path: String) -> Bool {
@@ -89,7 +83,7 @@ struct DirectoryFacts: Hashable, Sendable {
 
     /// The type of the mount that a path is on, from the kernel's table of mounts.
     private static func fileSystem(_ path: String) -> String? {
-        guard let resolved = FrameworkLocation.absolute(path) else { return nil }
+        guard let resolved = Paths.resolved(path) else { return nil }
         return TextFile.read("/proc/self/mounts").flatMap { fileSystem(of: resolved, mounts: $0) }
     }
 

@@ -1,5 +1,3 @@
-import BrokerCLibrary
-
 /// Where a new package finds the framework: an absolute path, or a URL.
 enum FrameworkLocation {
     /// - Parameter wish: what the user says; nil if nothing.
@@ -14,7 +12,7 @@ enum FrameworkLocation {
 
     /// How a package names what lies beside it, so that it builds on other machines, too; as it is if it lies elsewhere.
     static func named(in package: String, _ framework: String) -> String {
-        guard let slash = framework.lastIndex(of: "/"), let place = absolute(PackageWriter.split(package).parent),
+        guard let slash = framework.lastIndex(of: "/"), let place = Paths.resolved(Paths.split(package).parent),
             place == framework[..<slash]
         else { return framework }
         return ".." + framework[slash...]
@@ -23,7 +21,7 @@ enum FrameworkLocation {
     private static func checked(_ wish: String) throws(CommandFailure) -> String {
         // A scheme, or host:path as git has it.
         if wish.contains(":") { return wish }
-        guard let path = absolute(wish), isFramework(path) else {
+        guard let path = Paths.resolved(wish), isFramework(path) else {
             throw CommandFailure(
                 "There is no BrokerFramework in '\(wish)'.", kind: .notFound,
                 advice: "--framework and BROKER_FRAMEWORK name the directory with its Package.swift, or a URL.")
@@ -33,26 +31,14 @@ enum FrameworkLocation {
 
     /// The framework's directory that a path leads through.
     static func checkout(around path: String) -> String? {
-        var path = Substring(path)
-        while let slash = path.lastIndex(of: "/") {
-            path = path[..<slash]
-            if isFramework(String(path)) { return String(path) }
-        }
-        return nil
+        Paths.folders(above: path).first(where: isFramework)
     }
 
     private static func isFramework(_ path: String) -> Bool {
         TextFile.read(path + "/Package.swift")?.contains("name: \"BrokerFramework\",") == true
     }
 
-    /// Without links and dots; nil if there is nothing.
-    static func absolute(_ path: String) -> String? {
-        guard let resolved = realpath(path, nil) else { return nil }
-        defer { free(resolved) }
-        return String(cString: resolved)
-    }
-
     private static var ownPath: String? {
-        absolute("/proc/self/exe") ?? CommandLine.arguments.first.flatMap(absolute)
+        Paths.resolved("/proc/self/exe") ?? CommandLine.arguments.first.flatMap(Paths.resolved)
     }
 }

@@ -6,7 +6,7 @@ internal import NIOCore
 /// Writes a package into a directory that is not there yet: all of it, or nothing.
 enum PackageWriter {
     static func write(_ files: [PackageFile], to path: String) throws(CommandFailure) {
-        let (parent, name) = split(path)
+        let (parent, name) = Paths.split(path)
         guard !["", ".", ".."].contains(name) else {
             throw CommandFailure("'\(path)' cannot be the path of a new package.", kind: .usage)
         }
@@ -27,12 +27,5 @@ enum PackageWriter {
             try? storage.remove(draft)
             throw CommandFailure("The package cannot be written: \(error.message).", kind: .inputOutput)
         }
-    }
-
-    static func split(_ path: String) -> (parent: String, name: String) {
-        var path = Substring(path)
-        while path.count > 1, path.hasSuffix("/") { path.removeLast() }
-        guard let slash = path.lastIndex(of: "/") else { return (".", String(path)) }
-        return (slash == path.startIndex ? "/" : String(path[..<slash]), String(path[path.index(after: slash)...]))
     }
 }

@@ -53,7 +53,7 @@ struct PlanReassignmentCommand: AsyncParsableCommand {
             let plan = try await desk.plan(
                 topics: topics, brokers: broker.isEmpty ? nil : broker, replicationFactor: replicationFactor,
                 balances: true)
-            if let out { try WholeTextFile.write(ReassignmentFile.text(plan.changes), to: out) }
+            if let out { try TextFile.write(ReassignmentFile.text(plan.changes), to: out) }
             ReassignmentDesk.show(plan, output)
             if output == .text, let out, !plan.changes.isEmpty {
                 Output.note("Written to \(out). Carry it out with: broker reassign apply \(out)")

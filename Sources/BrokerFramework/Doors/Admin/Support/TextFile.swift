@@ -1,7 +1,7 @@
-import BrokerWorld
 import BrokerCLibrary
+import BrokerWorld
 
-/// Reads small files.
+/// Reads and writes small files.
 enum TextFile {
     /// The file's bytes, whatever they are.
     static func bytes(_ path: String) throws(CommandFailure) -> [UInt8] {
@@ -37,5 +37,21 @@ enum TextFile {
     static func lines(of bytes: [UInt8]) -> [ArraySlice<UInt8>] {
         bytes.split(separator: UInt8(ascii: "\n")).map { $0.last == UInt8(ascii: "\r") ? $0.dropLast() : $0 }
             .filter { !$0.isEmpty }
+    }
+
+    /// Others may wait for the file: it appears with all of its content, or not at all.
+    static func write(_ text: String, to path: String) throws(CommandFailure) {
+        let draft = "\(path).\(getpid()).tmp"
+        guard let file = fopen(draft, "w") else { throw unwritable(path) }
+        let bytes = Array(text.utf8)
+        let count = fwrite(bytes, 1, bytes.count, file)
+        guard fclose(file) == 0, count == bytes.count, rename(draft, path) == 0 else {
+            defer { unlink(draft) }
+            throw unwritable(path)
+        }
+    }
+
+    private static func unwritable(_ path: String) -> CommandFailure {
+        CommandFailure("Cannot write \(path): \(SystemError.words(errno)).", kind: .inputOutput)
     }
 }
