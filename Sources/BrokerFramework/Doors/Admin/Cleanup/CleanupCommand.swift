@@ -32,3 +32,13 @@ struct ChosenPartitions: ParsableArguments {
         try await admin.partitions(partition, of: topic)
     }
 }
+
+/// Topic configs to go by in place of those that are set.
+struct TriedConfigs: ParsableArguments {
+    @Option(
+        name: [.customShort("c"), .long],
+        help: ArgumentHelp("A topic config to try; may be repeated.", valueName: "key=value"))
+    var config: [ConfigSetting] = []
+
+    var values: [String: String] { Dictionary(config.map { ($0.key, $0.value) }) { $1 } }
+}

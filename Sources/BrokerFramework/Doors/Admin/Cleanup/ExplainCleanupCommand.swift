@@ -21,10 +21,7 @@ struct ExplainCleanupCommand: AsyncParsableCommand {
     var partition: PartitionIndex = 0
     @Option(name: [.short, .long], help: "The record's offset.")
     var offset: Offset
-    @Option(
-        name: [.customShort("c"), .long],
-        help: ArgumentHelp("A topic config to try; may be repeated.", valueName: "key=value"))
-    var config: [ConfigSetting] = []
+    @OptionGroup var tried: TriedConfigs
     @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
@@ -32,8 +29,7 @@ struct ExplainCleanupCommand: AsyncParsableCommand {
         try await connection.withAdmin(topics: [topic]) { admin in
             let place = try await admin.partitions([partition], of: topic)[0]
             let (verdicts, isInActiveSegment) = try await admin.explainCleanup(
-                of: offset, in: place,
-                configs: Dictionary(config.map { ($0.key, $0.value) }) { $1 })
+                of: offset, in: place, configs: tried.values)
             let json = place.json.merged([
                 "offset": .integer(offset), "inActiveSegment": .bool(isInActiveSegment),
                 "policies": .array(verdicts.map(Self.json)),

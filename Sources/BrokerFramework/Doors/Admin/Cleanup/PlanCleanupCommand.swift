@@ -19,20 +19,16 @@ struct PlanCleanupCommand: AsyncParsableCommand {
             """)
 
     @OptionGroup var partitions: ChosenPartitions
-    @Option(
-        name: [.customShort("c"), .long],
-        help: ArgumentHelp("A topic config to try; may be repeated.", valueName: "key=value"))
-    var config: [ConfigSetting] = []
+    @OptionGroup var tried: TriedConfigs
     @Option(help: "How to answer: text, or json with a line for each partition and policy.")
     var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
         try await connection.withAdmin(topics: [partitions.topic]) { admin in
-            let configs = Dictionary(config.map { ($0.key, $0.value) }) { $1 }
             var plans: [(partition: PartitionIndex, forecast: CleanupForecast)] = []
             for partition in try await partitions.find(admin) {
-                for forecast in try await admin.planCleanup(of: partition, configs: configs) {
+                for forecast in try await admin.planCleanup(of: partition, configs: tried.values) {
                     plans.append((partition.partition, forecast))
                 }
             }
