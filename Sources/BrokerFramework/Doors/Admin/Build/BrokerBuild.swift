@@ -71,15 +71,17 @@ struct BrokerBuild {
 
     /// What the executable tells of these plug-ins, which are `Module::Type`.
     func inventory(of executable: String, _ plugins: [String]) throws -> [JSONValue] {
-        let file = folder + "/answer"
         try Self.run(
-            [executable, "plugins", "list", "--output", "json"], answer: file,
+            [executable, "plugins", "list", "--output", "json"], answer: answerFile,
             failure: "These plug-ins do not go together.",
             advice: "Leave a package out, or compose the broker yourself: 'broker new broker' begins one.")
         let types = Set(plugins.map { $0.replacing("::", with: ".") })
-        return try TextFile.lines(of: try TextFile.bytes(file)).map { try JSONParser.parse($0) }
+        return try TextFile.lines(of: try TextFile.bytes(answerFile)).map { try JSONParser.parse($0) }
             .filter { $0["type"]?.text.map(types.contains) == true }
     }
+
+    /// Takes what a program prints.
+    private var answerFile: String { folder + "/answer" }
 
     private static let libraries =
         "If a C library is missing: apt-get install zlib1g-dev liblz4-dev libzstd-dev libsnappy-dev pkg-config."
@@ -94,10 +96,9 @@ struct BrokerBuild {
     private func answer(
         _ command: [String], of path: String? = nil, failure: String, advice: String? = nil
     ) throws -> String {
-        let file = folder + "/answer"
         try Self.run(
-            self.command("package", of: path ?? folder) + command, answer: file, failure: failure, advice: advice)
-        return try TextFile.text(file)
+            self.command("package", of: path ?? folder) + command, answer: answerFile, failure: failure, advice: advice)
+        return try TextFile.text(answerFile)
     }
 
     /// Runs a program, and shows what it says last while it does.

@@ -46,13 +46,10 @@ struct ConfigTarget: ParsableArguments {
     }
 
     var json: JSONValue {
-        let (kind, name): (String, JSONValue) =
-            switch resource.kind {
-            case .topic: ("topic", .string(resource.name))
-            case .broker: allBrokers ? ("brokers", .null) : ("broker", .string(resource.name))
-            default: ("group", .string(resource.name))
-            }
-        return ["type": .string(kind), "name": name]
+        if let topic { return ["type": .string("topic"), "name": .string(topic)] }
+        if let broker { return ["type": .string("broker"), "name": .string("\(broker)")] }
+        if let group { return ["type": .string("group"), "name": .string(group)] }
+        return ["type": .string("brokers"), "name": .null]
     }
 
     /// The keys such a thing can have, as far as this command knows them.

@@ -264,7 +264,7 @@ struct RecordWriter: ~Copyable {
     init(format: RecordFormat?) { self.format = format }
 
     mutating func write(_ record: ConsumerRecord) {
-        guard let format else { return output.line("\(RecordJSON.line(record))") }
+        guard let format else { return output.line(RecordJSON.line(record)) }
         line.clear()
         format.write(record, to: &line)
         output.write(line)

@@ -4,7 +4,7 @@ internal import BrokerModel
 /// Finds where a reader begins and ends in each partition.
 struct PartitionBounds {
     var partitions: [TopicPartition]
-    var isolation: IsolationLevel
+    var isolation = IsolationLevel.readUncommitted
     var admin: AdminClient
 
     /// - Parameter endsAtEnd: whether to end at what is the end now.

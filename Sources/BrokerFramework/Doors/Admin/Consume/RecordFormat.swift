@@ -12,7 +12,7 @@ struct RecordFormat: Sendable, Hashable {
     /// What stands behind the `%`.
     private static let letters: [Character: Part] = [
         "t": .topic, "p": .partition, "o": .offset, "k": .key, "s": .value, "K": .keyLength, "S": .valueLength,
-        "R": .valueLengthBinary, "T": .timestamp, "D": .time, "h": .headers,
+        "R": .valueLengthBinary, "T": .timestamp, "D": .time, "h": .headers, "%": .text([UInt8(ascii: "%")]),
     ]
 
     /// An unknown sequence.
@@ -26,30 +26,17 @@ struct RecordFormat: Sendable, Hashable {
     /// - Parameter null: what stands for a key or value that is null.
     init(_ format: String, null: String = "") throws(Unknown) {
         var parts: [Part] = []
-        var text = ""
         var rest = format[...]
-        func flush() {
-            if !text.isEmpty { parts.append(.text(Escapes.bytes(text))) }
-            text = ""
+        while let mark = rest.firstIndex(of: "%") {
+            let sequence = rest[mark...].prefix(2)
+            guard let letter = sequence.dropFirst().first, let part = Self.letters[letter] else {
+                throw Unknown(sequence: String(sequence))
+            }
+            parts += [.text(Escapes.bytes(String(rest[..<mark]))), part]
+            rest = rest[sequence.endIndex...]
         }
-        while let character = rest.popFirst() {
-            guard character == "%" else {
-                text.append(character)
-                continue
-            }
-            let sequence = rest.popFirst()
-            if sequence == "%" {
-                text.append("%")
-                continue
-            }
-            guard let letter = sequence, let part = Self.letters[letter] else {
-                throw Unknown(sequence: "%" + (sequence.map(String.init) ?? ""))
-            }
-            flush()
-            parts.append(part)
-        }
-        flush()
-        self.parts = parts
+        parts.append(.text(Escapes.bytes(String(rest))))
+        self.parts = parts.filter { $0 != .text([]) }
         self.null = null
     }
 

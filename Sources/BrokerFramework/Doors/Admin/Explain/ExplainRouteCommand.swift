@@ -114,8 +114,8 @@ struct ExplainRouteCommand: AsyncParsableCommand {
             : "any of the partitions \(route.partitions.lowerBound) to \(route.partitions.upperBound - 1)"
         let json: JSONValue = [
             "topic": .string(topic), "key": .optional(key), "partitioner": .string(name),
-            "partitions": .array(route.partitions.map { .integer(Int($0)) }),
-            "partitionCount": .integer(Int(count)), "reason": .string(route.reason), "mode": .optional(mode),
+            "partitions": .array(route.partitions.map { .integer($0) }),
+            "partitionCount": .integer(count), "reason": .string(route.reason), "mode": .optional(mode),
         ]
         output.line("\(place) of \(count), because \(route.reason) (partitioner \(name))", json: json)
     }

@@ -14,7 +14,7 @@ enum OffsetGoal: Hashable, Sendable {
     func targets(
         of partitions: [TopicPartition], committed: [TopicPartition: Offset], _ admin: AdminClient
     ) async throws -> [TopicPartition: Offset] {
-        let bounds = PartitionBounds(partitions: partitions, isolation: .readUncommitted, admin: admin)
+        let bounds = PartitionBounds(partitions: partitions, admin: admin)
         let starts = try await bounds.offsets(.earliest)
         let ends = try await bounds.offsets(.latest)
         var times: [TopicPartition: ListedOffset] = [:]

@@ -136,11 +136,11 @@ struct ResetOffsetsCommand: AsyncParsableCommand {
     }
 
     private func notThere(_ admin: AdminClient) async -> CommandFailure {
-        let near = await admin.nearestGroup(to: group)
-        return CommandFailure(
-            "There is no group '\(group)'.", kind: .notFound,
-            advice: (near.map { "Did you mean '\($0)'? " } ?? "") + "For a new one name topics with --topic.",
+        var failure = CommandFailure(
+            "There is no group '\(group)'.", kind: .notFound, advice: "For a new one name topics with --topic.",
             kafkaError: "\(ErrorCode.groupIdNotFound)")
+        failure.suggest(await admin.nearestGroup(to: group))
+        return failure
     }
 
     private func tellOfNewGroup(_ admin: AdminClient) async {

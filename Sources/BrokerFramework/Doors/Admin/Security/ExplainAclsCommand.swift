@@ -68,13 +68,9 @@ struct ExplainAclsCommand: AsyncParsableCommand {
         guard let broker = try await admin.describeCluster().liveBrokers.first else { return settings }
         let configs = try await admin.describeConfigs(
             .broker(broker.id), keys: ["super.users", "allow.everyone.if.no.acl.found"])
-        for config in configs {
-            switch config.name {
-            case "super.users": settings.superUsers = config.value ?? ""
-            case "allow.everyone.if.no.acl.found": settings.allowsWithoutAcl = config.value == "true"
-            default: break
-            }
-        }
+        let values = Dictionary(configs.map { ($0.name, $0.value ?? "") }) { $1 }
+        settings.superUsers = values["super.users"] ?? ""
+        settings.allowsWithoutAcl = values["allow.everyone.if.no.acl.found"] == "true"
         return settings
     }
 }

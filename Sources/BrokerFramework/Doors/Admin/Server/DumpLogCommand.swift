@@ -99,8 +99,8 @@ struct DumpLogCommand: AsyncParsableCommand {
             return .userScramCredential(user)
         }
         guard case .config(var config) = record, config.value != nil else { return record }
-        let definition = [schemas.topic, schemas.broker].lazy.compactMap { $0[config.name] }.first
-        switch (definition ?? schemas.ofListener(config.name))?.type {
+        let definition = schemas.topic[config.name] ?? schemas.broker[config.name] ?? schemas.ofListener(config.name)
+        switch definition?.type {
         case .password: config.value = "(secret)"
         // An option of a plug-in that another executable has.
         case nil where [ConfigResource.Kind.topic, .broker].map(\.rawValue).contains(config.resourceType):

@@ -19,25 +19,22 @@ enum HumanUnits {
         var rest = text[...]
         guard !rest.isEmpty else { return nil }
         while !rest.isEmpty {
-            let digits = rest.prefix { $0.isASCII && $0.isNumber }
-            let unit = rest.dropFirst(digits.count).prefix { $0.isASCII && $0.isLetter }
-            guard let number = Int64(digits), let factor = durations.first(where: { $0.suffix == unit })?.factor else {
-                return nil
-            }
-            let (product, overflow) = number.multipliedReportingOverflow(by: factor)
-            let (sum, overflows) = total.addingReportingOverflow(product)
-            guard !overflow, !overflows else { return nil }
-            total = sum
-            rest = rest.dropFirst(digits.count + unit.count)
+            let next = rest.drop(while: \.isNumber).drop { !$0.isNumber }
+            guard let part = amount(rest[..<next.startIndex], in: durations), part <= .max - total else { return nil }
+            total += part
+            rest = next
         }
         return total
     }
 
     /// Bytes of `512MiB` or `1GB`; nil for anything else, a number without a unit too.
-    static func bytes(_ text: String) -> Int64? {
+    static func bytes(_ text: String) -> Int64? { amount(text[...], in: sizes) }
+
+    /// A number with one of the units behind it.
+    private static func amount(_ text: Substring, in units: [(suffix: String, factor: Int64)]) -> Int64? {
         let digits = text.prefix { $0.isASCII && $0.isNumber }
         let unit = text.dropFirst(digits.count)
-        guard let number = Int64(digits), let factor = sizes.first(where: { $0.suffix == unit })?.factor else {
+        guard let number = Int64(digits), let factor = units.first(where: { $0.suffix == unit })?.factor else {
             return nil
         }
         let (product, overflow) = number.multipliedReportingOverflow(by: factor)

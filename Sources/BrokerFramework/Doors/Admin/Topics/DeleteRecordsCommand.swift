@@ -48,7 +48,7 @@ struct DeleteRecordsCommand: AsyncParsableCommand {
         let place = try place()
         try await connection.withAdmin(topics: [topic.topic]) { admin in
             let partitions = try await TopicSelection.resolve([topic], admin)
-            let bounds = PartitionBounds(partitions: partitions, isolation: .readUncommitted, admin: admin)
+            let bounds = PartitionBounds(partitions: partitions, admin: admin)
             let starts = try await admin.deleteRecords(before: try await bounds.offsets(of: place))
             for (partition, start) in starts.sorted(by: { $0.key < $1.key }) {
                 let json = partition.json.merged(["startOffset": .integer(start)])

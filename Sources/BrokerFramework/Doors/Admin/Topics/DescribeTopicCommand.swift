@@ -30,7 +30,7 @@ struct DescribeTopicCommand: AsyncParsableCommand {
             for name in names {
                 let topic = try await admin.describeTopic(name)
                 let reachable = topic.available.map { TopicPartition(topic: name, partition: $0) }
-                let bounds = PartitionBounds(partitions: reachable, isolation: .readUncommitted, admin: admin)
+                let bounds = PartitionBounds(partitions: reachable, admin: admin)
                 let starts = try await bounds.offsets(.earliest)
                 // A leader that has too few in sync may not know its end, and then the rest is wanted most.
                 var ends: [TopicPartition: ListedOffset] = [:]

@@ -125,14 +125,13 @@ struct AbortTransactionCommand: AsyncParsableCommand {
                 try await admin.abortTransaction(id)
                 return Output.note("What was open of '\(id)' is aborted, and its producer is shut out.")
             }
-            guard let partition = try await TopicSelection.resolve([partition].compactMap(\.self), admin).first else {
-                return
-            }
+            guard let chosen = self.partition, let producer else { return }
+            let partition = try await admin.partitions(chosen.partitions, of: chosen.topic)[0]
             let producers = try await admin.describeProducers(of: partition)
             guard let hanging = producers.first(where: { $0.producerID == producer && $0.transactionStart != nil })
             else {
                 throw CommandFailure(
-                    "Producer \(producer ?? -1) has no open transaction in \(partition).", kind: .notFound,
+                    "Producer \(producer) has no open transaction in \(partition).", kind: .notFound,
                     advice: "See what hangs with 'broker transactions find-hanging'.")
             }
             try await admin.abortHangingTransaction(of: hanging, in: partition)
