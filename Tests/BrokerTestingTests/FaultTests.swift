@@ -87,6 +87,15 @@ struct FaultTests {
         }
     }
 
+    @Test func `a fault for no request does not hide those behind it`() async throws {
+        try await withTestBroker(topics: ["t"]) { broker in
+            let never = broker.faults.fail(.metadata, with: .leaderNotAvailable, times: 0)
+            let once = broker.faults.fail(.metadata, with: .leaderNotAvailable, topic: "t", times: 1)
+            _ = try await broker.producer().send(ProducerRecord(topic: "t", value: "1"))
+            #expect((never.count, once.count) == (0, 1))
+        }
+    }
+
     @Test func `only one client meets a fault`() async throws {
         try await withTestBroker(topics: ["t"]) { broker in
             broker.faults.fail(.produce, with: .kafkaStorageError, clientID: "unlucky")

@@ -15,6 +15,6 @@ struct FaultRule: Sendable {
     let topic: String?
     let clientID: String?
     let effect: Effect
-    /// Nil without end.
-    var remaining: Int?
+    /// How many requests it is to meet; nil without end.
+    let times: Int?
 }

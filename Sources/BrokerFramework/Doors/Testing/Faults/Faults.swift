@@ -20,13 +20,14 @@ public final class Faults: Sendable {
     private struct State {
         var nextID = 0
         var nextTicket = 0
-        var rules: [FaultRule] = []
         /// The faults that are not cancelled, also those that are used up: they may hold answers yet.
-        var open: Set<Int> = []
+        var rules: [FaultRule] = []
         /// By numbers that grow.
         var held: [Int: Held] = [:]
         var struck: [Int: Int] = [:]
         weak var broker: TestBroker?
+
+        func applies(_ rule: FaultRule) -> Bool { struck[rule.id, default: 0] < rule.times ?? .max }
     }
 
     /// An answer that waits.
@@ -123,10 +124,8 @@ public final class Faults: Sendable {
     ) -> Fault {
         let id = state.withLock { state in
             state.nextID += 1
-            state.open.insert(state.nextID)
             state.rules.append(
-                FaultRule(
-                    id: state.nextID, api: api, topic: topic, clientID: clientID, effect: effect, remaining: times))
+                FaultRule(id: state.nextID, api: api, topic: topic, clientID: clientID, effect: effect, times: times))
             return state.nextID
         }
         return Fault(id: id, faults: self)
@@ -141,7 +140,6 @@ public final class Faults: Sendable {
     func cancel(where isMeant: (Int) -> Bool) {
         let held = state.withLock { state in
             state.rules.removeAll { isMeant($0.id) }
-            state.open = state.open.filter { !isMeant($0) }
             let taken = state.held.filter { isMeant($0.value.fault) }.sorted { $0.key < $1.key }
             for (ticket, _) in taken { state.held[ticket] = nil }
             return taken
@@ -156,19 +154,14 @@ public final class Faults: Sendable {
     /// The rules that a request might meet, in order; empty as a rule.
     func rules(for api: APIKey, clientID: String?) -> [FaultRule] {
         state.withLock { state in
-            state.rules.filter { $0.api == api && ($0.clientID == nil || $0.clientID == clientID) }
+            state.rules.filter { $0.api == api && ($0.clientID == nil || $0.clientID == clientID) && state.applies($0) }
         }
     }
 
     /// Uses a rule once. False if it was used up or cancelled meanwhile.
     func strike(_ id: Int) -> Bool {
         state.withLock { state in
-            guard let index = state.rules.firstIndex(where: { $0.id == id }) else { return false }
-            if let remaining = state.rules[index].remaining {
-                guard remaining > 0 else { return false }
-                state.rules[index].remaining = remaining - 1
-                if remaining == 1 { state.rules.remove(at: index) }
-            }
+            guard state.rules.contains(where: { $0.id == id && state.applies($0) }) else { return false }
             state.struck[id, default: 0] += 1
             return true
         }
@@ -178,7 +171,7 @@ public final class Faults: Sendable {
     /// the caller's to send.
     func hold(_ answer: @escaping @Sendable () -> Void, for id: Int) -> Int? {
         state.withLock { state in
-            guard state.open.contains(id) else { return nil }
+            guard state.rules.contains(where: { $0.id == id }) else { return nil }
             state.nextTicket += 1
             state.held[state.nextTicket] = Held(fault: id, send: answer)
             return state.nextTicket
