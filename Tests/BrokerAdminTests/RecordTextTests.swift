@@ -202,6 +202,9 @@ import Testing
         await #expect(throws: (any Error).self) {
             try await AlterTopicCommand.asyncParse(["t", "--config", "novalue"])
         }
+        await #expect(throws: (any Error).self) {
+            try await AbortTransactionCommand.asyncParse(["id", "--partition", "t", "--producer", "1"])
+        }
         await #expect(throws: (any Error).self) { try await ListTopicsCommand.asyncParse(["-b", "h:0"]) }
     }
 }

@@ -111,8 +111,9 @@ struct AbortTransactionCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {
-        let isHanging = partition?.partitions.count == 1 && producer != nil
-        guard (id != nil) != isHanging, (partition == nil) == (producer == nil) else {
+        let isByID = id != nil && partition == nil && producer == nil
+        let isHanging = id == nil && partition?.partitions.count == 1 && producer != nil
+        guard isByID || isHanging else {
             throw ValidationError("Name a transactional id, or one --partition and a --producer.")
         }
     }
