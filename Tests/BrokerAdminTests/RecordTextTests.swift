@@ -205,6 +205,7 @@ import Testing
         await #expect(throws: (any Error).self) {
             try await AbortTransactionCommand.asyncParse(["id", "--partition", "t", "--producer", "1"])
         }
+        await #expect(throws: (any Error).self) { try await SetUserCommand.asyncParse(["a", "--iterations=-1"]) }
         await #expect(throws: (any Error).self) { try await ListTopicsCommand.asyncParse(["-b", "h:0"]) }
     }
 }

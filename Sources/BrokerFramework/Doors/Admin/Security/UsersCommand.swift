@@ -72,6 +72,12 @@ struct SetUserCommand: AsyncParsableCommand {
     @OptionGroup var answer: NoAnswer
     @OptionGroup var connection: ConnectionOptions
 
+    func validate() throws {
+        guard (4096...16_384).contains(iterations) else {
+            throw ValidationError("--iterations must be from 4096 to 16384.")
+        }
+    }
+
     func run() async throws {
         let all = AdminPlugins.mechanisms.compactMap { $0 as? any ScramMechanism & Plugin }
         let chosen = all.filter { one in
