@@ -909,3 +909,14 @@ def test_few_wait_for_a_coordinator_s_topic_while_no_controller_is_there(cluster
         for wire in wires:
             wire.socket.sendall(framed(request_bytes(FIND_COORDINATOR, 0, 1, {"key": "g"})) * 10)
         assert select.select([wire.socket for wire in wires], [], [], PROMPT)[0]
+
+
+@pytest.mark.timeout(120)
+def test_a_full_intake_keeps_its_newest_batches_for_replicas_that_are_made_later(cluster):
+    topic = create(cluster, [1], {"partitioner.mode": "route"})
+    records = batch([Record(bytes(1 << 19))])
+    with cluster[1].connect(60) as wire:
+        assert {produce(wire, topic, records).error for _ in range(520)} == {0}
+        (intake,) = (path.name[:-2] for path in pathlib.Path(cluster[1].directory).glob("**/__intake*-0"))
+        start = until(lambda: list_offset(wire, intake, -2).offset, 60, 0.5, "the intake to let go")
+        assert start < 0.7 * list_offset(wire, intake, -1).offset

@@ -13,6 +13,14 @@ struct ReleaseRound {
         fileprivate init(of partitions: [Partition]) { all = partitions.map { ($0, $0.log.logEndOffset) } }
     }
 
+    /// What may go from an intake as soon as partitions are flushed so far.
+    struct Release {
+        var position: Offset
+        var ends: Ends
+        /// In monotonic milliseconds.
+        var since: Int64
+    }
+
     private let flusher: Flusher
     private let intakeCount: Int
     private let led: [TopicID: [Partition]]

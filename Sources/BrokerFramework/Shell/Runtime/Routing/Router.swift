@@ -41,7 +41,7 @@ final class Router: Sendable {
         var problem: PartitionError?
         /// The partitions that lack their part of the oldest decision, if that was tried. Only they are tried again.
         var missing: [PartitionIndex] = []
-        var release: Release?
+        var release: ReleaseRound.Release?
     }
 
     /// A decision in the intake.
@@ -52,14 +52,6 @@ final class Router: Sendable {
 
         /// Where to go on in the intake once it is carried out.
         var next: Offset { end == decision.offsets.upperBound + 1 ? end : decision.offsets.upperBound }
-    }
-
-    /// What may go from the intake as soon as partitions are flushed so far.
-    private struct Release {
-        var position: Offset
-        var ends: ReleaseRound.Ends
-        /// In monotonic milliseconds.
-        var since: Int64
     }
 
     /// Small batches are brought on their way together, up to so many bytes when they are decompressed.
@@ -482,17 +474,20 @@ final class Router: Sendable {
             if state.isRunning { state.backlog.room = room }
             return state.release
         }
-        if let release, !round.flush(release.ends) { return }
-        if let release, partitions?.hasCompany == true, intake.log.byteCount < room,
-            world.monotonicMilliseconds - release.since < Self.memory
-        {
-            return
+        if let release {
+            guard round.flush(release.ends) else { return }
+            var start = release.position
+            if partitions?.hasCompany == true, world.monotonicMilliseconds - release.since < Self.memory {
+                guard intake.log.byteCount >= room else { return }
+                // Its newest batches are those that may be repeated.
+                start = min(start, intake.log.start(keeping: room / 2))
+            }
+            // An intake that is offline says so to who sends.
+            _ = try? intake.log.advanceLogStart(to: start)
         }
-        // An intake that is offline says so to who sends.
-        if let release { _ = try? intake.log.advanceLogStart(to: release.position) }
-        var next: Release?
+        var next: ReleaseRound.Release?
         if let position, position > intake.log.logStartOffset {
-            next = Release(position: position, ends: round.ends(of: topic), since: world.monotonicMilliseconds)
+            next = .init(position: position, ends: round.ends(of: topic), since: world.monotonicMilliseconds)
         }
         state.withLock { $0.release = next }
         if let next { _ = round.flush(next.ends) }
