@@ -77,7 +77,7 @@ struct MetadataImageTests {
     @Test func `removing a topic takes its configs along and tells what was removed`() throws {
         let resource = ConfigResource(.topic, "t")
         let before = try MetadataImage().applying(
-            topicRecords + [.config(.setting("retention.ms", to: "1", of: resource))]
+            topicRecords + [.config(.setting("retention.ms", to: String(repeating: "0", count: 1025), of: resource))]
         ).image
         let (image, delta) = try before.applying([.removeTopic(RemoveTopicRecord(topicID: id(1)))])
         #expect(image.topics["t"] == nil && image.topics[id(1)] == nil && image.topics.partitionCount == 0)
@@ -95,7 +95,7 @@ struct MetadataImageTests {
             .config(.setting("a", to: "1", of: resource)), .config(.setting("b", to: "2", of: resource)),
             .config(.setting("a", to: "3", of: resource)),
         ])
-        #expect(set.image.config(of: resource) == ["a": "3", "b": "2"] && set.image.configByteCount == 4)
+        #expect(set.image.config(of: resource) == ["a": "3", "b": "2"] && set.image.configByteCount == 0)
         #expect(set.delta.configsChanged == [resource])
         let gone = try set.image.applying([
             .config(.setting("a", to: nil, of: resource)), .config(.setting("b", to: nil, of: resource)),
@@ -111,7 +111,8 @@ struct MetadataImageTests {
     }
 
     @Test func `each item of a list counts as what a plug-in keeps of it`() throws {
-        let set = try MetadataImage().applying([.config(.setting("a", to: "1,2,3", of: ConfigResource(.broker, "")))])
+        let list = String(repeating: "1,", count: 10)
+        let set = try MetadataImage().applying([.config(.setting("a", to: list, of: ConfigResource(.broker, "")))])
         #expect(set.image.configByteCount > 256)
     }
 

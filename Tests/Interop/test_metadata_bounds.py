@@ -5,10 +5,10 @@ import uuid
 
 import pytest
 
-from broker import External, free_port
+from broker import External, free_port, until
 from conftest import create_topic
 from messages import (API_VERSIONS, CREATE_PARTITIONS, CREATE_TOPICS, DESCRIBE_CLUSTER, DESCRIBE_QUORUM,
-                      INCREMENTAL_ALTER_CONFIGS)
+                      FIND_COORDINATOR, INCREMENTAL_ALTER_CONFIGS)
 from wire import Api, framed, request_bytes
 
 POLICY_VIOLATION = 44
@@ -25,7 +25,8 @@ def test_a_broker_with_as_many_partitions_as_it_takes_comes_back_from_a_crash(st
     with broker.connect(60) as wire:
         errors = [wire.call(CREATE_TOPICS, 5, topics=[{"name": f"t{number}", "partitions": 10_000}]).topics[0].error
                   for number in range(41)]
-    assert errors == [0] * 40 + [POLICY_VIOLATION]
+        assert errors == [0] * 40 + [POLICY_VIOLATION]
+        until(lambda: wire.call(FIND_COORDINATOR, 0, key="g").error == 0, 60, what="groups to be served all the same")
     broker.kill()
     broker.start(seconds=120)
 
@@ -86,3 +87,15 @@ def test_a_registration_that_is_taken_can_be_read_again(start_broker, more):
     broker.kill()
     broker.start()
     create_topic(broker)
+
+
+def test_who_uses_up_the_room_for_configs_leaves_some_for_ordinary_topics(start_broker):
+    with start_broker().connect(60) as wire:
+        def create(policy):
+            return wire.call(CREATE_TOPICS, 5, topics=[
+                {"name": uuid.uuid4().hex, "configs": [{"name": "cleanup.policy", "value": policy}]}]).topics[0].error
+
+        for commas in 16_000, 1000, 50, 8:
+            assert any(create("delete" + "," * commas) == POLICY_VIOLATION for _ in range(200))
+        assert {create("compact,delete") for _ in range(10)} == {0}
+        until(lambda: wire.call(FIND_COORDINATOR, 0, key="g").error == 0, what="groups to be served")

@@ -57,8 +57,6 @@ package struct Controller: Sendable {
     /// The most partitions one request may create, as in Kafka: what one atomic batch of records may hold.
     package static let maximumPartitionsPerRequest = 10_000
 
-    /// The most partitions of a cluster: a broker's crash may change all of them, which must fit into one change of the metadata.
-    package static let maximumPartitionCount = 400_000
 }
 
 /// Records that, once committed, make `reply` true.

@@ -440,26 +440,7 @@ final class QuorumController {
         var generator = world.generator
         let intakes = next.controller.intakes(after: records, using: &generator)
         if !intakes.isEmpty { try next.decided(intakes, endingAt: end + Offset(intakes.count)) }
-        let most = max(Controller.maximumPartitionCount, active?.controller.image.topics.partitionCount ?? 0)
-        guard next.controller.image.topics.partitionCount <= most else {
-            throw KafkaError(
-                .policyViolation,
-                "A cluster can have \(Controller.maximumPartitionCount) partitions: delete topics to make room.")
-        }
-        // Every node holds them in memory, and a snapshot of them beside.
-        let isOfGroup = records.contains {
-            if case .config(let config) = $0 {
-                config.resourceType == ConfigResource.Kind.group.rawValue
-            } else {
-                false
-            }
-        }
-        let room = max((isOfGroup ? 64 : 128) << 20, active?.controller.image.configByteCount ?? 0)
-        guard next.controller.image.configByteCount <= room else {
-            throw KafkaError(
-                .policyViolation,
-                "All configs together can take 128 MiB, and groups get no more beyond 64: delete some to make room.")
-        }
+        try active?.controller.checkRoom(for: records, leadingTo: next.controller.image)
         _ = try quorum.append(
             records + intakes,
             metadataVersion: next.controller.image.features["metadata.version"] ?? Controller.latestMetadataVersion)

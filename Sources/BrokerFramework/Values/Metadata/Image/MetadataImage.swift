@@ -47,6 +47,7 @@ public struct MetadataImage: Sendable {
     public private(set) var features: [String: Int16] = [:]
     public private(set) var configs: TreeDictionary<ConfigResource, [String: String]> = [:]
     /// About what they take in a snapshot, where each repeats the name of its resource, and in plug-ins, which keep each item of a list.
+    /// The first KiB of a topic or a broker does not count: nobody can use up the room for ordinary ones.
     package private(set) var configByteCount = 0
     public private(set) var quotas = ClientQuotasImage()
     public private(set) var acls = AclsImage()
@@ -156,11 +157,13 @@ public struct MetadataImage: Sendable {
 
     private mutating func set(_ values: [String: String], of resource: ConfigResource) {
         func byteCount(of values: [String: String]) -> Int {
-            // Nothing else bounds how many groups have configs.
-            values.reduce(resource.kind == .group && !values.isEmpty ? 1024 : 0) { sum, config in
+            let sum = values.reduce(0) { sum, config in
                 let items = config.value.utf8.count { $0 == UInt8(ascii: ",") }
                 return sum + resource.name.utf8.count + config.key.utf8.count + config.value.utf8.count + 128 * items
             }
+            // Topics and brokers are bounded in number, the rest only by this.
+            if resource.kind == .topic || resource.kind == .broker { return max(0, sum - 1024) }
+            return values.isEmpty ? 0 : sum + 1024
         }
         configByteCount += byteCount(of: values) - byteCount(of: config(of: resource))
         configs[resource] = values.isEmpty ? nil : values
