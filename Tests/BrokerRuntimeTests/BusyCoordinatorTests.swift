@@ -320,6 +320,21 @@ struct BusyCoordinatorTests {
         await broker.stop()
     }
 
+    @Test(arguments: [("e\u{301}", "\u{E9}"), ("\u{212A}", "K")])
+    func `ids that are one text in two spellings share nothing`(first: String, second: String) async throws {
+        let (broker, client) = try await start(["offsets.topic.num.partitions": "1"])
+        for (id, isTaken) in [(first, true), (second, false), (first, true)] {
+            let commit = OffsetCommitRequest(groupID: id, topics: [.init(name: "t", partitions: [.init()])])
+            let committed = try await client.call(commit, version: 8).topics[0].partitions[0]
+            #expect(committed.errorCode == (isTaken ? .none : .invalidGroupId))
+            let fetched = try await client.call(OffsetFetchRequest(groupID: id, topics: nil), version: 7)
+            #expect(fetched.errorCode == committed.errorCode)
+            let begin = InitProducerIdRequest(transactionalID: id, transactionTimeoutMs: 60_000)
+            #expect(try await client.call(begin, version: 4).errorCode == (isTaken ? .none : .invalidRequest))
+        }
+        await broker.stop()
+    }
+
     /// Gives the first member everything, and cannot stand one that is called so.
     private struct Touchy: GroupAssignor {
         func assign(_ request: GroupAssignmentRequest) throws(PluginError) -> [String: Set<AssignablePartition>] {

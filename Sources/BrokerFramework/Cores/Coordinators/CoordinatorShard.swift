@@ -33,6 +33,10 @@ package protocol CoordinatorShard: Sendable {
     /// Topics were deleted. The names in `renewed` are those of others by now.
     mutating func removed(topics: [String], renewed: Set<String>, at now: CoordinatorTime)
 
+    /// Throws if it keeps something under other bytes that are the same text to Swift, as `é` is in two spellings. To clients they
+    /// are two keys, and must not share anything.
+    func checkSpelling(of key: String) throws(KafkaError)
+
     /// What it keeps in memory. The driver tells it whose request comes.
     var memory: MemoryShare { get set }
     /// On the monotonic clock, in milliseconds; nil if nothing is waited for.
@@ -47,6 +51,12 @@ package protocol CoordinatorShard: Sendable {
 
 extension CoordinatorShard {
     package static func growth(after record: Record) -> Int { 0 }
+}
+
+extension Dictionary where Key == String {
+    func hasOtherSpelling(of key: String) -> Bool {
+        index(forKey: key).map { !keys[$0].utf8.elementsEqual(key.utf8) } ?? false
+    }
 }
 
 /// Clients have no transactions in a log that only its coordinator writes.

@@ -39,6 +39,14 @@ package struct GroupShard: CoordinatorShard {
 
     package var nextDeadline: Int64? { context.timers.nextDeadline }
 
+    package func checkSpelling(of key: String) throws(KafkaError) {
+        if offsets.hasOtherSpelling(of: key) || groups.hasOtherSpelling(of: key)
+            || consumerGroups.hasOtherSpelling(of: key)
+        {
+            throw KafkaError(.invalidGroupId, "Another group's id differs only in how Unicode spells it.")
+        }
+    }
+
     package mutating func takeEffects() -> [CoordinatorEffect<GroupShard>] {
         exchange(&context.effects, with: [])
     }

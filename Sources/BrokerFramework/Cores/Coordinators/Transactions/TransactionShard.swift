@@ -71,6 +71,10 @@ package struct TransactionShard: CoordinatorShard {
 
     package var nextDeadline: Int64? { timers.nextDeadline }
 
+    package func checkSpelling(of key: String) throws(KafkaError) {
+        if transactions.hasOtherSpelling(of: key) { throw KafkaError(.invalidRequest) }
+    }
+
     package mutating func takeEffects() -> [CoordinatorEffect<Self>] { exchange(&effects, with: []) }
 
     package static func valueVersion(of record: TransactionCoordinatorRecord) -> Int16 { 1 }

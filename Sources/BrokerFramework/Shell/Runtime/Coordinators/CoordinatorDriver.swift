@@ -126,7 +126,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     package func ask<Result>(
         _ key: String, _ body: (inout Shard, CoordinatorTime) -> Result
     ) throws(KafkaError) -> Result {
-        try ask(slot(of: key), body)
+        try ask(slot(of: key), about: key, body)
     }
 
     /// The same on any thread, for what takes no time however large the shard is; nil if that has something else to do, or `body` says so.
@@ -191,9 +191,9 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     }
 
     private func ask<Result>(
-        _ slot: Slot, _ body: (inout Shard, CoordinatorTime) -> Result
+        _ slot: Slot, about key: String = "", _ body: (inout Shard, CoordinatorTime) -> Result
     ) throws(KafkaError) -> Result {
-        let (result, followUp) = try slot.ask(at: now, body)
+        let (result, followUp) = try slot.ask(about: key, at: now, body)
         carryOut(followUp, slot)
         return result
     }
@@ -204,7 +204,9 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     ) {
         inTurn(of: slot, key, for: payer) { [self] in
             if payer?.isAbandoned == true { return refusal(KafkaError(.coordinatorNotAvailable)) }
-            do throws(KafkaError) { carryOut(try slot.submit(at: now, answer: answer, request), slot) } catch {
+            do throws(KafkaError) {
+                carryOut(try slot.submit(about: key, at: now, answer: answer, request), slot)
+            } catch {
                 refusal(error)
             }
         }

@@ -90,10 +90,11 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     // MARK: Asking
 
     func ask<Result>(
-        at now: CoordinatorTime, _ body: (inout Shard, CoordinatorTime) -> Result
+        about key: String = "", at now: CoordinatorTime, _ body: (inout Shard, CoordinatorTime) -> Result
     ) throws(KafkaError) -> (Result, FollowUp) {
         try state.withLock { state throws(KafkaError) in
             try checkPhase()
+            try state.shard.checkSpelling(of: key)
             let result = body(&state.shard, now)
             return (result, carryOut(&state, now))
         }
@@ -133,11 +134,12 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     }
 
     func submit(
-        at now: CoordinatorTime, answer: @escaping Answer,
+        about key: String, at now: CoordinatorTime, answer: @escaping Answer,
         _ body: (inout Shard, CallToken, CoordinatorTime) -> Void
     ) throws(KafkaError) -> FollowUp {
         try state.withLock { state throws(KafkaError) in
             try checkPhase()
+            try state.shard.checkSpelling(of: key)
             let call = CallToken(state.nextCall)
             state.nextCall += 1
             state.calls[call] = answer
