@@ -230,6 +230,8 @@ extension DirectoryLogs {
                     _ = try? log.flush(now: world.wallTime())
                 }
             } catch {
+                // A deletion takes its directory away meanwhile.
+                guard state.withLock({ $0.entries[partition].map { $0.leaves == nil } }) == true else { continue }
                 logger.error(
                     "a partition's log cannot be opened; it answers with KAFKA_STORAGE_ERROR until it can",
                     metadata: ["partition": "\(partition)", "error": "\(error)"])
