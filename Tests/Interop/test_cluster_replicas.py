@@ -912,11 +912,20 @@ def test_few_wait_for_a_coordinator_s_topic_while_no_controller_is_there(cluster
 
 
 @pytest.mark.timeout(120)
-def test_a_full_intake_keeps_its_newest_batches_for_replicas_that_are_made_later(cluster):
+def test_a_replica_that_is_made_after_an_intake_has_let_go_knows_its_producers(cluster):
     topic = create(cluster, [1], {"partitioner.mode": "route"})
-    records = batch([Record(bytes(1 << 19))])
+    batches = [batch([Record(b"v")], producer_id=7, epoch=0, sequence=number) for number in range(4)]
     with cluster[1].connect(60) as wire:
-        assert {produce(wire, topic, records).error for _ in range(520)} == {0}
+        filling = [batch([Record(bytes(1 << 19))])] * 520
+        assert {produce(wire, topic, records).error for records in batches[:2] + filling} == {0}
         (intake,) = (path.name[:-2] for path in pathlib.Path(cluster[1].directory).glob("**/__intake*-0"))
-        start = until(lambda: list_offset(wire, intake, -2).offset, 60, 0.5, "the intake to let go")
-        assert start < 0.7 * list_offset(wire, intake, -1).offset
+        until(lambda: list_offset(wire, intake, -2).offset, 60, 0.5, "the intake to let go")
+        wire.call(ALTER_PARTITION_REASSIGNMENTS, 0, topics=[{"name": topic, "partitions": [{"index": 0, "replicas": [2]}]}])
+    for restart in cluster[2].kill, cluster[2].stop, None:
+        assert end(cluster, topic, {2}) == 522
+        with cluster[2].connect() as wire:
+            until(lambda: produce(wire, topic, batches[0]).error == 0, 30, what="a repeat to be answered")
+            assert [produce(wire, topic, batches[number]).error for number in (1, 3)] == [0, 45]
+            assert list_offset(wire, topic, -1).offset == 522
+        if restart:
+            restart(), cluster[2].start()

@@ -67,6 +67,7 @@ extension LogState {
         var producerAppend = ProducerAppend()
         var nextOffset = logEndOffset
         var position = 0
+        var snapshots: [ByteBuffer] = []
         while position < records.readableBytes {
             let header: RecordBatchHeader
             do { header = try Self.header(in: records, at: position) } catch {
@@ -81,6 +82,11 @@ extension LogState {
             if let problem = SegmentScan.checksumProblem(header, batch ?? ByteBuffer()) { throw .invalidBatch(problem) }
             if header.hasProducerID {
                 try add(header, in: records, at: position, origin: .replica, now: now, to: &producerAppend)
+            } else if ProducerSnapshot.isInBatch(header), let batch {
+                snapshots.append(batch)
+                // As its leader has: it outlasts what is before it.
+                try cutTornTail()
+                try roll(now: now)
             }
             if header.baseOffset > nextOffset { producers.holeEnd = header.baseOffset }
             headers.add(header)
@@ -88,7 +94,9 @@ extension LogState {
             nextOffset = header.nextOffset
         }
         let whole = records.getSlice(at: records.readerIndex, length: position) ?? records
-        return try write(whole, headers, producerAppend, logAppendTime: -1, now: now)
+        let result = try write(whole, headers, producerAppend, logAppendTime: -1, now: now)
+        for snapshot in snapshots { producers.recall(from: snapshot) }
+        return result
     }
 
     /// Rolls if due, writes, and only then changes what is known.

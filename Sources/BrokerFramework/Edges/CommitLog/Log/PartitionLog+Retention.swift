@@ -39,16 +39,6 @@ extension PartitionLog {
         }
     }
 
-    /// Where the newest segments begin that have no more than so many bytes together.
-    package func start(keeping byteCount: Int64) -> Offset {
-        var left = byteCount
-        for segment in state.withLock({ $0.segments }).reversed() {
-            left -= Int64(segment.size)
-            if left < 0 { return segment.nextOffset }
-        }
-        return logStartOffset
-    }
-
     /// Takes the sealed segments that end at or below `offset` out of the log, raises its start to the first offset that is
     /// left, and renames their files to `.deleted`. Where there are producers with ids, it takes only what lies before the
     /// last snapshot of them, which the next flush writes. May block.

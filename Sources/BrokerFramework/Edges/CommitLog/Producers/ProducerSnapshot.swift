@@ -1,4 +1,4 @@
-internal import BrokerModel
+package import BrokerModel
 internal import BrokerPrimitives
 package import NIOCore
 
@@ -12,8 +12,23 @@ package enum ProducerSnapshot {
     private static let entryByteCount = 8 + 2 + 4 + 8 + 4 + 8 + 4 + 8
     private static let headByteCount = 2 + 4
 
-    package static func encode(_ table: ProducerStateTable) -> ByteBuffer {
-        let list = table.list
+    package static func encode(_ table: ProducerStateTable) -> ByteBuffer { encode(table.list) }
+
+    /// The same as a batch of the log itself, with the last 4,000 that have written, which take less than a megabyte; nil for none.
+    package static func batch(of producers: [ProducerState], at time: Timestamp) -> ByteBuffer? {
+        guard !producers.isEmpty else { return nil }
+        var builder = RecordBatchBuilder(baseSequence: 1, attributes: .control)
+        builder.append(
+            timestamp: time, key: nil, value: encode(producers.sorted { $0.lastOffset < $1.lastOffset }.suffix(4000)))
+        return builder.build()
+    }
+
+    /// Whether it is such a batch. Kafka's control batches have no sequence number.
+    static func isInBatch(_ header: RecordBatchHeader) -> Bool {
+        !header.hasProducerID && header.baseSequence == 1 && header.attributes.contains(.control)
+    }
+
+    private static func encode(_ list: [ProducerState]) -> ByteBuffer {
         var bytes = ByteBufferAllocator().buffer(capacity: headByteCount + 4 + list.count * entryByteCount)
         bytes.writeMultipleIntegers(version, UInt32(0), Int32(0))
         for producer in list {
@@ -69,5 +84,23 @@ package enum ProducerSnapshot {
 
     private static func checksum(of bytes: ByteBuffer) -> UInt32 {
         bytes.withUnsafeReadableBytes { CRC32C.checksum(UnsafeRawBufferPointer(rebasing: $0.dropFirst(headByteCount))) }
+    }
+}
+
+extension ProducerStateTable {
+    /// Learns from a snapshot in a batch what its producers had written before this log began.
+    mutating func recall(from batch: ByteBuffer) {
+        var records = (try? RecordBatch(batch))?.records
+        for var told in (try? records?.next())?.value.flatMap(ProducerSnapshot.decode)?.list ?? [] {
+            guard var known = self[told.producerID] else {
+                restore(told)
+                continue
+            }
+            guard known.epoch == told.epoch, known.transactionStart == nil else { continue }
+            // Some may have come between the snapshot and its batch.
+            for batch in known.batches.all where batch.lastOffset > told.lastOffset { told.batches.append(batch) }
+            known.batches = told.batches
+            restore(known)
+        }
     }
 }

@@ -49,9 +49,10 @@ struct SegmentScan {
                 {
                     return Break(position: position, reason: .badLastOffsetDelta(header.lastOffsetDelta))
                 }
-                let needsMarker = header.hasProducerID && header.attributes.contains(.control)
+                let needsRecord =
+                    header.hasProducerID ? header.attributes.contains(.control) : ProducerSnapshot.isInBatch(header)
                 var bytes = ByteBuffer()
-                if verifiesChecksums || needsMarker { bytes = try scanner.bytes(of: header, at: position) }
+                if verifiesChecksums || needsRecord { bytes = try scanner.bytes(of: header, at: position) }
                 if verifiesChecksums, let reason = Self.checksumProblem(header, bytes) {
                     return Break(position: position, reason: reason)
                 }
@@ -87,7 +88,9 @@ struct SegmentScan {
         }
         epochs.assign(header.partitionLeaderEpoch, startOffset: header.baseOffset)
         if header.attributes.contains(.transactional) { hasMetTransaction = true }
-        guard header.hasProducerID, header.baseOffset >= producersFrom else { return }
+        guard header.baseOffset >= producersFrom else { return }
+        if ProducerSnapshot.isInBatch(header) { producers.recall(from: bytes) }
+        guard header.hasProducerID else { return }
         var append = ProducerAppend()
         // Unchecked, so neither throws.
         if header.attributes.contains(.control) {

@@ -45,6 +45,14 @@ extension Partition {
             isAcknowledged: false)
     }
 
+    /// Writes into an intake how far its producers are, for replicas that begin behind their batches. Answers where that ends. May block.
+    func appendProducers() throws -> Offset {
+        guard let batch = ProducerSnapshot.batch(of: log.activeProducers, at: world.wallTime()) else { return 0 }
+        // It stays, and must not keep the records before it on the disk.
+        try log.roll(now: world.wallTime())
+        return try append(batch, from: .router).end
+    }
+
     /// What comes after the topic's partitioner chose no more must not overtake what came before. On the lane, whose
     /// threads neither routers nor plain topics need.
     func waitForRouters() throws(PartitionError) {

@@ -17,6 +17,8 @@ struct ReleaseRound {
     struct Release {
         var position: Offset
         var ends: Ends
+        /// Behind the batch that tells the producers of what goes.
+        var producersEnd: Offset
         /// In monotonic milliseconds.
         var since: Int64
     }

@@ -62,8 +62,7 @@ final class Router: Sendable {
     /// A batch on its way counts for so many bytes at least, with what waits for it.
     private static let leastWeight = 1 << 10
     private static let pauseMilliseconds: Int64 = 200
-    /// For so many milliseconds producers may repeat a batch whose answer was lost. A replica that is made meanwhile learns from the
-    /// intake what they have sent.
+    /// For so many milliseconds an intake with other replicas keeps what has arrived: to let go, it has to tell them its producers.
     private static let memory: Int64 = 300_000
     /// For so many milliseconds producers wait for their records to be where they belong.
     private static let patience: Int64 = 1000
@@ -474,22 +473,24 @@ final class Router: Sendable {
             if state.isRunning { state.backlog.room = room }
             return state.release
         }
+        let hasCompany = partitions?.hasCompany == true
         if let release {
-            guard round.flush(release.ends) else { return }
-            var start = release.position
-            if partitions?.hasCompany == true, world.monotonicMilliseconds - release.since < Self.memory {
-                guard intake.log.byteCount >= room else { return }
-                // Its newest batches are those that may be repeated.
-                start = min(start, intake.log.start(keeping: room / 2))
-            }
+            let isDue =
+                world.monotonicMilliseconds - release.since >= Self.memory
+                && intake.isAcknowledged(below: release.producersEnd)
+            guard round.flush(release.ends), isDue || !hasCompany || intake.log.byteCount >= room else { return }
             // An intake that is offline says so to who sends.
-            _ = try? intake.log.advanceLogStart(to: start)
+            _ = try? intake.log.advanceLogStart(to: release.position)
+            state.withLock { $0.release = nil }
         }
-        var next: ReleaseRound.Release?
-        if let position, position > intake.log.logStartOffset {
-            next = .init(position: position, ends: round.ends(of: topic), since: world.monotonicMilliseconds)
-        }
+        guard let position, position > intake.log.logStartOffset else { return }
+        let producersEnd = hasCompany ? try? intake.appendProducers() : 0
+        // A full disk has to get room all the same.
+        guard producersEnd != nil || intake.log.byteCount >= room else { return }
+        let next = ReleaseRound.Release(
+            position: position, ends: round.ends(of: topic), producersEnd: producersEnd ?? 0,
+            since: world.monotonicMilliseconds)
         state.withLock { $0.release = next }
-        if let next { _ = round.flush(next.ends) }
+        _ = round.flush(next.ends)
     }
 }
