@@ -24,31 +24,11 @@ extension ListOffsetsRequest: TopicwiseRequest {
     static var paths: TopicPaths<Self, ListOffsetsTopic, ListOffsetsResponse.ListOffsetsTopicResponse> {
         TopicPaths(topics: \.topics, name: \.name, answers: \.topics)
     }
-    func refusal(_ error: ErrorCode) -> ListOffsetsResponse {
-        ListOffsetsResponse(
-            topics: topics.map { topic in
-                .init(
-                    name: topic.name,
-                    partitions: topic.partitions.map {
-                        .init(partitionIndex: $0.partitionIndex, errorCode: error, timestamp: -1, offset: -1)
-                    })
-            })
-    }
 }
 
 extension OffsetForLeaderEpochRequest: TopicwiseRequest {
     static var paths: TopicPaths<Self, OffsetForLeaderTopic, OffsetForLeaderEpochResponse.OffsetForLeaderTopicResult> {
         TopicPaths(topics: \.topics, name: \.topic, answers: \.topics)
-    }
-    func refusal(_ error: ErrorCode) -> OffsetForLeaderEpochResponse {
-        OffsetForLeaderEpochResponse(
-            topics: topics.map { topic in
-                .init(
-                    topic: topic.topic,
-                    partitions: topic.partitions.map {
-                        .init(errorCode: error, partition: $0.partition, leaderEpoch: -1, endOffset: -1)
-                    })
-            })
     }
 }
 
@@ -67,16 +47,6 @@ extension CreatePartitionsRequest: TopicwiseRequest {
 extension DeleteRecordsRequest: TopicwiseRequest {
     static var paths: TopicPaths<Self, DeleteRecordsTopic, DeleteRecordsResponse.DeleteRecordsTopicResult> {
         TopicPaths(topics: \.topics, name: \.name, answers: \.topics)
-    }
-    func refusal(_ error: ErrorCode) -> DeleteRecordsResponse {
-        DeleteRecordsResponse(
-            topics: topics.map { topic in
-                .init(
-                    name: topic.name,
-                    partitions: topic.partitions.map {
-                        .init(partitionIndex: $0.partitionIndex, lowWatermark: -1, errorCode: error)
-                    })
-            })
     }
 }
 

@@ -2,8 +2,8 @@ import BrokerController
 import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
-import BrokerPrimitives
-import BrokerWire
+package import BrokerPrimitives
+package import BrokerWire
 import BrokerWorld
 
 /// Finds offsets by time, or the ends of a partition.
@@ -30,7 +30,7 @@ struct ListOffsetsHandler: APIHandler {
         let repeated = request.topics.flatMap { topic in
             topic.partitions.map { TopicPartition(topic: topic.name, partition: $0.partitionIndex) }
         }.repeated
-        var round = PartitionRound(Answers(request, version: call.version))
+        var round = PartitionRound(Answers(response: request.refusal(.none), version: call.version))
         // What takes longer goes on in its topic's lanes, which take turns with other topics'.
         let turnEnd = partitions.timers.deadline(afterMilliseconds: 100)
         for (topicIndex, topic) in request.topics.enumerated() {
@@ -54,15 +54,8 @@ struct ListOffsetsHandler: APIHandler {
     }
 
     private struct Answers: PartitionAnswers {
-        var response = ListOffsetsResponse()
+        var response: ListOffsetsResponse
         let version: Int16
-
-        init(_ request: ListOffsetsRequest, version: Int16) {
-            self.version = version
-            response.topics = request.topics.map { topic in
-                .init(name: topic.name, partitions: topic.partitions.map { .init(partitionIndex: $0.partitionIndex) })
-            }
-        }
 
         mutating func note(_ result: Result<FoundOffset, PartitionError>, at position: RequestPosition) {
             var answer = response.topics[position.topic].partitions[position.partition]
@@ -79,5 +72,16 @@ struct ListOffsetsHandler: APIHandler {
         }
 
         typealias Work = OffsetLookup
+    }
+}
+
+extension ListOffsetsRequest {
+    package func refusal(_ error: ErrorCode) -> ListOffsetsResponse {
+        ListOffsetsResponse(
+            topics: topics.map { topic in
+                .init(
+                    name: topic.name,
+                    partitions: topic.partitions.map { .init(partitionIndex: $0.partitionIndex, errorCode: error) })
+            })
     }
 }

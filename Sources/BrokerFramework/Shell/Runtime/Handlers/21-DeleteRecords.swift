@@ -1,7 +1,7 @@
 import BrokerModel
 import BrokerPluginAPI
-import BrokerPrimitives
-import BrokerWire
+package import BrokerPrimitives
+package import BrokerWire
 import BrokerWorld
 
 /// Raises partitions' log start offsets: what lies below is gone.
@@ -13,7 +13,7 @@ struct DeleteRecordsHandler: APIHandler {
     }
 
     func handle(_ request: DeleteRecordsRequest, _ call: Call<DeleteRecordsRequest>) {
-        var round = PartitionRound(Answers(request))
+        var round = PartitionRound(Answers(response: request.refusal(.none)))
         for (topicIndex, topic) in request.topics.enumerated() {
             for (index, wanted) in topic.partitions.enumerated() {
                 round.ask(for: .init(topic: topicIndex, partition: index)) { () throws(PartitionError) in
@@ -90,19 +90,13 @@ struct DeleteRecordsHandler: APIHandler {
     private struct Answers: PartitionAnswers {
         typealias Work = Deletion
 
-        var response = DeleteRecordsResponse()
+        var response: DeleteRecordsResponse
         /// A partition of each log directory in which something was deleted.
         var touched: [Partition] = []
         /// The topics whose records are gone, also where the answer is that followers were too slow.
         var changed: Set<String> = []
         /// What followers may still have.
         var deleted: [(position: RequestPosition, partition: Partition, logStart: Offset)] = []
-
-        init(_ request: DeleteRecordsRequest) {
-            response.topics = request.topics.map { topic in
-                .init(name: topic.name, partitions: topic.partitions.map { .init(partitionIndex: $0.partitionIndex) })
-            }
-        }
 
         mutating func note(
             _ result: Result<(partition: Partition, logStart: Offset), PartitionError>, at position: RequestPosition
@@ -149,5 +143,18 @@ struct DeleteRecordsHandler: APIHandler {
                 }
             }
         }
+    }
+}
+
+extension DeleteRecordsRequest {
+    package func refusal(_ error: ErrorCode) -> DeleteRecordsResponse {
+        DeleteRecordsResponse(
+            topics: topics.map { topic in
+                .init(
+                    name: topic.name,
+                    partitions: topic.partitions.map {
+                        .init(partitionIndex: $0.partitionIndex, lowWatermark: -1, errorCode: error)
+                    })
+            })
     }
 }

@@ -1,7 +1,7 @@
 import BrokerModel
 import BrokerPluginAPI
-import BrokerPrimitives
-import BrokerWire
+package import BrokerPrimitives
+package import BrokerWire
 
 /// Tells where the records of a leader epoch end, so that a reader can tell whether it must go back (KIP-101, KIP-320).
 struct OffsetForLeaderEpochHandler: APIHandler {
@@ -15,7 +15,7 @@ struct OffsetForLeaderEpochHandler: APIHandler {
         let isFollower = request.replicaID >= 0 && call.rights.allows(.cluster(.clusterAction))
         var seen: Set<TopicPartition> = []
         var repeatCount = 0
-        var round = PartitionRound(Answers(request))
+        var round = PartitionRound(Answers(response: request.refusal(.none)))
         for (topicIndex, topic) in request.topics.enumerated() {
             for (index, wanted) in topic.partitions.enumerated() {
                 round.ask(for: .init(topic: topicIndex, partition: index)) { () throws(PartitionError) in
@@ -38,21 +38,26 @@ struct OffsetForLeaderEpochHandler: APIHandler {
     private struct Answers: PartitionAnswers {
         typealias Work = EpochEndLookup
 
-        var response = OffsetForLeaderEpochResponse()
-
-        init(_ request: OffsetForLeaderEpochRequest) {
-            response.topics = request.topics.map { topic in
-                .init(topic: topic.topic, partitions: topic.partitions.map { .init(partition: $0.partition) })
-            }
-        }
+        var response: OffsetForLeaderEpochResponse
 
         mutating func note(_ result: Result<FetchedPartition.EpochEnd, PartitionError>, at position: RequestPosition) {
             var answer = response.topics[position.topic].partitions[position.partition]
             switch result {
             case .success(let end): (answer.leaderEpoch, answer.endOffset) = (end.epoch, end.endOffset)
-            case .failure(let error): (answer.errorCode, answer.leaderEpoch, answer.endOffset) = (error.code, -1, -1)
+            case .failure(let error): answer.errorCode = error.code
             }
             response.topics[position.topic].partitions[position.partition] = answer
         }
+    }
+}
+
+extension OffsetForLeaderEpochRequest {
+    package func refusal(_ error: ErrorCode) -> OffsetForLeaderEpochResponse {
+        OffsetForLeaderEpochResponse(
+            topics: topics.map { topic in
+                .init(
+                    topic: topic.topic,
+                    partitions: topic.partitions.map { .init(errorCode: error, partition: $0.partition) })
+            })
     }
 }
