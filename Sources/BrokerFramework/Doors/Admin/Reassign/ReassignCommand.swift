@@ -51,7 +51,8 @@ struct PlanReassignmentCommand: AsyncParsableCommand {
         try await connection.withAdmin(topics: topics) { admin in
             let desk = ReassignmentDesk(admin: admin)
             let plan = try await desk.plan(
-                topics: topics, brokers: broker.isEmpty ? nil : broker, replicationFactor: replicationFactor,
+                topics: Set(topics).sorted(), brokers: broker.isEmpty ? nil : broker,
+                replicationFactor: replicationFactor,
                 balances: true)
             if let out { try TextFile.write(ReassignmentFile.text(plan.changes), to: out) }
             ReassignmentDesk.show(plan, output)
@@ -160,6 +161,7 @@ struct CancelReassignmentCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await connection.withAdmin(topics: topics) { admin in
+            for topic in topics { _ = try await admin.describeTopic(topic) }
             let moves = try await admin.listReassignments().map(\.partition)
                 .filter { topics.isEmpty || topics.contains($0.topic) }
             try await ReassignmentDesk(admin: admin).apply(moves.map { ($0, nil) })
