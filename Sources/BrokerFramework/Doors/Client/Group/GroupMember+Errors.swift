@@ -3,7 +3,7 @@ import BrokerPrimitives
 extension GroupMember {
     // MARK: The coordinator
 
-    mutating func coordinatorFound(now: Int64) {
+    mutating func coordinatorFound() {
         guard coordinator == .lookedFor else { return }
         coordinator = .known
         // It should hear of the member at once.
@@ -11,14 +11,14 @@ extension GroupMember {
         if retryAt < now { retryAt = now }
     }
 
-    mutating func lookupFailed(_ error: ClientError, now: Int64, random: UInt64, _ effects: inout [Effect]) {
+    mutating func lookupFailed(_ error: ClientError) {
         guard coordinator == .lookedFor else { return }
         failures += 1
         coordinator = .unknown(notBefore: now.later(by: backoff.wait(afterFailures: failures, random: random)))
         if !error.isRetriable { effects.append(.fail(error)) }
     }
 
-    mutating func forgetCoordinator(now: Int64) {
+    mutating func forgetCoordinator() {
         guard coordinator == .known else { return }
         coordinator = .unknown(notBefore: now)
         awaitedHeartbeat = nil
@@ -26,9 +26,9 @@ extension GroupMember {
 
     /// The coordinator has not answered, or is none any more. The first time it may just have moved; if it happens
     /// again before anything was heard of it, looking for it waits.
-    private mutating func missCoordinator(now: Int64, random: UInt64) {
+    private mutating func missCoordinator() {
         guard coordinator == .known else { return }
-        forgetCoordinator(now: now)
+        forgetCoordinator()
         failures += 1
         guard failures > 1 else { return }
         let wait = backoff.wait(afterFailures: failures - 1, random: random)
@@ -38,9 +38,9 @@ extension GroupMember {
     // MARK: Refusals
 
     /// A join or sync came to nothing, and is begun again after a while.
-    mutating func stumble(_ error: ClientError, now: Int64, random: UInt64, _ effects: inout [Effect]) {
+    mutating func stumble(_ error: ClientError) {
         switch error.code {
-        case .connectionFailed, .connectionClosed, .timedOut: forgetCoordinator(now: now)
+        case .connectionFailed, .connectionClosed, .timedOut: forgetCoordinator()
         default: break
         }
         if !error.isRetriable { effects.append(.fail(error)) }
@@ -50,7 +50,7 @@ extension GroupMember {
     }
 
     /// The coordinator refused a join or sync.
-    mutating func refused(_ error: ErrorCode, _ what: String, now: Int64, random: UInt64, _ effects: inout [Effect]) {
+    mutating func refused(_ error: ErrorCode, _ what: String) {
         switch error {
         case .unknownMemberId:
             lose(keepsID: false)
@@ -63,20 +63,20 @@ extension GroupMember {
             phase = .wantsJoin
             retryAt = now
         case .notCoordinator, .coordinatorNotAvailable:
-            forgetCoordinator(now: now)
-            stumble(.server(error, what), now: now, random: random, &effects)
+            forgetCoordinator()
+            stumble(.server(error, what))
         case .rebalanceInProgress, .coordinatorLoadInProgress:
-            stumble(.server(.coordinatorLoadInProgress, what), now: now, random: random, &effects)
+            stumble(.server(.coordinatorLoadInProgress, what))
         default:
-            stumble(Self.explained(error, what), now: now, random: random, &effects)
+            stumble(Self.explained(error, what))
         }
     }
 
-    mutating func answered(_ request: Int, _ result: Result<ErrorCode, ClientError>, now: Int64, random: UInt64) {
+    mutating func answered(_ request: Int, _ result: Result<ErrorCode, ClientError>) {
         guard request == awaitedHeartbeat else { return }
         awaitedHeartbeat = nil
         guard case .success(let code) = result, code != .notCoordinator, code != .coordinatorNotAvailable else {
-            return missCoordinator(now: now, random: random)
+            return missCoordinator()
         }
         failures = 0
         switch code {
@@ -92,9 +92,9 @@ extension GroupMember {
         }
     }
 
-    mutating func commitRefused(_ refused: Identity, _ error: ErrorCode, now: Int64) {
+    mutating func commitRefused(_ refused: Identity, _ error: ErrorCode) {
         switch error {
-        case .notCoordinator, .coordinatorNotAvailable: forgetCoordinator(now: now)
+        case .notCoordinator, .coordinatorNotAvailable: forgetCoordinator()
         // The member may have joined anew since.
         case _ where refused != identity || !phase.isActive: break
         // The join may have made a new generation, of which its answer is still to tell.

@@ -68,7 +68,7 @@ extension GroupMember {
 
     // MARK: Joining
 
-    mutating func join(_ effects: inout [Effect]) {
+    mutating func join() {
         phase = .joining
         needsRejoin = false
         awaitedHeartbeat = nil
@@ -97,14 +97,11 @@ extension GroupMember {
         return .init(name: assignor.name, metadata: metadata)
     }
 
-    mutating func joined(
-        _ request: Int, _ result: Result<JoinGroupResponse, ClientError>, now: Int64, random: UInt64,
-        _ effects: inout [Effect]
-    ) {
+    mutating func joined(_ request: Int, _ result: Result<JoinGroupResponse, ClientError>) {
         guard request == awaitedRequest, phase == .joining else { return }
         awaitedRequest = nil
         let response: JoinGroupResponse
-        do { response = try result.get() } catch { return stumble(error, now: now, random: random, &effects) }
+        do { response = try result.get() } catch { return stumble(error) }
         switch response.errorCode {
         case .none: break
         case .memberIdRequired:
@@ -113,7 +110,7 @@ extension GroupMember {
             phase = .wantsJoin
             retryAt = now
             return
-        case let error: return refused(error, "join group '\(group.groupID)'", now: now, random: random, &effects)
+        case let error: return refused(error, "join group '\(group.groupID)'")
         }
         failures = 0
         memberID = response.memberID
@@ -121,20 +118,18 @@ extension GroupMember {
         protocolName = response.protocolName ?? ""
         lastSign = now
         lastHeartbeat = now
-        guard response.leader == memberID else { return sync([:], &effects) }
+        guard response.leader == memberID else { return sync([:]) }
         do throws(WireError) {
-            var members: [GroupSubscription.Member] = []
-            for member in response.members { members.append(try Self.member(member)) }
-            leadership = Leadership(members: members, counts: nil)
+            leadership = Leadership(members: try response.members.map(Self.member), counts: nil)
         } catch {
             let failure = ClientError(
                 .malformedResponse, "a member of group '\(group.groupID)' sent what is no subscription: \(error)")
-            return stumble(failure, now: now, random: random, &effects)
+            return stumble(failure)
         }
         // The assignment stands already when a static leader comes back (KIP-814).
-        if response.skipAssignment { return sync([:], &effects) }
+        if response.skipAssignment { return sync([:]) }
         phase = .planning
-        count(&effects)
+        count()
     }
 
     private static func member(
@@ -154,19 +149,14 @@ extension GroupMember {
 
     // MARK: Sharing out
 
-    mutating func counted(
-        _ request: Int, _ result: Result<[String: PartitionIndex], ClientError>, now: Int64, random: UInt64,
-        _ effects: inout [Effect]
-    ) {
+    mutating func counted(_ request: Int, _ result: Result<[String: PartitionIndex], ClientError>) {
         guard request == awaitedCount else { return }
         awaitedCount = nil
         defer { nextWatch = now.later(by: watchInterval) }
         let found: [String: PartitionIndex]
-        switch result {
-        case .failure(let error):
-            if phase == .planning { stumble(error, now: now, random: random, &effects) }
+        do { found = try result.get() } catch {
+            if phase == .planning { stumble(error) }
             return
-        case .success(let counts): found = counts
         }
         guard let leadership else { return }
         let topics = Set(leadership.topics)
@@ -180,14 +170,14 @@ extension GroupMember {
             let error = ClientError(
                 .malformedResponse,
                 "group '\(group.groupID)' uses the assignor '\(protocolName)', which was not offered")
-            return stumble(error, now: now, random: random, &effects)
+            return stumble(error)
         }
         self.leadership?.counts = counts
-        sync(assignor.assign(GroupSubscription(members: leadership.members, partitionCounts: counts)), &effects)
+        sync(assignor.assign(GroupSubscription(members: leadership.members, partitionCounts: counts)))
     }
 
     /// - Parameter plan: the partitions of all members if this one leads, else nothing.
-    private mutating func sync(_ plan: [String: [TopicPartition]], _ effects: inout [Effect]) {
+    private mutating func sync(_ plan: [String: [TopicPartition]]) {
         let members = phase == .planning ? leadership?.members ?? [] : []
         phase = .syncing
         let request = number()
@@ -208,17 +198,13 @@ extension GroupMember {
                     protocolName: protocolName, assignments: assignments)))
     }
 
-    mutating func synced(
-        _ request: Int, _ result: Result<SyncGroupResponse, ClientError>, now: Int64, random: UInt64,
-        _ effects: inout [Effect]
-    ) {
+    mutating func synced(_ request: Int, _ result: Result<SyncGroupResponse, ClientError>) {
         guard request == awaitedRequest, phase == .syncing else { return }
         awaitedRequest = nil
         let response: SyncGroupResponse
-        do { response = try result.get() } catch { return stumble(error, now: now, random: random, &effects) }
+        do { response = try result.get() } catch { return stumble(error) }
         guard response.errorCode == .none else {
-            return refused(
-                response.errorCode, "sync with group '\(group.groupID)'", now: now, random: random, &effects)
+            return refused(response.errorCode, "sync with group '\(group.groupID)'")
         }
         lastSign = now
         do throws(WireError) {
@@ -232,7 +218,7 @@ extension GroupMember {
         } catch {
             let failure = ClientError(
                 .malformedResponse, "the leader of group '\(group.groupID)' sent what is no assignment: \(error)")
-            stumble(failure, now: now, random: random, &effects)
+            stumble(failure)
         }
     }
 }

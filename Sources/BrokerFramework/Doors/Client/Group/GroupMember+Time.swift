@@ -36,25 +36,26 @@ extension GroupMember {
     private var watches: Bool { phase == .stable && awaitedCount == nil && (leadership != nil || followsNewTopics) }
 
     /// Does what waits for nothing but the time and the coordinator.
-    mutating func pursue(now: Int64, _ effects: inout [Effect]) {
+    mutating func pursue() {
         if needsCoordinator, case .unknown(let time) = coordinator, time <= now {
             coordinator = .lookedFor
             effects.append(.findCoordinator)
         }
         guard coordinator == .known else { return }
-        if phase == .wantsJoin, retryAt <= now { join(&effects) }
+        if phase == .wantsJoin, retryAt <= now { join() }
         if beats, awaitedHeartbeat == nil, nextHeartbeat <= now {
             lastHeartbeat = now
-            awaitedHeartbeat = number()
+            let request = number()
+            awaitedHeartbeat = request
             effects.append(
                 .heartbeat(
-                    request: awaitedHeartbeat ?? 0,
+                    request: request,
                     HeartbeatRequest(
                         groupID: group.groupID, generationID: generation, memberID: memberID,
                         groupInstanceID: group.groupInstanceID)))
         }
         if watches, nextWatch <= now {
-            count(&effects)
+            count()
         }
     }
 
@@ -63,25 +64,25 @@ extension GroupMember {
         return nextRequest
     }
 
-    mutating func count(_ effects: inout [Effect]) {
+    mutating func count() {
         let request = number()
         awaitedCount = request
         effects.append(.countPartitions(request: request, leadership?.topics ?? []))
     }
 
-    mutating func ticked(isPolling: Bool, now: Int64, _ effects: inout [Effect]) {
+    mutating func ticked(isPolling: Bool) {
         if isPolling { lastPoll = now }
         guard phase.isActive else { return }
         if now &- lastPoll >= group.maximumPollIntervalMilliseconds {
             // A member that does not poll holds up its partitions. A static one is expected back.
-            depart("the longest time between polls is over", &effects)
+            depart("the longest time between polls is over")
             return lose(keepsID: false)
         }
         if beats, now &- lastSign >= group.sessionTimeoutMilliseconds {
             // The coordinator has not answered for so long that it is somewhere else, or has given the member up: the
             // one that is found now will tell.
             lastSign = now
-            forgetCoordinator(now: now)
+            forgetCoordinator()
         }
     }
 }

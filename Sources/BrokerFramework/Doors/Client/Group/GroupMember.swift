@@ -74,6 +74,11 @@ struct GroupMember: Sendable {
     var nextWatch: Int64 = .min
     var awaitedCount: Int?
 
+    /// The time and the chance of the event that is being handled, and what has come of it so far.
+    var now: Int64 = 0
+    var random: UInt64 = 0
+    var effects: [Effect] = []
+
     /// What a leader remembers.
     struct Leadership: Sendable {
         var members: [GroupSubscription.Member]
@@ -105,28 +110,28 @@ struct GroupMember: Sendable {
     }
 
     mutating func handle(_ event: Event, now: Int64, random: UInt64) -> [Effect] {
-        var effects: [Effect] = []
+        (self.now, self.random) = (now, random)
         switch event {
-        case .subscribed(let topics, let followsNew): subscribe(topics, followsNew: followsNew, now: now)
-        case .polled: polled(now: now, &effects)
-        case .ticked(let isPolling): ticked(isPolling: isPolling, now: now, &effects)
-        case .coordinatorFound: coordinatorFound(now: now)
-        case .coordinatorLookupFailed(let error): lookupFailed(error, now: now, random: random, &effects)
-        case .joined(let request, let result): joined(request, result, now: now, random: random, &effects)
-        case .partitionsCounted(let request, let result): counted(request, result, now: now, random: random, &effects)
-        case .synced(let request, let result): synced(request, result, now: now, random: random, &effects)
-        case .heartbeatAnswered(let request, let result): answered(request, result, now: now, random: random)
-        case .handedOver: handedOver(now: now, &effects)
-        case .commitRefused(let identity, let error): commitRefused(identity, error, now: now)
-        case .left: leave(&effects)
+        case .subscribed(let topics, let followsNew): subscribe(topics, followsNew: followsNew)
+        case .polled: polled()
+        case .ticked(let isPolling): ticked(isPolling: isPolling)
+        case .coordinatorFound: coordinatorFound()
+        case .coordinatorLookupFailed(let error): lookupFailed(error)
+        case .joined(let request, let result): joined(request, result)
+        case .partitionsCounted(let request, let result): counted(request, result)
+        case .synced(let request, let result): synced(request, result)
+        case .heartbeatAnswered(let request, let result): answered(request, result)
+        case .handedOver: handedOver()
+        case .commitRefused(let identity, let error): commitRefused(identity, error)
+        case .left: leave()
         }
-        pursue(now: now, &effects)
-        return effects
+        pursue()
+        return exchange(&effects, with: [])
     }
 
     // MARK: The application
 
-    private mutating func subscribe(_ topics: [String], followsNew: Bool, now: Int64) {
+    private mutating func subscribe(_ topics: [String], followsNew: Bool) {
         followsNewTopics = followsNew
         let topics = Set(topics).sorted()
         let isNews = topics != self.topics
@@ -144,15 +149,15 @@ struct GroupMember: Sendable {
         rejoinReason = reason
     }
 
-    private mutating func polled(now: Int64, _ effects: inout [Effect]) {
+    private mutating func polled() {
         lastPoll = now
         switch phase {
-        case .outside: prepare(&effects)
-        case .stable where needsRejoin: prepare(&effects)
+        case .outside: prepare()
+        case .stable where needsRejoin: prepare()
         case .received(let assignment):
             let kept = Set(assignment)
             let gone = owned.filter { !kept.contains($0) }
-            if gone.isEmpty { return take(assignment, now: now, &effects) }
+            if gone.isEmpty { return take(assignment) }
             phase = .givingUp(gone, for: assignment)
             effects.append(.revoke(gone))
         case .fenced:
@@ -166,7 +171,7 @@ struct GroupMember: Sendable {
     }
 
     /// Before joining an application gives up everything, or, if the member is cooperative, what it does not want.
-    private mutating func prepare(_ effects: inout [Effect]) {
+    private mutating func prepare() {
         let wanted = Set(topics)
         let isCooperative = group.assignors.allSatisfy(\.isCooperative)
         let gone = isLost || !isCooperative ? owned : owned.filter { !wanted.contains($0.topic) }
@@ -179,7 +184,7 @@ struct GroupMember: Sendable {
         effects.append(isLost ? .lose(gone) : .revoke(gone))
     }
 
-    private mutating func handedOver(now: Int64, _ effects: inout [Effect]) {
+    private mutating func handedOver() {
         switch phase {
         case .handingOver(let gone):
             owned.removeAll(where: Set(gone).contains)
@@ -192,13 +197,13 @@ struct GroupMember: Sendable {
             }
         case .givingUp(let gone, for: let assignment):
             owned.removeAll(where: Set(gone).contains)
-            take(assignment, now: now, &effects)
+            take(assignment)
             wantRejoin("gave up partitions that are to go to others")
         default: break
         }
     }
 
-    private mutating func take(_ assignment: [TopicPartition], now: Int64, _ effects: inout [Effect]) {
+    private mutating func take(_ assignment: [TopicPartition]) {
         let had = Set(owned)
         let new = assignment.filter { !had.contains($0) }
         owned = assignment
@@ -209,25 +214,24 @@ struct GroupMember: Sendable {
 
     /// Topics that are missing are looked for more often.
     var watchInterval: Int64 {
-        let isMissing = leadership.map { leadership in
-            guard let counts = leadership.counts else { return true }
-            return leadership.topics.contains { counts[$0] == nil }
-        }
-        return isMissing ?? false ? min(metadataAgeMilliseconds, backoff.limitMilliseconds) : metadataAgeMilliseconds
+        guard let leadership else { return metadataAgeMilliseconds }
+        let isMissing = leadership.counts == nil || leadership.topics.contains { leadership.counts?[$0] == nil }
+        return isMissing ? min(metadataAgeMilliseconds, backoff.limitMilliseconds) : metadataAgeMilliseconds
     }
 
-    private mutating func leave(_ effects: inout [Effect]) {
-        depart("the consumer was closed", &effects)
+    private mutating func leave() {
+        depart("the consumer was closed")
         var fresh = GroupMember(
             group: group, metadataAgeMilliseconds: metadataAgeMilliseconds, rack: rack, backoff: backoff)
         // Late answers must not be taken for those of a new membership.
         fresh.nextRequest = nextRequest
         if coordinator == .known { fresh.coordinator = .known }
+        (fresh.now, fresh.effects) = (now, effects)
         self = fresh
     }
 
     /// Tells the coordinator, unless the member is static and expected back.
-    mutating func depart(_ reason: String, _ effects: inout [Effect]) {
+    mutating func depart(_ reason: String) {
         guard !memberID.isEmpty, group.groupInstanceID == nil else { return }
         effects.append(
             .leave(
