@@ -87,7 +87,7 @@ public actor Cluster {
     /// One failure more than before, and the wait that comes of it.
     private func failed(after before: Unreachable?, _ error: ClientError) -> Unreachable {
         let count = (before?.failureCount ?? 0) + 1
-        let wait = configuration.reconnectBackoff.wait(afterFailures: count, random: random())
+        let wait = configuration.reconnectBackoff.wait(afterFailures: count, random: configuration.world.random())
         return Unreachable(failureCount: count, until: now.later(by: wait), error: error)
     }
 
@@ -284,7 +284,6 @@ public actor Cluster {
     }
 
     private var now: Int64 { configuration.world.monotonicMilliseconds }
-    private func random() -> UInt64 { configuration.world.random() }
 
     private func shuffled<Element>(_ elements: [Element]) -> [Element] {
         var generator = configuration.world.generator

@@ -31,10 +31,8 @@ public struct TopicMetadata: Hashable, Sendable {
     /// The partition of that number.
     public subscript(partition: PartitionIndex) -> PartitionMetadata? {
         // Numbers have no holes, so the place is nearly always the number.
-        if let index = Int(exactly: partition), partitions.indices.contains(index), partitions[index].index == partition
-        {
-            return partitions[index]
-        }
+        let place = Int(partition)
+        if partitions.indices.contains(place), partitions[place].index == partition { return partitions[place] }
         return partitions.first { $0.index == partition }
     }
 }

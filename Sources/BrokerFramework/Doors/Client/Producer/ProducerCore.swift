@@ -9,6 +9,7 @@ struct ProducerCore<Waiter: Sendable>: Sendable {
         let id: Int
         let node: NodeID
         var batches: [PendingBatch<Waiter>]
+        var byteCount = 0
     }
 
     /// What is to be done now.
@@ -157,10 +158,9 @@ struct ProducerCore<Waiter: Sendable>: Sendable {
         while isMore {
             isMore = false
             var open: [NodeID: Request] = [:]
-            var sizes: [NodeID: Int] = [:]
             for step in active.indices {
                 let place = active[(turn + step) % active.count]
-                if take(place, now: now, open: &open, sizes: &sizes, plan: &plan) { isMore = true }
+                if take(place, now: now, open: &open, plan: &plan) { isMore = true }
             }
             plan.requests += open.values.sorted { $0.node < $1.node }
         }
@@ -178,9 +178,7 @@ struct ProducerCore<Waiter: Sendable>: Sendable {
     }
 
     /// Puts the next batch of a partition into its broker's request if it can go now.
-    private mutating func take(
-        _ place: Int, now: Int64, open: inout [NodeID: Request], sizes: inout [NodeID: Int], plan: inout Plan
-    ) -> Bool {
+    private mutating func take(_ place: Int, now: Int64, open: inout [NodeID: Request], plan: inout Plan) -> Bool {
         let linger = configuration.lingerMilliseconds
         guard let time = queues[place].readyAt(linger: linger, flushMark: flushMark) else { return false }
         guard time <= now else {
@@ -212,13 +210,13 @@ struct ProducerCore<Waiter: Sendable>: Sendable {
             open[node] = Request(id: nextRequestID, node: node, batches: [])
             requests[nextRequestID] = (node, [])
             nextRequestID += 1
-        } else if sizes[node, default: 0] + size > configuration.maximumRequestByteCount {
+        } else if let taken = open[node]?.byteCount, taken + size > configuration.maximumRequestByteCount {
             // It goes with the next request to that broker.
             return true
         }
         guard let id = open[node]?.id, let batch = queues[place].take(request: id, fresh: fresh) else { return false }
         open[node]?.batches.append(batch)
-        sizes[node, default: 0] += size
+        open[node]?.byteCount += size
         requests[id]?.queues.append(place)
         return true
     }

@@ -31,9 +31,7 @@ public struct CooperativeStickyAssignor: PartitionAssignor {
 
     /// Kafka's clients before 3.5 look for the generation here.
     public func userData(previous: [TopicPartition], generation: Int32) -> ByteBuffer? {
-        var buffer = ByteBuffer()
-        buffer.writeInteger(generation)
-        return buffer
+        ByteBuffer(integer: generation)
     }
 
     public func assign(_ group: GroupSubscription) -> [String: [TopicPartition]] {
