@@ -14,17 +14,15 @@ extension Controller {
         var decision = Decision(reply: CreateAclsResponse())
         var seen: Set<AccessControlEntry> = []
         for creation in request.creations {
-            var result = CreateAclsResponse.AclCreationResult(errorMessage: nil)
             do throws(KafkaError) {
                 let entry = try AccessControlEntry(creation)
                 if !image.acls.contains(entry), seen.insert(entry).inserted {
                     decision.records.append(.accessControlEntry(.init(entry, id: .random(using: &generator))))
                 }
+                decision.reply.results.append(.init(errorMessage: nil))
             } catch {
-                result.errorCode = error.code
-                result.errorMessage = error.message
+                decision.reply.results.append(.init(errorCode: error.code, errorMessage: error.message))
             }
-            decision.reply.results.append(result)
         }
         return decision
     }

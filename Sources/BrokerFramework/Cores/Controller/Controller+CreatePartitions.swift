@@ -24,7 +24,6 @@ extension Controller {
         }
         var seen: Set<String> = []
         for topic in request.topics where seen.insert(topic.name).inserted {
-            var result = CreatePartitionsResponse.CreatePartitionsTopicResult(name: topic.name)
             do throws(KafkaError) {
                 if repeated.contains(topic.name) {
                     throw KafkaError(.invalidRequest, "Duplicate topic name.")
@@ -40,11 +39,11 @@ extension Controller {
                 }
                 if let error = charge(topic.name, records.count) { throw error }
                 if !request.validateOnly { decision.records += records }
+                decision.reply.results.append(.init(name: topic.name))
             } catch {
-                result.errorCode = error.code
-                result.errorMessage = error.message
+                decision.reply.results.append(
+                    .init(name: topic.name, errorCode: error.code, errorMessage: error.message))
             }
-            decision.reply.results.append(result)
         }
         decision.remarks = placement.remarks
         return decision

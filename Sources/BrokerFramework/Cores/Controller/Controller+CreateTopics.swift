@@ -182,7 +182,7 @@ extension Controller {
     /// How many partitions a topic asks for; 0 if what it asks for makes no sense.
     func partitionCount(of topic: CreateTopicsRequest.CreatableTopic) -> Int {
         if !topic.assignments.isEmpty { return topic.assignments.count }
-        return topic.numPartitions == -1 ? settings.defaultPartitionCount : max(0, Int(topic.numPartitions))
+        return topic.numPartitions == -1 ? settings.config.int("num.partitions") : max(0, Int(topic.numPartitions))
     }
 
     /// The answer to every topic of a request that asks for too much: nothing of it is done.

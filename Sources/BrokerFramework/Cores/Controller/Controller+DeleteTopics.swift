@@ -32,7 +32,7 @@ extension Controller {
                 guard rights.mayDescribe || name != nil else { throw denial }
                 result.name = topic.name
                 guard rights.mayDelete else { throw denial }
-                guard settings.allowsTopicDeletion else {
+                guard settings.config.flag("delete.topic.enable") else {
                     throw KafkaError(
                         version < 3 ? .invalidRequest : .topicDeletionDisabled, "Topic deletion is disabled.")
                 }

@@ -24,15 +24,13 @@ extension Controller {
         for (topic, partitions) in wanted {
             var results: [ElectLeadersResponse.PartitionResult] = []
             for number in partitions where seen.insert(TopicPartition(topic: topic, partition: number)).inserted {
-                var result = ElectLeadersResponse.PartitionResult(partitionID: number, errorMessage: nil)
                 do throws(KafkaError) {
                     decision.records += try elect(kind, topic, number, planner).map { .partitionChange($0) }
+                    results.append(.init(partitionID: number, errorMessage: nil))
                 } catch {
                     if error.code == .electionNotNeeded, request.topicPartitions == nil { continue }
-                    result.errorCode = error.code
-                    result.errorMessage = error.message
+                    results.append(.init(partitionID: number, errorCode: error.code, errorMessage: error.message))
                 }
-                results.append(result)
             }
             if !results.isEmpty || request.topicPartitions != nil {
                 decision.reply.replicaElectionResults.append(.init(topic: topic, partitionResult: results))

@@ -12,7 +12,6 @@ extension Controller {
     package func updateFeatures(
         _ request: UpdateFeaturesRequest, version: Int16, supported: [BrokerImage.Feature], kraftVersion: Int16
     ) -> Decision<UpdateFeaturesResponse> {
-        var decision = Decision(reply: UpdateFeaturesResponse(errorMessage: nil))
         do throws(KafkaError) {
             var records: [MetadataRecord] = []
             var seen: Set<String> = []
@@ -34,14 +33,14 @@ extension Controller {
                     records += sharedMinInSyncReplicas + forgettingEligibleLeaders
                 }
             }
-            if !request.validateOnly { decision.records = records }
+            var reply = UpdateFeaturesResponse(errorMessage: nil)
             if version < 2 {
-                decision.reply.results = request.featureUpdates.map { .init(feature: $0.feature, errorMessage: nil) }
+                reply.results = request.featureUpdates.map { .init(feature: $0.feature, errorMessage: nil) }
             }
+            return Decision(records: request.validateOnly ? [] : records, reply: reply)
         } catch {
-            decision.reply = request.response(to: error, version: version)
+            return Decision(reply: request.response(to: error, version: version))
         }
-        return decision
     }
 
     private enum UpgradeType: Int8 {

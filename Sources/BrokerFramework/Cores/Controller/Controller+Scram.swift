@@ -16,15 +16,12 @@ extension Controller {
         let deletions = Dictionary(grouping: request.deletions, by: \.name)
         let upsertions = Dictionary(grouping: request.upsertions, by: \.name)
         for user in request.users.sorted() {
-            var result = AlterUserScramCredentialsResponse.AlterUserScramCredentialsResult(
-                user: user, errorMessage: nil)
             do throws(KafkaError) {
                 decision.records += try change(user, deletions[user] ?? [], upsertions[user] ?? [])
+                decision.reply.results.append(.init(user: user, errorMessage: nil))
             } catch {
-                result.errorCode = error.code
-                result.errorMessage = error.message
+                decision.reply.results.append(.init(user: user, errorCode: error.code, errorMessage: error.message))
             }
-            decision.reply.results.append(result)
         }
         return decision
     }

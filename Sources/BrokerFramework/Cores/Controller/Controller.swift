@@ -22,11 +22,8 @@ package struct Controller: Sendable {
 
     /// What the controller's own configuration says.
     package struct Settings: Sendable {
-        package var defaultPartitionCount: Int
-        package var defaultReplicationFactor: Int
-        package var allowsTopicDeletion: Bool
         /// Gives a topic config its default, where the broker's configuration sets one.
-        package var config: BrokerConfig
+        package let config: BrokerConfig
         /// Why a topic cannot be created in a storage, in words that say what to do; nil if it can.
         package var storageProblem: @Sendable (String) -> String? = { _ in nil }
         /// An IP address as clients' addresses are written; nil for a text that is none.
@@ -48,10 +45,9 @@ package struct Controller: Sendable {
         package init(config: BrokerConfig, placer: (any ReplicaPlacer)? = nil) {
             self.config = config
             self.placer = placer
-            defaultPartitionCount = config.int("num.partitions")
-            defaultReplicationFactor = config.int("default.replication.factor")
-            allowsTopicDeletion = config.flag("delete.topic.enable")
         }
+
+        var defaultReplicationFactor: Int { config.int("default.replication.factor") }
     }
 
     /// The most partitions one request may create, as in Kafka: what one atomic batch of records may hold.
