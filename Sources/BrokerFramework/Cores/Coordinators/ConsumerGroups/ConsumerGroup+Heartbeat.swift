@@ -79,18 +79,14 @@ extension ConsumerGroup {
         guard member.id == request.memberID else {
             throw KafkaError(.fencedInstanceId, "Another member has taken the place of this instance.")
         }
-        var decision = ConsumerGroupDecision()
-        decision.response.memberID = member.id
-        decision.response.memberEpoch = request.memberEpoch
+        let response = ConsumerGroupHeartbeatResponse(memberID: member.id, memberEpoch: request.memberEpoch)
         guard member.instanceID != nil, request.memberEpoch == ConsumerMember.awayEpoch else {
-            decision.records = removal(of: [member.id])
-            return decision
+            return ConsumerGroupDecision(records: removal(of: [member.id]), response: response)
         }
         var away = member
         away.enter(ConsumerMember.awayEpoch)
         away.revoked = []
-        decision.records = [assignmentRecord(of: away)]
-        return decision
+        return ConsumerGroupDecision(records: [assignmentRecord(of: away)], response: response)
     }
 
     /// The records that take members out of the group, and let it share out their partitions anew.

@@ -230,9 +230,8 @@ struct PatternParser {
                 found.add(low)
                 continue
             }
-            position += 1
-            guard let end = next else { break }
-            position += 1
+            let end = pattern[position + 1]
+            position += 2
             let high = end == "\\" ? try escaped().single : end.value
             guard let high, first <= high else { throw problem("a range of characters cannot be") }
             found.ranges.append(first...high)

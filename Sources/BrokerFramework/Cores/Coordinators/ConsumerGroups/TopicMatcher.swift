@@ -6,7 +6,7 @@ package import BrokerPrimitives
 package struct TopicMatcher: Sendable {
     package let pattern: String
     package private(set) var names: Set<String> = []
-    private let compiled: NamePattern
+    fileprivate let compiled: NamePattern
     /// −1 while it is to be held against all topics.
     package private(set) var version: Int64 = -1
     /// When that was done last, on the monotonic clock. What a member may know of can change without the metadata.
@@ -37,8 +37,6 @@ package struct TopicMatcher: Sendable {
 
     /// Whether one name can take milliseconds.
     fileprivate var isLarge: Bool { compiled.steps.count > 200 }
-
-    fileprivate var search: NameMatcher { NameMatcher(compiled) }
 }
 
 /// Finds the topics of patterns among all that a client may know of in a version of the metadata, some at a time: where there are
@@ -68,7 +66,7 @@ package struct TopicSearch: Sendable {
     package mutating func advance() -> Bool {
         var budget = exchange(&turn, with: 100_000)
         while matcher < matchers.count {
-            var search = search ?? matchers[matcher].search
+            var search = search ?? NameMatcher(matchers[matcher].compiled)
             let (begun, first) = (search.cost, position)
             while position < names.count, search.cost - begun < budget {
                 if search.matches(names[position]) { found.insert(names[position]) }

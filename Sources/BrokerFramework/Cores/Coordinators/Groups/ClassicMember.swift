@@ -12,9 +12,6 @@ package struct ClassicMember: Sendable, Equatable {
             self.name = name
             self.metadata = metadata.detached
         }
-
-        /// Of both.
-        var byteCount: Int { name.utf8.count + metadata.readableBytes }
     }
 
     var id: String
@@ -43,7 +40,7 @@ package struct ClassicMember: Sendable, Equatable {
         protocols.first { $0.name == name }?.metadata ?? ByteBuffer()
     }
 
-    var metadataByteCount: Int { protocols.reduce(0) { $0 + $1.byteCount } }
+    var metadataByteCount: Int { protocols.reduce(0) { $0 + $1.name.utf8.count + $1.metadata.readableBytes } }
 }
 
 extension ByteBuffer {

@@ -64,7 +64,9 @@ package struct GroupShard: CoordinatorShard {
 
     package mutating func replay(_ record: GroupCoordinatorRecord) {
         switch record {
-        case .offsetCommit(let key, let value): replay(key, value)
+        case .offsetCommit(let key, let value):
+            if !writers.isEmpty { outdate(UndecidedOffset(key), before: .max) }
+            store(key, value)
         case .groupMetadata(let key, let value?):
             // What a group wrote before it became one of the newer protocol is void. One that nobody is in may have been given up.
             guard consumerGroups[key.group]?.members.isEmpty ?? true else { break }
@@ -155,11 +157,6 @@ package struct GroupShard: CoordinatorShard {
         let pending = groups[id]?.pendingMembers ?? []
         replay(record)
         for member in pending { with(id) { group, _ in group.addPending(member) } }
-    }
-
-    private mutating func replay(_ key: OffsetCommitKey, _ value: OffsetCommitValue?) {
-        if !writers.isEmpty { outdate(UndecidedOffset(key), before: .max) }
-        store(key, value)
     }
 
     private mutating func store(_ key: OffsetCommitKey, _ value: OffsetCommitValue?) {
