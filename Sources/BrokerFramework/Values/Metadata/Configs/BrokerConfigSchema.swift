@@ -7,7 +7,7 @@ extension ConfigSchema {
 
     /// The broker keys that topic configs take their defaults from.
     private static let topicTwins: [ConfigDefinition] = topic.definitions.flatMap { definition in
-        definition.synonyms.enumerated().compactMap { position, synonym in
+        definition.synonyms.enumerated().map { position, synonym in
             // The strongest key carries the default, the weaker ones none, so that they do not hide it; only
             // retention and rolling have Kafka's default on the key that counts hours.
             var twin = definition

@@ -119,17 +119,12 @@ public struct ConfigSchemas: Sendable {
     /// Also there when the broker has none, so that its absence can be told.
     private static func interceptors(_ plugins: PluginSet) -> [ConfigDefinition] {
         guard !plugins.registrations.isEmpty else { return [] }
-        let all = plugins.all(.recordInterceptor)
+        let (kind, all) = (PluginKind.recordInterceptor, plugins.all(.recordInterceptor))
+        let what = "What looks at each record before it is appended, and may change or refuse it, in this order"
+        guard all.isEmpty else { return choosing(kind.prefix, among: all, takesSeveral: true, what) }
         var choice = ConfigDefinition(
-            PluginKind.recordInterceptor.prefix, .list, "", .listOf(all.map(\.name)),
-            documentation:
-                "What looks at each record before it is appended, and may change or refuse it, in this order: "
-                + (all.isEmpty
-                    ? "this broker has none." : all.map { "'\($0.name)': \($0.summary)" }.joined(separator: " ")))
-        choice.examples = all.map(\.name)
-        if all.isEmpty {
-            choice.expectation = "empty: this broker was assembled without any \(PluginKind.recordInterceptor.words)"
-        }
+            kind.prefix, .list, "", .listOf([]), documentation: "\(what): this broker has none.")
+        choice.expectation = "empty: this broker was assembled without any \(kind.words)"
         return [choice]
     }
 
