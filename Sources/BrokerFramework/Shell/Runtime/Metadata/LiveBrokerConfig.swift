@@ -10,29 +10,21 @@ package final class LiveBrokerConfig: Sendable {
     /// What the broker was started with.
     package let file: BrokerConfig
 
-    private struct State {
-        var current: BrokerConfig
-        var observers: [Observer] = []
-    }
-
-    private let state: UnfairMutex<State>
-    /// Held while observers are told: an older configuration must not come last.
-    private let telling = Mutex(())
+    private let config: UnfairMutex<BrokerConfig>
+    /// Held while they are told: an older configuration must not come last.
+    private let observers = Mutex<[Observer]>([])
 
     package init(_ file: BrokerConfig) {
         self.file = file
-        state = UnfairMutex(State(current: file))
+        config = UnfairMutex(file)
     }
 
-    package var current: BrokerConfig { state.withLock { $0.current } }
+    package var current: BrokerConfig { config.withLock { $0 } }
 
     /// Calls `observer` with the configuration that holds now, and after each change. It must not block.
     package func onChange(_ observer: @escaping Observer) {
-        telling.withLock { _ in
-            let current = state.withLock { state in
-                state.observers.append(observer)
-                return state.current
-            }
+        observers.withLock { observers in
+            observers.append(observer)
             observer(current)
         }
     }
@@ -42,12 +34,9 @@ package final class LiveBrokerConfig: Sendable {
         let own = ConfigResource(.broker, String(file.nodeID))
         let all = ConfigResource(.broker, "")
         guard delta.configsChanged.contains(own) || delta.configsChanged.contains(all) else { return }
-        telling.withLock { _ in
+        observers.withLock { observers in
             let next = file.changed(by: image)
-            let observers = state.withLock { state in
-                state.current = next
-                return state.observers
-            }
+            config.withLock { $0 = next }
             for observer in observers { observer(next) }
         }
     }
