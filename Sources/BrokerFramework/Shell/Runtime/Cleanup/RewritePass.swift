@@ -62,8 +62,7 @@ package struct RewritePass {
         let header = batch.header
         if !isFull, !isAborted(header), !header.attributes.contains(.control) {
             var count = 0
-            let records = records(of: batch)
-            let hasEnded = judge(records, of: header) { pass, record in
+            let hasEnded = judge(batch) { pass, record in
                 count += 1
                 guard !pass.filter.observe(record) else { return true }
                 pass.isFull = true
@@ -98,10 +97,9 @@ package struct RewritePass {
         if header.attributes.contains(.control) { return left(ofMarker: batch) }
         if header.attributes.contains(.transactional) { transactions.insert(header.producerID) }
         if isAborted(header) || header.recordCount == 0 { return emptied(header) }
-        let records = records(of: batch)
         var kept: [Record] = []
         var count = 0
-        let hasEnded = judge(records, of: header) { pass, record in
+        let hasEnded = judge(batch) { pass, record in
             count += 1
             if record.offset >= pass.end || pass.filter.keeps(record) { kept.append(record) }
             return true
@@ -144,14 +142,14 @@ package struct RewritePass {
 
     /// Shows the filter a batch's records, one after the other, until `body` answers that it has enough; answers false if the
     /// filter may not work.
-    private mutating func judge(
-        _ records: RecordSequence?, of header: RecordBatchHeader, _ body: (inout RewritePass, Record) -> Bool
-    ) -> Bool {
-        guard var rest = records else { return true }
+    private mutating func judge(_ batch: RecordBatch, _ body: (inout RewritePass, Record) -> Bool) -> Bool {
+        guard let payload = BatchAdmission(codecs: codecs).decompressed(batch) else { return true }
+        let horizon = keepsTombstones ? nil : batch.header.deleteHorizon
+        var rest = batch.records(from: payload)
         var (hasBegun, isOver) = (false, false)
         while !isOver {
             let mayWork = contained { pass in
-                if !hasBegun { pass.filter.begin(deleteHorizon: pass.keepsTombstones ? nil : header.deleteHorizon) }
+                if !hasBegun { pass.filter.begin(deleteHorizon: horizon) }
                 hasBegun = true
                 for _ in 0..<Self.recordCountAtOnce {
                     guard let record = try? rest.next(), body(&pass, record) else {
@@ -179,10 +177,6 @@ package struct RewritePass {
         guard header.attributes.contains(.transactional), let ranges = aborted[header.producerID] else { return false }
         let next = ranges.partitioningIndex { $0.upperBound >= header.baseOffset }
         return next < ranges.count && ranges[next].contains(header.baseOffset)
-    }
-
-    private func records(of batch: RecordBatch) -> RecordSequence? {
-        BatchAdmission(codecs: codecs).decompressed(batch).map { batch.records(from: $0) }
     }
 
     private func emptied(_ header: RecordBatchHeader) -> ByteBuffer? {
