@@ -71,4 +71,18 @@ struct TimerQueueTests {
         #expect(timers.nextDeadline ?? 0 > 1980, "but for a few")
         #expect(timers.popDue(1998) == nil && timers.popDue(1999) == 999 && timers.popDue(5000) == nil)
     }
+
+    private final class Name: Hashable, Sendable {
+        static func == (left: Name, right: Name) -> Bool { left === right }
+        func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
+    }
+
+    @Test func `nothing keeps the key of a timer that is cancelled among others`() {
+        var (timers, name) = (TimerQueue<Name>(), Name())
+        for _ in 0..<10 { timers.set(Name(), at: 1) }
+        for deadline: Int64 in [9, 5] { timers.set(name, at: deadline) }
+        timers.cancel(name)
+        let isFree = isKnownUniquelyReferenced(&name)
+        #expect(isFree && timers.count == 10)
+    }
 }

@@ -5,17 +5,20 @@
 package struct TimerQueue<Key: Hashable & Sendable>: Sendable {
     private struct Entry: Sendable {
         var time: Int64
-        var key: Key
+        /// In place of its key, which may be large, and must not outlast its timer.
+        var number: Int
     }
 
     private struct Armed: Sendable {
         var deadline: Int64
-        /// The time of the key's earliest entry in the heap; later than the deadline while it is held.
-        var entry: Int64
+        /// Its place in the heap; later than the deadline while it is held.
+        var entry: Entry
     }
 
     private var heap: [Entry] = []
     private var armed: [Key: Armed] = [:]
+    private var keys: [Int: Key] = [:]
+    private var lastNumber = 0
 
     package init() {}
 
@@ -26,23 +29,27 @@ package struct TimerQueue<Key: Hashable & Sendable>: Sendable {
 
     /// Sets the timer, in place of what it was set to before.
     package mutating func set(_ key: Key, at deadline: Int64) {
-        if let index = armed.index(forKey: key), armed.values[index].entry <= deadline {
+        if let index = armed.index(forKey: key), armed.values[index].entry.time <= deadline {
             armed.values[index].deadline = deadline
         } else {
-            armed[key] = Armed(deadline: deadline, entry: deadline)
-            push(Entry(time: deadline, key: key))
+            cancel(key)
+            lastNumber += 1
+            let entry = Entry(time: deadline, number: lastNumber)
+            (armed[key], keys[lastNumber]) = (Armed(deadline: deadline, entry: entry), key)
+            push(entry)
         }
     }
 
     package func isSet(_ key: Key) -> Bool { armed[key] != nil }
 
     package mutating func cancel(_ key: Key) {
-        armed[key] = nil
+        guard let timer = armed.removeValue(forKey: key) else { return }
+        keys[timer.entry.number] = nil
         if armed.isEmpty {
             heap = []
         } else if heap.count > 2 * armed.count + 8 {
             // What is left of timers that are no more would stay until their time, which may be far.
-            heap.removeAll { armed[$0.key]?.entry != $0.time }
+            heap.removeAll { keys[$0.number] == nil }
             heap.sort { $0.time < $1.time }
         }
     }
@@ -54,18 +61,17 @@ package struct TimerQueue<Key: Hashable & Sendable>: Sendable {
     package mutating func popDue(_ now: Int64, unless isHeld: (Key, Int64) -> Bool = { _, _ in false }) -> Key? {
         while let first = heap.first, first.time <= now {
             removeFirst()
-            // A second entry of the key, left behind by an earlier setting, is passed over.
-            guard var timer = armed[first.key], timer.entry == first.time else { continue }
+            guard let key = keys[first.number], var timer = armed[key] else { continue }
             if timer.deadline > now {
-                timer.entry = timer.deadline
-            } else if case let found = timer.entry > timer.deadline ? timer.deadline : now, isHeld(first.key, found) {
-                timer = Armed(deadline: found, entry: now + 100)
+                timer.entry.time = timer.deadline
+            } else if case let found = first.time > timer.deadline ? timer.deadline : now, isHeld(key, found) {
+                (timer.deadline, timer.entry.time) = (found, now + 100)
             } else {
-                cancel(first.key)
-                return first.key
+                cancel(key)
+                return key
             }
-            armed[first.key] = timer
-            push(Entry(time: timer.entry, key: first.key))
+            armed[key] = timer
+            push(timer.entry)
         }
         return nil
     }
