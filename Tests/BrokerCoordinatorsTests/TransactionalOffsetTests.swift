@@ -20,6 +20,17 @@ import Testing
         #expect(bench.shard.undecided(of: "g").isEmpty)
     }
 
+    @Test(arguments: [[7, 8], [8, 7]] as [[ProducerID]])
+    func `of offsets that transactions write again and again the last counts`(ends: [ProducerID]) {
+        let bench = GroupBench()
+        for (offset, producer) in zip(Offset(1)..., [7, 7, 8, 8, 7, 7] as [ProducerID]) {
+            bench.commit("g", offset, by: producer)
+        }
+        for producer in ends { bench.end(transactionOf: producer, commits: true) }
+        #expect(bench.shard.committed("g", "t", 0)?.offset == 6)
+        #expect(bench.shard.undecided(of: "g").isEmpty)
+    }
+
     @Test func `an offset that expires does not take along the one that a transaction is writing`() throws {
         let bench = GroupBench { ($0.offsetsRetention, $0.retentionCheckInterval) = (5_000, 1_000) }
         bench.commit("g", 1)

@@ -92,12 +92,15 @@ package struct GroupShard: CoordinatorShard {
 
     package mutating func replay(_ record: GroupCoordinatorRecord, ofTransactionBy producer: ProducerID) {
         guard case .offsetCommit(let key, let value?) = record else { return }
-        undecidedCount += 1
         var offset = UndecidedOffset(key)
         // Each record that is loaded brings a copy of the name, which may be long.
         if let index = writers.index(forKey: offset.group) { offset.group = writers.keys[index] }
-        let before = undecided[producer, default: [:]].updateValue((value, undecidedCount), forKey: offset)
+        // The last writer keeps its place: one request may name a partition 500,000 times that as many transactions have written.
+        let kept = writers[offset.group]?[offset.partition]?.last.flatMap { $0.producer == producer ? $0.order : nil }
+        undecidedCount += 1
+        let before = undecided[producer, default: [:]].updateValue((value, kept ?? undecidedCount), forKey: offset)
         account(key, from: before?.value.metadata, to: value.metadata)
+        guard kept == nil else { return }
         if before != nil { removeWriters(of: offset) { $0.producer == producer } }
         writers[offset.group, default: [:]][offset.partition, default: []].append((producer, undecidedCount))
     }
