@@ -9,7 +9,7 @@ public struct RangeGroupAssignor: GroupAssignor, Plugin {
     public init(_ configuration: NoConfiguration = NoConfiguration()) {}
 
     public func assign(_ request: GroupAssignmentRequest) -> [String: Set<AssignablePartition>] {
-        var assignment: [String: Set<AssignablePartition>] = [:]
+        var assignment: [Int: Set<AssignablePartition>] = [:]
         // By what static members keep through restarts, so that they keep their partitions, too.
         let members = request.members.sorted { ($0.instanceID ?? "", $0.id) < ($1.instanceID ?? "", $1.id) }
         for (topic, readers) in GroupAssignmentRequest(members: members, partitionCounts: [:]).subscribers {
@@ -19,12 +19,12 @@ public struct RangeGroupAssignor: GroupAssignor, Plugin {
             for (number, reader) in readers.prefix(count).enumerated() {
                 let end = next + share + (number < rest ? 1 : 0)
                 for partition in next..<end {
-                    assignment[members[reader].id, default: []].insert(
+                    assignment[reader, default: []].insert(
                         AssignablePartition(topicID: topic, partition: PartitionIndex(partition)))
                 }
                 next = end
             }
         }
-        return assignment
+        return Dictionary(assignment.map { (members[$0].id, $1) }) { $0.union($1) }
     }
 }

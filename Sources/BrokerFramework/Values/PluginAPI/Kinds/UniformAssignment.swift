@@ -6,9 +6,9 @@ extension GroupAssignmentRequest {
     public func uniform() -> [String: Set<AssignablePartition>] {
         let isHomogeneous = members.allSatisfy { $0.topics == members[0].topics }
         var assignment = keptPartitions(isHomogeneous: isHomogeneous)
-        let taken = Set(assignment.values.joined())
+        let taken = Set(assignment.joined())
         let subscribers = subscribers
-        var counts = members.map { assignment[$0.id]?.count ?? 0 }
+        var counts = assignment.map(\.count)
         // Who has the fewest takes the next one. Topics that few could read come first: the others can still make good for them.
         let open = partitions.filter { !taken.contains($0) }.sorted {
             let (left, right) = (subscribers[$0.topicID]?.count ?? 0, subscribers[$1.topicID]?.count ?? 0)
@@ -25,39 +25,34 @@ extension GroupAssignmentRequest {
                 waiting.isEmpty || !served.isEmpty && hasFewer(served[served.startIndex], waiting[waiting.startIndex])
             let index = takesAgain ? served.removeFirst() : waiting.removeFirst()
             served.append(index)
-            assignment[members[index].id, default: []].insert(partition)
+            assignment[index].insert(partition)
             counts[index] += 1
         }
         level(&assignment, &counts, subscribers)
-        return assignment
+        return Dictionary(zip(members.map(\.id), assignment)) { $0.union($1) }
     }
 
     /// What each member has and may keep: no more than its share where all subscribe to the same.
-    private func keptPartitions(isHomogeneous: Bool) -> [String: Set<AssignablePartition>] {
+    private func keptPartitions(isHomogeneous: Bool) -> [Set<AssignablePartition>] {
         var unclaimed = Set(partitions)
         let count = unclaimed.count
         let (share, rest) = members.isEmpty ? (0, 0) : count.quotientAndRemainder(dividingBy: members.count)
         var extras = rest
-        var kept: [String: Set<AssignablePartition>] = [:]
-        for member in members {
+        return members.map { member in
             // The leader of a classic group may have given out anything, and twice.
             let own = member.partitions.filter { member.topics.contains($0.topicID) && unclaimed.remove($0) != nil }
-            guard isHomogeneous, own.count > share else {
-                kept[member.id] = own
-                continue
-            }
+            guard isHomogeneous, own.count > share else { return own }
             let keepsExtra = extras > 0
             if keepsExtra { extras -= 1 }
-            kept[member.id] = Set(
+            return Set(
                 own.sorted { ($0.topicID, $0.partition) < ($1.topicID, $1.partition) }
                     .prefix(share + (keepsExtra ? 1 : 0)))
         }
-        return kept
     }
 
     /// Moves partitions from who has most to who has fewest, while that makes them more alike.
     private func level(
-        _ assignment: inout [String: Set<AssignablePartition>], _ counts: inout [Int], _ subscribers: [TopicID: [Int]]
+        _ assignment: inout [Set<AssignablePartition>], _ counts: inout [Int], _ subscribers: [TopicID: [Int]]
     ) {
         var moved = true
         // Other groups wait meanwhile: about a second. What is left uneven then is for the next rebalance.
@@ -68,8 +63,7 @@ extension GroupAssignmentRequest {
             // How many the reader of a topic had who had fewest, when it was last looked for.
             var fewest: [TopicID: Int] = [:]
             for giver in members.indices.sorted(by: { (counts[$1], $0) < (counts[$0], $1) }) where counts[giver] > 1 {
-                let own = (assignment[members[giver].id] ?? [])
-                    .sorted { ($0.topicID, $0.partition) < ($1.topicID, $1.partition) }
+                let own = assignment[giver].sorted { ($0.topicID, $0.partition) < ($1.topicID, $1.partition) }
                 for partition in own where counts[giver] - fewest[partition.topicID, default: 0] > 1 {
                     let readers = subscribers[partition.topicID] ?? []
                     comparisons -= readers.count
@@ -78,8 +72,8 @@ extension GroupAssignmentRequest {
                     }
                     fewest[partition.topicID] = counts[taker]
                     guard counts[giver] - counts[taker] > 1 else { continue }
-                    assignment[members[giver].id]?.remove(partition)
-                    assignment[members[taker].id, default: []].insert(partition)
+                    assignment[giver].remove(partition)
+                    assignment[taker].insert(partition)
                     counts[giver] -= 1
                     counts[taker] += 1
                     moved = true
