@@ -20,7 +20,8 @@ package enum HTTPPost {
         let head = HTTPRequestHead(
             version: .http1_1, method: .POST, uri: path,
             headers: [
-                "host": "\(host):\(port)", "content-type": contentType, "content-length": "\(body.readableBytes)",
+                "host": host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)",
+                "content-type": contentType, "content-length": "\(body.readableBytes)",
                 "connection": "close",
             ])
         let timer = eventLoop.scheduleTask(in: timeout) { done.fail(Refused(description: "it did not answer in time")) }
