@@ -286,6 +286,24 @@ struct ProducerStateTests {
         #expect(log.activeProducers.isEmpty == (next == 2))
     }
 
+    @Test func `a replica that begins at a snapshot's batch knows its producers, also after a crash`() throws {
+        let (leader, storage) = (try open(MemoryStorageBackend()), MemoryStorageBackend())
+        let sent = [idempotent(0), idempotent(0, producer: 8), idempotent(1)]
+        for bytes in sent.prefix(2) { try leader.append(bytes) }
+        let snapshot = try #require(ProducerSnapshot.batch(of: leader.activeProducers, at: 0))
+        try leader.append(sent[2])
+        try leader.append(snapshot, origin: .router)
+        let replica = try open(storage)
+        try replica.truncateFullyAndStart(at: 2, now: 0)
+        for batch in try leader.everything(from: 2) { _ = try replica.appendReplicated(batch.buffer, now: 0) }
+        #expect(replica.activeBaseOffset == 3, "what is before it can be deleted")
+        for log in [replica, try open(storage)] {
+            let offsets = try sent.map { try log.append($0).baseOffset }
+            #expect(offsets == [0, 1, 2])
+            #expect(throws: LogError.self) { try log.append(idempotent(2, producer: 8)) }
+        }
+    }
+
     @Test func `truncation does not make a producer as old as its records`() throws {
         let log = try open(MemoryStorageBackend(), smallSegments { $0.producerExpirationMilliseconds = 100 })
         try log.append(idempotent(0, producer: 1), now: 5000)
