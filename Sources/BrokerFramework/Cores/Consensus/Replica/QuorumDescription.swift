@@ -21,10 +21,9 @@ package struct QuorumDescription: Hashable, Sendable {
 extension RaftReplica {
     /// How the quorum stands at `now`.
     package func description(now: Int64) -> QuorumDescription {
-        let leader = LeaderAndEpoch(epoch: epoch, leaderID: knownLeader?.id)
         guard case .leader(let state) = role else {
             return QuorumDescription(
-                role: role.kind, leader: leader, highWatermark: highWatermark,
+                role: role.kind, leader: leaderAndEpoch, highWatermark: highWatermark,
                 voters: voters.voters.map {
                     .init(key: $0.key, logEndOffset: -1, lastFetchAt: nil, lastCaughtUpAt: nil)
                 }, observers: [])
@@ -32,7 +31,7 @@ extension RaftReplica {
         let own = QuorumDescription.Replica(
             key: local, logEndOffset: log.endOffset, lastFetchAt: now, lastCaughtUpAt: now)
         return QuorumDescription(
-            role: role.kind, leader: leader, highWatermark: state.isEstablished ? highWatermark : -1,
+            role: role.kind, leader: leaderAndEpoch, highWatermark: state.isEstablished ? highWatermark : -1,
             voters: (state.followers.map(Self.description(of:)) + [own]).sorted { $0.key < $1.key },
             observers: state.observers.map(Self.description(of:)).sorted { $0.key < $1.key })
     }

@@ -14,13 +14,9 @@ extension RaftReplica {
     ) {
         var told: Int64 = -1
         if case .leader(let leader) = role, leader.isEstablished { told = highWatermark }
-        emit(
-            .reply(
-                token,
-                .fetch(
-                    FetchReply(
-                        header: header(error), highWatermark: told, logStartOffset: log.startOffset, content: content)))
-        )
+        let reply = FetchReply(
+            header: header(error), highWatermark: told, logStartOffset: log.startOffset, content: content)
+        emit(.reply(token, .fetch(reply)))
     }
 
     mutating func received(_ request: FetchRequest, _ token: RequestToken) {

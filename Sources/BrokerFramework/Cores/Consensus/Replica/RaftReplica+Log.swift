@@ -5,7 +5,7 @@ extension RaftReplica {
     /// anything else happens to this replica.
     package func refusal(toAppend recordCounts: [Int32], epoch: Int32) -> AppendRefusal? {
         guard case .leader(let leader) = role, leader.epoch == epoch, shutdownDeadline == nil, !isSilent else {
-            return .notLeader(LeaderAndEpoch(epoch: self.epoch, leaderID: knownLeader?.id))
+            return .notLeader(leaderAndEpoch)
         }
         guard !recordCounts.isEmpty, recordCounts.allSatisfy({ $0 > 0 }) else { return .invalid }
         let end = recordCounts.reduce(log.endOffset) { $0 + Int64($1) }

@@ -31,7 +31,7 @@ extension RaftReplica {
     }
 
     private mutating func announceLeader() {
-        let leader = LeaderAndEpoch(epoch: epoch, leaderID: knownLeader?.id)
+        let leader = leaderAndEpoch
         guard leader != announced else { return }
         announced = leader
         emit(.leaderChanged(leader))

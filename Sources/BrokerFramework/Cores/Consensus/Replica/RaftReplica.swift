@@ -172,6 +172,8 @@ extension RaftReplica {
 
     func endpoints(of node: Int32) -> [Endpoint] { voters[node]?.endpoints ?? [] }
 
+    var leaderAndEpoch: LeaderAndEpoch { LeaderAndEpoch(epoch: epoch, leaderID: knownLeader?.id) }
+
     func header(_ error: ErrorCode = .none) -> ResponseHeader {
         let leader = knownLeader
         return ResponseHeader(
