@@ -22,12 +22,10 @@ public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
                 guard after.first == ":" else { throw Self.malformed(text) }
                 port = after.dropFirst()
             }
-        } else if let colon = rest.lastIndex(of: ":") {
+        } else if let colon = rest.lastIndex(of: ":"), rest.firstIndex(of: ":") == colon {
             // More than one colon without brackets is an IPv6 address without a port.
-            if rest.firstIndex(of: ":") == colon {
-                port = rest[rest.index(after: colon)...]
-                rest = rest[..<colon]
-            }
+            port = rest[rest.index(after: colon)...]
+            rest = rest[..<colon]
         }
         guard !rest.isEmpty, let number = UInt16(port ?? "9092"), number > 0 else { throw Self.malformed(text) }
         self.init(host: String(rest), port: Int(number))

@@ -88,7 +88,7 @@ extension Consumer {
         guard let group, group.choice != nil else { return }
         if group.isTelling, Rebalance.toldConsumer == ObjectIdentifier(self) {
             // The application does this while it is being told of a rebalance, which cannot wait for itself.
-            let held = partitions.keys.sorted()
+            let held = assignment
             hold(held)
             if !group.member.isLost { await commitBeforeRevoking(held) }
             endSubscription()
@@ -101,7 +101,7 @@ extension Consumer {
 
     private func giveEverythingUp() async {
         guard let group, group.choice != nil else { return }
-        let held = partitions.keys.sorted()
+        let held = assignment
         if !held.isEmpty {
             hold(held)
             await giveUp(held, isLost: group.member.isLost)

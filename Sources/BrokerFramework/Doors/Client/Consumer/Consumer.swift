@@ -41,8 +41,7 @@ public actor Consumer {
     ) {
         self.cluster = cluster
         self.configuration = configuration
-        var byType: [CompressionType: any CompressionCodec] = [:]
-        for codec in codecs { byType[codec.type] = codec }
+        let byType = Dictionary(codecs.map { ($0.type, $0) }) { _, last in last }
         reader = FetchedRecords.Reader(
             codecs: byType, verifiesChecksums: configuration.verifiesChecksums,
             decompressedLimit: configuration.maximumDecompressedByteCount)
@@ -206,7 +205,7 @@ public actor Consumer {
     public func close() async {
         guard !isClosed else { return }
         if group?.choice == nil {
-            await commitBeforeRevoking(partitions.keys.sorted())
+            await commitBeforeRevoking(assignment)
         } else {
             await unsubscribe()
         }
@@ -222,7 +221,6 @@ public actor Consumer {
     private func drain() throws(ClientError) -> [ConsumerRecord] {
         var records: [ConsumerRecord] = []
         let order = partitions.keys.sorted()
-        guard !order.isEmpty else { return [] }
         let start = lastServed.flatMap { last in order.firstIndex { $0 > last } } ?? 0
         for step in order.indices {
             let partition = order[(start + step) % order.count]
