@@ -38,7 +38,7 @@ struct EnvelopeHandler: APIHandler {
                 switch result {
                 case .success(let answer): response = answer
                 case .failure(let error) where error.code == .notController:
-                    return call.respond(EnvelopeResponse(topLevelError: .notController))
+                    return call.refuse(.notController)
                 case .failure(let error): response = request.response(to: error, version: version)
                 }
                 call.respond(response.telling(quota?.throttleMilliseconds ?? 0), to: header)
@@ -60,26 +60,22 @@ struct EnvelopeHandler: APIHandler {
     func actions(for request: EnvelopeRequest) -> [AuthorizableAction] { [.cluster(.clusterAction)] }
 
     func handle(_ request: EnvelopeRequest, _ call: Call<EnvelopeRequest>) {
-        guard call.rights.allows(.cluster(.clusterAction)) else {
-            return call.respond(EnvelopeResponse(topLevelError: .clusterAuthorizationFailed))
-        }
-        guard controller.trusts(call) else {
-            return call.respond(EnvelopeResponse(topLevelError: .notController))
-        }
+        guard call.rights.allows(.cluster(.clusterAction)) else { return call.refuse(.clusterAuthorizationFailed) }
+        guard controller.trusts(call) else { return call.refuse(.notController) }
         var body = request.requestData
         guard case .supported(let key, let header)? = try? RequestPreamble.decode(consuming: &body),
             let route = routes[key]
-        else { return call.respond(EnvelopeResponse(topLevelError: .invalidRequest)) }
+        else { return call.refuse(.invalidRequest) }
         guard let client = try? request.client(of: header, listener: call.peer.listener) else {
-            return call.respond(EnvelopeResponse(topLevelError: .principalDeserializationFailure))
+            return call.refuse(.principalDeserializationFailure)
         }
-        do { try route(header, body, client, call) } catch {
-            call.respond(EnvelopeResponse(topLevelError: .invalidRequest))
-        }
+        do { try route(header, body, client, call) } catch { call.refuse(.invalidRequest) }
     }
 }
 
 extension Call<EnvelopeRequest> {
+    fileprivate func refuse(_ code: ErrorCode) { respond(EnvelopeResponse(topLevelError: code)) }
+
     /// Sends what answers the request in the envelope.
     fileprivate func respond(_ response: some WireResponse, to header: RequestHeader) {
         let envelope = try? EnvelopeResponse(

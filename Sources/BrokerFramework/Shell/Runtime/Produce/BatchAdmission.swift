@@ -184,10 +184,7 @@ package struct BatchAdmission: Sendable {
     ) throws(PartitionError) -> ByteBuffer {
         if compression == .none { return batch.payload }
         guard batch.payload.readableBytes <= room else { throw PartitionError.lackOfRoom }
-        guard let codec = codecs[compression] else {
-            throw PartitionError(
-                .unsupportedCompressionType, "this broker has no codec for \(codecs.name(of: compression))")
-        }
+        let codec = try codec(for: compression)
         var payload = ByteBuffer()
         do {
             try codec.decompress(batch.payload, limit: min(Self.decompressedByteCountLimit, room), into: &payload)
@@ -206,6 +203,11 @@ package struct BatchAdmission: Sendable {
         }
         room -= payload.readableBytes
         return payload
+    }
+
+    private func codec(for type: CompressionType) throws(PartitionError) -> any CompressionCodec {
+        if let codec = codecs[type] { return codec }
+        throw PartitionError(.unsupportedCompressionType, "this broker has no codec for \(codecs.name(of: type))")
     }
 
     private func checkTimestamps(
@@ -261,10 +263,7 @@ package struct BatchAdmission: Sendable {
         if target == .none {
             (kept, stored) = (.none, payload)
         } else if target != compression {
-            guard let codec = codecs[target] else {
-                throw PartitionError(
-                    .unsupportedCompressionType, "this broker has no codec for \(codecs.name(of: target))")
-            }
+            let codec = try codec(for: target)
             var compressed = ByteBuffer()
             // Where the codec fails, the batch stays as it was received.
             let level = config.level(of: target, for: payload.readableBytes)
