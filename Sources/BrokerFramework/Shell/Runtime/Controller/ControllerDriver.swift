@@ -197,7 +197,7 @@ package final class ControllerDriver: Sendable {
 
     /// Calls `then` soon, on the controller's thread, with how the metadata quorum stands.
     package func describeQuorum(then: @escaping @Sendable (QuorumStatus) -> Void) {
-        eventLoop.execute { [controller] in then(controller.value.quorumStatus) }
+        eventLoop.execute { [controller] in then(controller.value.quorum.status) }
     }
 
     /// Asks the active controller something, where that is another node.

@@ -125,7 +125,6 @@ final class QuorumController {
 
     // MARK: The quorum
 
-    var quorumStatus: QuorumStatus { quorum.status }
     /// Whether no other node could lead.
     var isAlone: Bool { quorum.voters.ids == [settings.config.nodeID] }
     /// The node that leads the quorum, and where its controller is found; nil if it is not known, or this one: what a node sent

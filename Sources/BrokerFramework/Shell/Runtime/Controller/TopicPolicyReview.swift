@@ -104,7 +104,7 @@ package final class TopicPolicyReview: Sendable {
         let message = "\(error.message) (topic policy '\(policy)')"
         switch error.remedy {
         case .reject: return KafkaError(.policyViolation, message)
-        case .retry: return KafkaError(.requestTimedOut, message)
+        case .retry: return .again(message)
         case .fallBack:
             note(
                 "a topic policy cannot judge, and what it would judge is refused", topic,

@@ -24,7 +24,7 @@ package struct CoordinatorTopic: Sendable {
     package static func groups(
         _ config: BrokerConfig, controller: ControllerDriver, metadata: MetadataCache
     ) -> CoordinatorTopic {
-        return CoordinatorTopic(
+        CoordinatorTopic(
             name: TopicName.consumerOffsets,
             partitionCount: Int32(clamping: config.int("offsets.topic.num.partitions")),
             replicationFactor: config.values["offsets.topic.replication.factor"].flatMap { Int($0) },

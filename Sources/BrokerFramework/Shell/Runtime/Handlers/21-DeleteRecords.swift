@@ -98,9 +98,7 @@ struct DeleteRecordsHandler: APIHandler {
         /// What followers may still have.
         var deleted: [(position: RequestPosition, partition: Partition, logStart: Offset)] = []
 
-        mutating func note(
-            _ result: Result<(partition: Partition, logStart: Offset), PartitionError>, at position: RequestPosition
-        ) {
+        mutating func note(_ result: Result<Deletion.Answer, PartitionError>, at position: RequestPosition) {
             var answer = response.topics[position.topic].partitions[position.partition]
             switch result {
             case .success(let (partition, logStart)):

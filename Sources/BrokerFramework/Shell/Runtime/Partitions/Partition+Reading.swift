@@ -248,7 +248,8 @@ extension Partition {
 
     /// What was found, if a client may read it already.
     private func readable(_ found: TimestampedOffset?, _ isolation: Isolation) -> FoundOffset {
-        found.flatMap { $0.offset < end(isolation) ? FoundOffset($0) : nil } ?? .none
+        guard let found, found.offset < end(isolation) else { return .none }
+        return FoundOffset(offset: found.offset, timestamp: found.timestamp, leaderEpoch: found.leaderEpoch)
     }
 
     package func endOffset(
@@ -270,10 +271,4 @@ extension Partition {
     }
 
     private func isHole(_ start: Offset, upTo end: Offset) -> Bool { start < end && endOfHole(at: start) >= end }
-}
-
-extension FoundOffset {
-    fileprivate init(_ found: TimestampedOffset) {
-        self.init(offset: found.offset, timestamp: found.timestamp, leaderEpoch: found.leaderEpoch)
-    }
 }

@@ -133,10 +133,7 @@ package final class TransactionMarkerSender: Sendable {
 extension ErrorCode {
     /// Whether nothing more need be done after this answer to a marker.
     fileprivate var endsMarker: Bool {
-        switch self {
         // Only a later transaction could have raised the epoch there, so this one has ended.
-        case .none, .invalidProducerEpoch: true
-        default: false
-        }
+        self == .none || self == .invalidProducerEpoch
     }
 }
