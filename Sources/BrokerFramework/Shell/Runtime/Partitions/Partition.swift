@@ -284,7 +284,7 @@ package final class Partition: Sendable {
                         .invalidTxnState,
                         "The topic has partitioner.mode=route, which cannot keep a transaction's records together.")
                 }
-                return try route(admitted)
+                return try route(admitted, of: batch.sender)
             }
             try waitForRouters()
             if admitted.header.hasProducerID,

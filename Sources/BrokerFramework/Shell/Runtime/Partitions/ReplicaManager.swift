@@ -78,7 +78,7 @@ package final class ReplicaManager: Sendable {
     /// Of the partitions in storages that their topics have chosen.
     private let lanes = UnfairMutex<[TopicID: [PartitionIndex: SideLane]]>([:])
     /// Held by the router that works on one.
-    let largeBatches = Mutex<Void>(())
+    let largeBatches: SharedLane
     /// The bytes that routers hold, and their requests to other brokers.
     let (routed, placing) = (TopicShares(limit: 128 << 20), TopicShares(limit: 512))
     let placingTurns = TurnsByName()
@@ -114,6 +114,7 @@ package final class ReplicaManager: Sendable {
         throttle = ReplicationThrottle("leader.replication.throttled.rate", config, world: world)
         self.workers = workers
         (self.routers, self.batches) = (routers, batches)
+        largeBatches = SharedLane(routers)
     }
 
     // MARK: Where partitions may be touched

@@ -1,5 +1,6 @@
 import BrokerCommitLog
 import BrokerModel
+import BrokerNetwork
 import BrokerPrimitives
 import BrokerWorld
 import Synchronization
@@ -25,7 +26,7 @@ extension Partition {
     }
 
     /// Hands over what a client sent to whom it may concern: the topic's partitioner.
-    func route(_ admitted: BatchAdmission.Admitted) throws(PartitionError) -> AppendedBatch {
+    func route(_ admitted: BatchAdmission.Admitted, of sender: any Sender) throws(PartitionError) -> AppendedBatch {
         let router = try router()
         if let answer = try carryOver(admitted.header, in: router.intake.log, after: log) { return answer }
         let room = router.intake.logs.intakeRoom.load(ordering: .relaxed)
@@ -39,7 +40,7 @@ extension Partition {
         let taken = try router.intake.append(batch, from: .client)
         // A new batch has got its offset in place; a repeated one has not.
         let newest = try? RecordBatch(batch)
-        router.advance(with: newest?.header.nextOffset == taken.end ? newest : nil)
+        router.advance(with: newest?.header.nextOffset == taken.end ? newest : nil, of: sender.connection?.owner)
         return AppendedBatch(
             partition: self, baseOffset: -1, end: taken.end, logAppendTime: -1, logStartOffset: log.logStartOffset,
             isAcknowledged: false)

@@ -1,5 +1,6 @@
 import BrokerModel
 import BrokerPluginAPI
+import BrokerPrimitives
 import NIOCore
 
 /// Records of an intake that are brought to their partitions together.
@@ -18,6 +19,28 @@ struct RoutedRecords: Sendable {
         records.reduce(byteCount) {
             $0 + MemoryLayout<Record>.stride + $1.headers.count * MemoryLayout<Record.Header>.stride
         }
+    }
+
+    /// Adds a batch, unless it and others would be more than `limit` bytes. Answers whether more may follow.
+    ///
+    /// - Throws: an error that `lacksRoom` if the batch decompresses to more than `room` bytes.
+    @discardableResult
+    mutating func add(
+        _ batch: RecordBatch, of intake: Partition, _ room: Int, upTo limit: Int = .max
+    ) throws(PartitionError) -> Bool {
+        guard !batch.header.attributes.contains(.control) else {
+            others.append(batch.header.baseOffset)
+            return true
+        }
+        let payload = try intake.settings.admission.decompressed(batch, within: room)
+        guard batches.isEmpty || byteCount + payload.readableBytes <= limit else { return false }
+        byteCount += payload.readableBytes
+        var sequence = batch.records(from: payload)
+        do throws(RecordBatchError) { records += try sequence.collect() } catch {
+            throw PartitionError(.corruptMessage, error.description)
+        }
+        batches.append(batch)
+        return byteCount < limit
     }
 
     /// One batch for each partition that gets some of them.

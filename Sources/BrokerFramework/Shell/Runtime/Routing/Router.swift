@@ -30,6 +30,8 @@ final class Router: Sendable {
         var isRestUnknown = false
         /// What was appended while nothing was to be done, so that it need not be read.
         var newest: RecordBatch?
+        /// Who has sent last: the work takes that one's turns.
+        var owner = ""
         var isOver = false
         /// Who waits for records to be where they belong.
         var waiting = Acknowledgements()
@@ -94,15 +96,16 @@ final class Router: Sendable {
     /// Something was appended to the intake, or may be left there.
     ///
     /// - Parameter batch: the newest, as it lies in the log.
-    func advance(with batch: RecordBatch? = nil) {
+    func advance(with batch: RecordBatch? = nil, of owner: String? = nil) {
         guard partitions?.isRouting.load(ordering: .acquiring) == true else { return }
         let begins = state.withLock { state in
             state.hasNews = true
+            if let owner { state.owner = owner }
             state.backlog.byteCount += Int64(batch?.buffer.readableBytes ?? 0)
             if !state.isRunning { state.newest = batch }
             return !exchange(&state.isRunning, with: true)
         }
-        if begins { lane.inTurn { self.run() } }
+        if begins { inTurn { self.run() } }
     }
 
     /// Calls `then` once everything below `end` of the intake is as safe there as `acks` says, as
@@ -191,7 +194,7 @@ final class Router: Sendable {
             let (kept, held) = partitions?.routed.mayKeep(byteCount) == true ? (work, byteCount) : (nil, 0)
             hold(held)
             intake.whenAcknowledged(below: work.end, by: .all, within: .max) { [self] error in
-                lane.inTurn { [self] in
+                inTurn { [self] in
                     hold(-held)
                     do throws(PartitionError) {
                         if let error { throw error }
@@ -205,11 +208,13 @@ final class Router: Sendable {
         }
     }
 
+    private func inTurn(_ work: @escaping @Sendable () -> Void) { lane.inTurn(for: state.withLock { $0.owner }, work) }
+
     private func hold(_ byteCount: Int) { partitions?.routed.hold(byteCount, for: topic) }
 
     /// Goes on with what is large when it is decompressed, while no other router does.
     private func runAlone() {
-        partitions?.routers.runLong { [self] in partitions?.largeBatches.withLock { _ in run(room: .max) } }
+        partitions?.largeBatches.inTurn(for: state.withLock { $0.owner }) { self.run(room: .max) }
     }
 
     private struct Work: Sendable {
@@ -331,7 +336,7 @@ final class Router: Sendable {
             hold(-held)
             if let problem { return pause(because: problem) }
             carriedOut()
-            lane.inTurn { self.run() }
+            inTurn { self.run() }
         }
         for batch in batches {
             partitions.deliver(batch, of: topic.id) { [self, partition = batch.partition] error in
@@ -372,7 +377,7 @@ final class Router: Sendable {
     private func runLater() {
         _ = timers.schedule(afterMilliseconds: Self.pauseMilliseconds) { [weak self] in
             guard let self else { return }
-            lane.inTurn { self.run() }
+            inTurn { self.run() }
         }
     }
 
@@ -381,7 +386,7 @@ final class Router: Sendable {
     private func read(_ offsets: Range<Offset>, _ room: Int) throws(PartitionError) -> RoutedRecords {
         var records = RoutedRecords(batches: [], records: [])
         try visit(from: offsets.lowerBound, to: offsets.upperBound) { batch throws(PartitionError) in
-            try add(batch, to: &records, room)
+            try records.add(batch, of: intake, room)
         }
         return records
     }
@@ -391,7 +396,7 @@ final class Router: Sendable {
         var records = RoutedRecords(batches: [], records: [])
         let newest = state.withLock { $0.newest.take() }
         if let newest, newest.header.baseOffset == position {
-            try add(newest, to: &records, room)
+            try records.add(newest, of: intake, room)
             return records
         }
         var next = position
@@ -405,35 +410,13 @@ final class Router: Sendable {
             if let first = records.batches.first, first.header.attributes.compression != attributes.compression {
                 return false
             }
-            return try add(batch, to: &records, room, upTo: Self.byteCountAtOnce)
+            return try records.add(batch, of: intake, room, upTo: Self.byteCountAtOnce)
         }
         guard records.batches.isEmpty else { return records }
         // Decisions that trail the last records would keep their segment for good.
         state.withLock { $0.position = next }
         noteRest(at: next)
         return nil
-    }
-
-    /// Adds a batch, unless it and others would be more than `limit` bytes. Answers whether more may follow.
-    ///
-    /// - Throws: an error that `lacksRoom` if the batch decompresses to more than `room` bytes.
-    @discardableResult
-    private func add(
-        _ batch: RecordBatch, to records: inout RoutedRecords, _ room: Int, upTo limit: Int = .max
-    ) throws(PartitionError) -> Bool {
-        guard !batch.header.attributes.contains(.control) else {
-            records.others.append(batch.header.baseOffset)
-            return true
-        }
-        let payload = try intake.settings.admission.decompressed(batch, within: room)
-        guard records.batches.isEmpty || records.byteCount + payload.readableBytes <= limit else { return false }
-        records.byteCount += payload.readableBytes
-        var sequence = batch.records(from: payload)
-        do throws(RecordBatchError) { records.records += try sequence.collect() } catch {
-            throw PartitionError(.corruptMessage, error.description)
-        }
-        records.batches.append(batch)
-        return records.byteCount < limit
     }
 
     /// Hands over batch after batch until `body` answers that it has enough. What is found damaged is passed over.
