@@ -929,3 +929,22 @@ def test_a_replica_that_is_made_after_an_intake_has_let_go_knows_its_producers(c
             assert list_offset(wire, topic, -1).offset == 522
         if restart:
             restart(), cluster[2].start()
+
+
+@pytest.mark.timeout(120)
+def test_routed_records_that_were_deleted_while_others_waited_do_not_come_again(cluster):
+    topic = fresh()
+    with cluster[1].connect() as wire:
+        wire.call(CREATE_TOPICS, 5, topics=[{
+            "name": topic, "configs": [{"name": "partitioner.mode", "value": "route"}],
+            "assignments": [{"index": index, "brokers": [index + 1]} for index in (0, 1)]}])
+        until_known(cluster.values(), topic)
+        cluster[2].stop()
+        assert produce(wire, topic, batch([Record(b"v", b"%d" % key) for key in range(10)])).error == 0
+        count = until(lambda: list_offset(wire, topic, -1).offset, what="one partition to have its part")
+        wire.call(DELETE_RECORDS, 2, topics=[{"name": topic, "partitions": [{"index": 0, "offset": count}]}])
+        wire.call(ALTER_PARTITION_REASSIGNMENTS, 0, topics=[{"name": topic, "partitions": [{"index": 0, "replicas": [3]}]}])
+    end(cluster, topic, {3})
+    with cluster[2].start().connect() as wire:
+        until(lambda: list_offset(wire, topic, -1, partition=1).offset == 10 - count, 30, what="the rest to arrive")
+    assert end(cluster, topic, {3}) == count < 10

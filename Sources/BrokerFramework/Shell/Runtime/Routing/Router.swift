@@ -41,7 +41,7 @@ final class Router: Sendable {
         var backlog: (byteCount: Int64, room: Int64) = (0, .max)
         /// Why it does not go on.
         var problem: PartitionError?
-        /// The partitions that lack their part of the oldest decision, if that was tried. Only they are tried again.
+        /// The partitions that lack their part of the oldest decision, if that was tried.
         var missing: [PartitionIndex] = []
         var release: ReleaseRound.Release?
     }
@@ -324,9 +324,10 @@ final class Router: Sendable {
         guard let partitions, let topic = partitions.metadata.image.topics[topic] else {
             throw PartitionError(.unknownTopicOrPartition)
         }
-        let missing = state.withLock { Set(exchange(&$0.missing, with: [])) }
+        state.withLock { $0.missing = [] }
+        let served = work.decision.served
         let batches = work.records.sorted(by: work.decision, from: source.partition, partitions.settings(of: topic))
-            .filter { missing.isEmpty || missing.contains($0.partition) }
+            .filter { !served.contains($0.partition) }
         // All of them, and that all were begun.
         let gathering = Gathering(PartitionError?.none, left: batches.count + 1)
         let held = batches.reduce(0) { $0 + max($1.bytes.readableBytes, Self.leastWeight) }
@@ -334,7 +335,10 @@ final class Router: Sendable {
         let settle: @Sendable (PartitionError?) -> Void = { [self] error in
             guard let problem = gathering.settle({ $0 = error ?? $0 }) else { return }
             hold(-held)
-            if let problem { return pause(because: problem) }
+            if let problem {
+                noteServed()
+                return pause(because: problem)
+            }
             carriedOut()
             inTurn { self.run() }
         }
@@ -345,6 +349,17 @@ final class Router: Sendable {
             }
         }
         settle(nil)
+    }
+
+    /// Only those that lack their part of the oldest decision are tried again, by the next leader too: by then the others may have
+    /// deleted theirs, and moved to a replica that never had it.
+    private func noteServed() {
+        let (decisions, missing) = state.withLock { ($0.decisions, $0.missing) }
+        guard let rest = decisions.first?.decision.lacking(missing), rest != decisions[0].decision else { return }
+        state.withLock { $0.decisions[0].decision = rest }
+        // It has to be the last one there.
+        guard decisions.count == 1, partitions?.hasCompany == true else { return }
+        _ = try? intake.append(rest.batch(at: world.wallTime()), from: .router)
     }
 
     /// The oldest decision is.

@@ -35,6 +35,17 @@ struct RoutingDecision: Hashable, Sendable {
     /// The partition of each record.
     var partitions: some Sequence<PartitionIndex> { runs.lazy.flatMap { repeatElement($0.partition, count: $0.count) } }
 
+    /// The partitions that are known to have their part. Each has a run of no records, which places none.
+    var served: Set<PartitionIndex> { Set(runs.lazy.filter { $0.count == 0 }.map(\.partition)) }
+
+    /// The same, knowing that all others have their part.
+    func lacking(_ missing: [PartitionIndex]) -> RoutingDecision {
+        var rest = self
+        let others = Set(runs.map(\.partition)).subtracting(served).subtracting(missing)
+        rest.runs += others.sorted().map { Run(count: 0, partition: $0) }
+        return rest
+    }
+
     // MARK: In the log
 
     private static let version: Int16 = 0
