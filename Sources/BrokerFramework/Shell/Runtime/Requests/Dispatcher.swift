@@ -256,9 +256,17 @@ package final class Dispatcher: FrameHandler {
         }
         // Each may take seconds: an owner has one thread for them, whatever it asks for.
         _ = largeRequests.wait(for: "huge \(waitsForShards) \(arrival.peer.owner)", mostWaiting: .max) { turn in
-            threads.runLong {
+            let step: @Sendable () -> Void = {
                 work()
                 turn.end()
+            }
+            guard arrival.byteCount > 16 << 20 else { return threads.runLong(step) }
+            // Ten seconds: all owners together have one.
+            _ = self.largeRequests.wait(for: "\(waitsForShards)", mostWaiting: .max) { shared in
+                threads.runLong {
+                    step()
+                    shared.end()
+                }
             }
         }
     }
