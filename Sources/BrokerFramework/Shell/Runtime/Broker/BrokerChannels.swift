@@ -21,11 +21,13 @@ package final class BrokerChannels: Sendable {
         var load = 0
         /// What they, and others since it was last idle, may wait for.
         var topics: Set<String> = []
+        /// For whom the first of those was.
+        var owner: String?
     }
 
     private struct State {
         var lines: [NodeID: [Line]] = [:]
-        /// To each broker; a topic gets a quarter of them.
+        /// To each broker; a topic gets a quarter of them, an owner three quarters.
         var lineCount = 64
         var isStopped = false
     }
@@ -79,9 +81,10 @@ package final class BrokerChannels: Sendable {
     ///
     /// - Parameters:
     ///   - topics: those that the answer may wait for.
+    ///   - owner: for whom it is, if that is known: one can make many topics stand still.
     ///   - then: gets the answer, on any thread; nil if there is none.
     package func ask<Request: WireRequest>(
-        _ request: Request, of broker: NodeID, about topics: Set<String>,
+        _ request: Request, of broker: NodeID, about topics: Set<String>, for owner: String? = nil,
         then: @escaping @Sendable (Request.Response?) -> Void
     ) {
         let number = state.withLock { state -> Int in
@@ -89,9 +92,12 @@ package final class BrokerChannels: Sendable {
             if lines.count < state.lineCount, lines.allSatisfy({ $0.load > 0 }) { lines.append(Line()) }
             let usable = lines.indices.prefix(state.lineCount)
             let own = usable.filter { lines[$0].load > 0 && !lines[$0].topics.isDisjoint(with: topics) }
-            let choice = own.count < max(1, state.lineCount / 4) ? Array(usable) : own
+            let owned = usable.filter { lines[$0].load > 0 && owner != nil && lines[$0].owner == owner }
+            let allowed = owned.count < state.lineCount - state.lineCount / 4 ? Array(usable) : owned
+            let choice = own.count < max(1, state.lineCount / 4) ? allowed : own
             let number = choice.min { lines[$0].load < lines[$1].load } ?? 0
-            if lines[number].load == 0 { lines[number].topics = topics } else { lines[number].topics.formUnion(topics) }
+            if lines[number].load == 0 { (lines[number].topics, lines[number].owner) = ([], owner) }
+            lines[number].topics.formUnion(topics)
             lines[number].load += 1
             state.lines[broker] = lines
             return number

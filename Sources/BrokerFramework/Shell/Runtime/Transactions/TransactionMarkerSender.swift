@@ -107,7 +107,7 @@ package final class TransactionMarkerSender: Sendable {
                 topics: partitions.byTopic.map { .init(name: $0, partitionIndexes: $1) },
                 coordinatorEpoch: errand.epoch, transactionVersion: Int8(clamping: markers.version))
         ])
-        channels.ask(request, of: broker, about: Set(partitions.map(\.topic))) { response in
+        channels.ask(request, of: broker, about: Set(partitions.map(\.topic)), for: markers.owner) { response in
             var codes: [TopicPartition: ErrorCode] = [:]
             for topic in response?.markers.first?.topics ?? [] {
                 for partition in topic.partitions {
