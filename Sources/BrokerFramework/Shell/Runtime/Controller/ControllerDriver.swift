@@ -236,6 +236,8 @@ package final class ControllerDriver: Sendable {
         let error = await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
                 eventLoop.execute { [controller] in controller.value.join { continuation.resume(returning: $0) } }
+                // The handler may have come before that.
+                if Task.isCancelled { eventLoop.execute { [controller] in controller.value.endJoining() } }
             }
         } onCancel: {
             eventLoop.execute { [controller] in controller.value.endJoining() }

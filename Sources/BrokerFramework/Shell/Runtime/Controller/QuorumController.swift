@@ -101,8 +101,8 @@ final class QuorumController {
         if quorum.awaitsFlush { flush() }
         resign(KafkaError(.notController, "This controller was stopped."))
         whenStopped = then
+        if isStopped { return end() }
         tell { try $0.beginStop(timeoutMilliseconds: Self.longestHandover) }
-        if isStopped { end() }
     }
 
     /// How long to wait for another leader, in milliseconds.
@@ -266,6 +266,7 @@ final class QuorumController {
         let error = KafkaError(.kafkaStorageError, "The metadata log failed: \(error)")
         resign(error)
         tellJoined(error)
+        if whenStopped != nil { end() }
     }
 
     // MARK: Leading
