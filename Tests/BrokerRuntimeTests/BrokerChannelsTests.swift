@@ -12,10 +12,10 @@ import Testing
 
 @Suite(.timeLimit(.minutes(2)))
 struct BrokerChannelsTests {
-    @Test(arguments: [(1000, 16), (8, 1)])
-    func `requests that wait for one topic at another broker hold up none for another`(allowed: Int, share: Int)
-        async throws
-    {
+    @Test(arguments: [(1000, 1, 16), (8, 1, 1), (1000, 8, 48)])
+    func `requests that wait for one topic, or one owner's, at another broker hold up none for another`(
+        allowed: Int, topics: Int, share: Int
+    ) async throws {
         let broker = try await TestBroker().start()
         let client = try await TestClient(broker)
         try await client.create("t")
@@ -31,7 +31,9 @@ struct BrokerChannelsTests {
         #expect(await isAnswered())
         var fetch = TestClient.fetchRequest("t", offset: 0, maxWait: 100_000)
         fetch.topics[0].topicID = try #require(broker.metadata.image.topics["t"]).id
-        for _ in 0..<64 { channels.ask(fetch, of: broker.nodeID, about: ["t"]) { _ in } }
+        for number in 0..<64 {
+            channels.ask(fetch, of: broker.nodeID, about: ["t\(number % topics)"], for: "eve") { _ in }
+        }
         while broker.waitingFetchCount < share, !Task.isCancelled { await Task.yield() }
         #expect(await isAnswered())
         #expect(broker.waitingFetchCount == share)
