@@ -171,6 +171,20 @@ import Testing
         #expect(response.leaderID == 2)
     }
 
+    @Test(arguments: [false, true])
+    func `a second leader of its epoch ends only a replica that has records of the first`(hasRecords: Bool) throws {
+        var bench = Bench()
+        var fetch = bench.follow(2, epoch: 1)
+        if hasRecords {
+            let effects = bench.answer(fetch, .records([BatchSpan(baseOffset: 0, endOffset: 3, epoch: 1)]))
+            fetch = bench.flush(effects).sent.first?.correlation
+        }
+        let header = ResponseHeader(error: .notLeaderOrFollower, leaderID: 3, leaderEpoch: 1, leaderEndpoints: [])
+        let effects = bench.replica.step(.responseReceived(try #require(fetch), .beginQuorumEpoch(header)), now: 0)
+        #expect(effects.contains(.halted(.secondLeader(epoch: 1))) == hasRecords)
+        #expect(bench.replica.epoch == (hasRecords ? 1 : 2))
+    }
+
     @Test func `an answer that is no longer waited for is ignored`() {
         var bench = Bench()
         let fetch = bench.follow()

@@ -28,7 +28,7 @@ package enum Fault: Hashable, Sendable {
     case truncationBelowHighWatermark(offset: Int64, highWatermark: Int64)
     /// The leader sends a snapshot that is older than what was committed here.
     case snapshotBelowHighWatermark(OffsetAndEpoch, highWatermark: Int64)
-    /// A voter knows another leader of this replica's epoch: a majority has forgotten its votes.
+    /// A voter knows another leader of the epoch of this replica's last records: a majority has forgotten its votes.
     case secondLeader(epoch: Int32)
     /// There is no next epoch.
     case epochsExhausted(epoch: Int32)

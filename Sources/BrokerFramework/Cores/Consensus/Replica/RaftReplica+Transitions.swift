@@ -172,7 +172,12 @@ extension RaftReplica {
             if header.leaderEpoch == epoch, let known = election.leaderID, known != local.id,
                 header.leaderID ?? known != known
             {
-                halt(.secondLeader(epoch: epoch))
+                if log.lastEpoch == epoch {
+                    halt(.secondLeader(epoch: epoch))
+                } else if let next = nextEpoch() {
+                    // Nothing here is that leader's, who may be a forged one: an election settles it.
+                    becomeUnattached(epoch: next)
+                }
                 return false
             }
             learn(leaderID: header.leaderID, epoch: header.leaderEpoch, endpoints: header.leaderEndpoints)
