@@ -1,8 +1,9 @@
-import BrokerCoordinators
 import BrokerModel
 import BrokerPrimitives
 import BrokerWire
 import Testing
+
+@testable import BrokerCoordinators
 
 @Suite struct TransactionalOffsetTests {
     private let partition = TopicPartition(topic: "t", partition: 0)
@@ -29,6 +30,16 @@ import Testing
         for producer in ends { bench.end(transactionOf: producer, commits: true) }
         #expect(bench.shard.committed("g", "t", 0)?.offset == 6)
         #expect(bench.shard.undecided(of: "g").isEmpty)
+    }
+
+    @Test func `a wide transaction that has ended leaves no memory to one that is open`() {
+        var shard = GroupBench().shard
+        for number: PartitionIndex in 0...1000 {
+            let key = OffsetCommitKey(group: "g", topic: "t", partition: number)
+            shard.replay(.offsetCommit(key, OffsetCommitValue()), ofTransactionBy: number == 0 ? 7 : 8)
+        }
+        shard.replayEnd(ofTransactionBy: 8, commits: false)
+        #expect(shard.writers["g"]?.capacity ?? .max < 10)
     }
 
     @Test func `an offset that expires does not take along the one that a transaction is writing`() throws {

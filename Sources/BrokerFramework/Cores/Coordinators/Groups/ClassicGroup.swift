@@ -131,7 +131,7 @@ package struct ClassicGroup: Sendable {
     mutating func removePending(_ id: String) -> Bool {
         guard pendingMembers.remove(id) != nil else { return false }
         memberByteCount -= Self.byteCount(ofPending: id)
-        if pendingMembers.isEmpty { pendingMembers = [] }
+        if pendingMembers.count < pendingMembers.capacity / 4 { pendingMembers = Set(Array(pendingMembers)) }
         return true
     }
 

@@ -135,8 +135,9 @@ package struct GroupShard: CoordinatorShard {
         of offset: UndecidedOffset, where goes: ((producer: ProducerID, order: Int)) -> Bool
     ) {
         let (group, partition) = (offset.group, offset.partition)
-        writers[group]?[partition]?.removeAll(where: goes)
-        if writers[group]?[partition]?.isEmpty == true { writers[group]?[partition] = nil }
+        let left = writers[group]?[partition]?.filter { !goes($0) } ?? []
+        writers[group]?[partition] = left.isEmpty ? nil : left
+        writers[group]?.trim()
         if writers[group]?.isEmpty == true { writers[group] = nil }
     }
 
