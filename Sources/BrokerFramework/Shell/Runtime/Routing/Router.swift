@@ -64,7 +64,7 @@ final class Router: Sendable {
     /// A batch on its way counts for so many bytes at least, with what waits for it.
     private static let leastWeight = 1 << 10
     private static let pauseMilliseconds: Int64 = 200
-    /// For so many milliseconds an intake with other replicas keeps what has arrived: to let go, it has to tell them its producers.
+    /// For so many milliseconds an intake in a cluster keeps what has arrived: a replica that was away for less misses no producer.
     private static let memory: Int64 = 300_000
     /// For so many milliseconds producers wait for their records to be where they belong.
     private static let patience: Int64 = 1000
@@ -482,9 +482,10 @@ final class Router: Sendable {
             state.withLock { $0.release = nil }
         }
         guard let position, position > intake.log.logStartOffset else { return }
-        let producersEnd = hasCompany ? try? intake.appendProducers() : 0
+        // Alone, too: the cluster may grow.
+        let producersEnd = try? intake.appendProducers()
         // A full disk has to get room all the same.
-        guard producersEnd != nil || intake.log.byteCount >= room else { return }
+        guard producersEnd != nil || !hasCompany || intake.log.byteCount >= room else { return }
         let next = ReleaseRound.Release(
             position: position, ends: round.ends(of: topic), producersEnd: producersEnd ?? 0,
             since: world.monotonicMilliseconds)
