@@ -77,7 +77,7 @@ package final class ReplicaManager: Sendable {
     let lastHealth = Mutex<(offset: Offset, check: HealthCheck)?>(nil)
     /// Of the partitions in storages that their topics have chosen.
     private let lanes = UnfairMutex<[TopicID: [PartitionIndex: SideLane]]>([:])
-    /// Where routers work on those, one at a time.
+    /// Routers work on one at a time.
     let largeBatches: SharedLane
     /// The bytes that routers hold, and their requests to other brokers.
     let (routed, placing) = (TopicShares(limit: 128 << 20), TopicShares(limit: 512))
