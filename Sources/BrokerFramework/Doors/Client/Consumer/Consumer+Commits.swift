@@ -9,7 +9,7 @@ extension Consumer {
     /// A group without members forgets an offset a week after its last commit: who assigns quiet partitions by hand names theirs.
     /// - Throws: `.server` with `unknownMemberId` or `illegalGeneration` if the group went on without the consumer, so
     ///   that others may read the same records; with `rebalanceInProgress` if it has to poll first. `.topicDeleted`: the offsets of
-    ///   the other topics are committed.
+    ///   the other topics may have been committed.
     public func commit() async throws(ClientError) {
         _ = try membership()
         let offsets = uncommitted(partitions.keys)
