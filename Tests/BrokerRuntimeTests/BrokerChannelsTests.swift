@@ -12,9 +12,9 @@ import Testing
 
 @Suite(.timeLimit(.minutes(2)))
 struct BrokerChannelsTests {
-    @Test(arguments: [(1000, 1, 16), (8, 1, 1), (1000, 8, 48)])
-    func `requests that wait for one topic, or one owner's, at another broker hold up none for another`(
-        allowed: Int, topics: Int, share: Int
+    @Test(arguments: [(1000, 1, 1, 17), (8, 1, 1, 1), (1000, 8, 1, 33), (1000, 32, 3, 57)])
+    func `requests that wait for one topic, or some owners', at another broker hold up none for another`(
+        allowed: Int, topics: Int, owners: Int, share: Int
     ) async throws {
         let broker = try await TestBroker().start()
         let client = try await TestClient(broker)
@@ -31,8 +31,8 @@ struct BrokerChannelsTests {
         #expect(await isAnswered())
         var fetch = TestClient.fetchRequest("t", offset: 0, maxWait: 100_000)
         fetch.topics[0].topicID = try #require(broker.metadata.image.topics["t"]).id
-        for number in 0..<64 {
-            channels.ask(fetch, of: broker.nodeID, about: ["t\(number % topics)"], for: "eve") { _ in }
+        for number in 0..<64 * owners {
+            channels.ask(fetch, of: broker.nodeID, about: ["t\(number % topics)"], for: "eve \(number / 64)") { _ in }
         }
         while broker.waitingFetchCount < share, !Task.isCancelled { await Task.yield() }
         #expect(await isAnswered())

@@ -52,7 +52,7 @@ def test_a_large_request_is_carried_out_once_beside_others(start_broker):
         assert len(one.call(METADATA, 9, topics=None).topics) == 1000
 
 
-def test_a_plan_waits_for_one_of_another_owner_and_not_for_all(start_broker):
+def test_a_plan_waits_for_none_of_another_owner(start_broker):
     broker = start_broker()
     large, empty = create_topic(broker, segment_bytes=1 << 20), create_topic(broker)
     records = batch([Record(b"", key=b"k")] * 50_000)
@@ -61,7 +61,20 @@ def test_a_plan_waits_for_one_of_another_owner_and_not_for_all(start_broker):
             assert produce(wire, large, records).error == 0
         compact = [{"name": "cleanup.policy", "value": "compact"}]
         with asking(broker, 5, PLAN_CLEANUP, 0, topic=large, configs=compact) as unanswered:
-            unanswered(60)
+            before = unanswered(60)
             wire.send(PLAN_CLEANUP, 0, topic=empty)
             assert b"ask again" not in wire.frame()
-            assert unanswered() > 0
+            assert unanswered() == before > 0
+
+
+def test_a_huge_request_waits_for_none_of_other_owners(start_broker):
+    broker = start_broker()
+    topics = [{"name": f"topic-{number}"} for number in range(490_000)]
+    topic, records = create_topic(broker, max_message_bytes=8 << 20), batch([Record(bytes(5 << 20))])
+    frame = framed(request_bytes(METADATA, 9, 1, {"topics": topics}))
+    with contextlib.ExitStack() as stack, broker.connect(timeout=60) as wire:
+        others = [stack.enter_context(Connection(broker.host, broker.port, 120, source=f"127.0.0.{host}")) for host in range(5, 10)]
+        for other in others:
+            other.write(frame)
+        assert produce(wire, topic, records).error == 0
+        assert len(select.select([other.socket for other in others], [], [], 0)[0]) < 2

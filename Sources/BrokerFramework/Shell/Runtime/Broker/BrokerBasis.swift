@@ -38,8 +38,7 @@ struct BrokerBasis: Sendable {
         whenDisconnected: @escaping @Sendable (Peer) -> Void = { _ in }
     ) -> NetworkServer {
         let dispatcher = Dispatcher(
-            handlers: handlers, authorizer: authorizer, quotas: quotas, threads: aside,
-            inquiries: threads.inquiries, world: world, timers: threads.timers,
+            handlers: handlers, authorizer: authorizer, quotas: quotas, side: aside, threads: threads, world: world,
             logger: logger, interceptor: interceptor, whenDisconnected: whenDisconnected)
         let identification = Identification(
             plugins.policies, use: use(of: .principalBuilder), world: world, logger: logger)

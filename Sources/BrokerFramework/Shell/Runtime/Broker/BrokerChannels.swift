@@ -8,8 +8,8 @@ internal import Synchronization
 /// The way to the other brokers, for what this one asks of them now and then. Safe on any thread.
 ///
 /// Answers come in the order of a connection's requests, and one may wait long for replicas. So requests that are under way together
-/// get a connection each, as far as there are any, and arrive in any order. One topic gets only some of them: it may be stuck.
-/// Connections are opened when they are first needed.
+/// get a connection each, as far as there are any, and arrive in any order. An owner, and each of its topics, gets a share of those that
+/// are idle, so that some are left where several are stuck (Choudhury and Hahne, "Dynamic queue length thresholds", 1998).
 package final class BrokerChannels: Sendable {
     private typealias Use = @Sendable (OutboundConnection?) -> Void
 
@@ -27,7 +27,7 @@ package final class BrokerChannels: Sendable {
 
     private struct State {
         var lines: [NodeID: [Line]] = [:]
-        /// To each broker; a topic gets a quarter of them, an owner three quarters.
+        /// To each broker; they are opened when they are first needed.
         var lineCount = 64
         var isStopped = false
     }
@@ -91,10 +91,12 @@ package final class BrokerChannels: Sendable {
             var lines = state.lines.removeValue(forKey: broker) ?? []
             if lines.count < state.lineCount, lines.allSatisfy({ $0.load > 0 }) { lines.append(Line()) }
             let usable = lines.indices.prefix(state.lineCount)
-            let own = usable.filter { lines[$0].load > 0 && !lines[$0].topics.isDisjoint(with: topics) }
-            let owned = usable.filter { lines[$0].load > 0 && owner != nil && lines[$0].owner == owner }
-            let allowed = owned.count < state.lineCount - state.lineCount / 4 ? Array(usable) : owned
-            let choice = own.count < max(1, state.lineCount / 4) ? allowed : own
+            let busy = usable.filter { lines[$0].load > 0 }
+            let idleCount = state.lineCount - busy.count
+            let ofOwner = busy.filter { lines[$0].owner == owner }
+            let ofTopics = ofOwner.filter { !lines[$0].topics.isDisjoint(with: topics) }
+            let allowed = owner != nil && ofOwner.count > idleCount ? ofOwner : Array(usable)
+            let choice = 3 * ofTopics.count > idleCount ? ofTopics : allowed
             let number = choice.min { lines[$0].load < lines[$1].load } ?? 0
             if lines[number].load == 0 { (lines[number].topics, lines[number].owner) = ([], owner) }
             lines[number].topics.formUnion(topics)

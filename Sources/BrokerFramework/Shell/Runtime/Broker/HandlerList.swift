@@ -116,14 +116,14 @@ struct HandlerList {
 
     private func addCleanup(to table: inout HandlerTable) {
         let (questions, work) = (TurnsByName(), TurnsByName())
-        func add<Request: CleanupRequest>(_: Request.Type, _ threads: any WorkThreads, _ turns: TurnsByName) {
+        func add<Request: CleanupRequest>(_: Request.Type, _ turns: TurnsByName) {
             table.add(
                 CleanupRequestHandler<Request>(
-                    partitions: partitions, cleaner: data.cleaner, threads: threads, turns: turns))
+                    partitions: partitions, cleaner: data.cleaner, threads: threads.cleanupRequests, turns: turns))
         }
-        add(PlanCleanupRequest.self, threads.dryRuns, questions)
-        add(ExplainCleanupRequest.self, threads.dryRuns, questions)
-        add(RunCleanupRequest.self, threads.cleaning, work)
+        add(PlanCleanupRequest.self, questions)
+        add(ExplainCleanupRequest.self, questions)
+        add(RunCleanupRequest.self, work)
     }
 
     /// What operators ask for beside topics and configs.

@@ -7,7 +7,7 @@ import BrokerWorld
 
 /// Tells what the cleanup policies of a topic do with a partition, or lets them work: PlanCleanup, ExplainCleanup, RunCleanup.
 ///
-/// One request at a time, and owners take turns: each may read a whole log, and take the memory of a pass.
+/// An owner is served one request at a time: each may read a whole log, and take the memory of a pass.
 struct CleanupRequestHandler<Request: CleanupRequest>: APIHandler {
     let partitions: ReplicaManager
     let cleaner: Cleaner
@@ -35,14 +35,10 @@ struct CleanupRequestHandler<Request: CleanupRequest>: APIHandler {
     }
 
     private func wait(with request: Request, _ partition: Partition, _ call: Call<Request>) throws(PartitionError) {
-        // Each owner has one place in the line.
-        let isInLine = turns.wait(for: "of \(call.owner)", mostWaiting: 4) { own in
-            _ = turns.wait(for: "", mostWaiting: .max) { turn in
-                (partition.logs.threads ?? threads).runLong {
-                    if call.isAbandoned { call.respondNothing() } else { serve(request, partition, call) }
-                    turn.end()
-                    own.end()
-                }
+        let isInLine = turns.wait(for: call.owner, mostWaiting: 4) { turn in
+            (partition.logs.threads?.runLong ?? threads.run) {
+                if call.isAbandoned { call.respondNothing() } else { serve(request, partition, call) }
+                turn.end()
             }
         }
         guard isInLine else { throw PartitionError(.requestTimedOut, "Other such requests wait; ask again later.") }

@@ -28,18 +28,17 @@ package final class Dispatcher: FrameHandler {
     private let interceptor: (any RequestInterceptor)?
     private let side: any WorkThreads
     private let inquiries: any WorkThreads
+    private let hugeRequests: any WorkThreads
     /// Small requests that may take seconds get one thread: large ones, which must be decoded, do not wait for them.
     private let longRequests: SharedLane
     private let largeRequests = TurnsByName()
     /// The connections over which another node has sent a large request: its next ones are told without being decoded.
     private let nodes = Mutex<Set<UInt64>>([])
 
-    /// - Parameters:
-    ///   - threads: for requests that are not quick.
-    ///   - inquiries: for those of them that wait for shards.
+    /// - Parameter side: for requests that are not quick.
     init(
-        handlers: HandlerTable, authorizer: ContainedAuthorizer, quotas: ClientQuotas, threads: any WorkThreads,
-        inquiries: any WorkThreads, world: World, timers: Timers, logger: Logger,
+        handlers: HandlerTable, authorizer: ContainedAuthorizer, quotas: ClientQuotas, side: any WorkThreads,
+        threads: BrokerThreads, world: World, logger: Logger,
         interceptor: (any RequestInterceptor)? = nil,
         whenDisconnected: @escaping @Sendable (Peer) -> Void
     ) {
@@ -47,16 +46,15 @@ package final class Dispatcher: FrameHandler {
         self.authorizer = authorizer
         allowsEverything = authorizer.allowsEverything
         self.quotas = quotas
-        (self.world, self.timers) = (world, timers)
+        (self.world, timers) = (world, threads.timers)
         self.logger = logger
         audit = authorizer.allowsEverything ? nil : AuditLog(world: world, logger: logger)
         complaints = RateLimit(10, world)
         refusals = RateLimit(1, perMilliseconds: 10_000, world)
         self.whenDisconnected = whenDisconnected
         self.interceptor = interceptor
-        side = threads
-        longRequests = SharedLane(threads)
-        self.inquiries = inquiries
+        (self.side, inquiries, hugeRequests) = (side, threads.inquiries, threads.hugeRequests)
+        longRequests = SharedLane(side)
     }
 
     package func received(_ frame: ByteBuffer, from peer: Peer, reply: Reply) {
@@ -255,18 +253,10 @@ package final class Dispatcher: FrameHandler {
             return largeRequests.hand(work, of: owner(of: arrival, key), to: threads.runLong)
         }
         // Each may take seconds: an owner has one thread for them, whatever it asks for.
-        _ = largeRequests.wait(for: "huge \(waitsForShards) \(arrival.peer.owner)", mostWaiting: .max) { turn in
-            let step: @Sendable () -> Void = {
+        _ = largeRequests.wait(for: "huge \(arrival.peer.owner)", mostWaiting: .max) { [hugeRequests] turn in
+            hugeRequests.run {
                 work()
                 turn.end()
-            }
-            guard arrival.byteCount > 16 << 20 else { return threads.runLong(step) }
-            // Ten seconds: all owners together have one.
-            _ = self.largeRequests.wait(for: "\(waitsForShards)", mostWaiting: .max) { shared in
-                threads.runLong {
-                    step()
-                    shared.end()
-                }
             }
         }
     }

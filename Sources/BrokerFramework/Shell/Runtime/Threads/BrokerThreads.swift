@@ -31,8 +31,9 @@ struct BrokerThreads: Sendable {
     let replicas: any WorkThreads
     /// For cleanup policies, whose rounds may take hours.
     let cleaning: any WorkThreads
-    /// For finding out what they would do, which takes many seconds.
-    let dryRuns: any WorkThreads
+    /// For what takes seconds and cannot be interrupted. Owners have one each, so it is the system that lets them take turns.
+    let hugeRequests: any WorkThreads
+    let cleanupRequests: any WorkThreads
 
     /// Whether the event loops go on without this broker.
     let areShared: Bool
@@ -51,18 +52,21 @@ struct BrokerThreads: Sendable {
         workers =
             hooks.eventLoop.map { loops in Workers { work in hooks.beforeWork { loops.next().execute(work) } } }
             ?? Workers(count: config.int("background.threads"))
-        let make: () -> any WorkThreads = { [workers] in
-            hooks.eventLoop == nil ? SideThreads() as any WorkThreads : workers
+        let make: (Int) -> any WorkThreads = { [workers] in
+            hooks.eventLoop == nil ? SideThreads(count: $0) as any WorkThreads : workers
         }
-        (side, groups, transactions, inquiries, dryRuns) = (make(), make(), make(), make(), make())
-        (controlSide, copying, replicas, cleaning) = (make(), make(), make(), make())
+        (side, groups, transactions, inquiries, hugeRequests) = (make(4), make(4), make(4), make(4), make(8))
+        (controlSide, copying, replicas, cleaning, cleanupRequests) = (make(4), make(4), make(4), make(4), make(8))
         areShared = hooks.eventLoop != nil
         opened = hooks.opened
     }
 
     /// All but the event loops and the workers.
     var pools: [any WorkThreads] {
-        [side, controlSide, inquiries, transactions, groups, copying, replicas, cleaning, dryRuns]
+        [
+            side, controlSide, inquiries, transactions, groups, copying, replicas, cleaning, hugeRequests,
+            cleanupRequests,
+        ]
     }
 
     /// How this broker speaks to other nodes, on its own threads.
@@ -110,7 +114,7 @@ struct BrokerThreads: Sendable {
         await workers.stop()
         guard !areShared else { return }
         // A step that is under way answers by an event loop.
-        for threads in [transactions, groups, copying, replicas, cleaning] { await threads.idle() }
+        for threads in [transactions, groups, copying, replicas, cleaning, cleanupRequests] { await threads.idle() }
         end.come()
         for loops in [controller, controlPlane, network] { try? await loops.shutdownGracefully() }
     }

@@ -27,12 +27,13 @@ package final class SideThreads: WorkThreads {
     }
 
     /// So many work at a time, and so many may be held up beside them.
-    private static let (runnerLimit, stuckLimit) = (4, 28)
+    private let runnerLimit: Int
+    private static let stuckLimit = 28
     /// Of those who work, so many do what takes long.
     private static let longLimit = 2
     private let state = UnfairMutex(State())
 
-    package init() {}
+    package init(count: Int = 4) { runnerLimit = count }
 
     /// Runs `work` soon, on one of the threads; at once if they have ended.
     package func run(_ work: @escaping @Sendable () -> Void) { add(work, to: \.queue) }
@@ -97,7 +98,7 @@ package final class SideThreads: WorkThreads {
 
     private func addRunnerIfThereIsRoom(_ state: inout State) {
         let spare = state.firstQueue.isEmpty ? 0 : 1
-        guard !state.isStopped, state.runnerCount < Self.runnerLimit + state.stuckCount + spare else { return }
+        guard !state.isStopped, state.runnerCount < runnerLimit + state.stuckCount + spare else { return }
         state.runnerCount += 1
         let thread = state.idle.popLast() ?? Self.start(&state)
         thread.submit { _ in self.work(on: thread) }
@@ -124,14 +125,14 @@ package final class SideThreads: WorkThreads {
         return state.withLock { state in
             if kind == .first { state.firstCount -= 1 } else if kind == .long { state.longCount -= 1 }
             // The last runner is for other nodes, unless one is at their work already.
-            let room = Self.runnerLimit + state.stuckCount - (state.runnerCount - state.firstCount)
+            let room = runnerLimit + state.stuckCount - (state.runnerCount - state.firstCount)
             let isSpare = room < 0
             if !isSpare, state.longCount < Self.longLimit + state.stuckCount, let work = state.longQueue.popFirst() {
                 (state.longCount, kind) = (state.longCount + 1, .long)
                 return work
             }
             // Clients can make other nodes ask for much, so those do not get all threads either.
-            if isSpare || state.firstCount < Self.runnerLimit - 1 || state.queue.isEmpty,
+            if isSpare || state.firstCount < runnerLimit - 1 || state.queue.isEmpty,
                 let work = state.firstQueue.popFirst()
             {
                 (state.firstCount, kind) = (state.firstCount + 1, .first)
