@@ -11,11 +11,12 @@ import pytest
 
 from broker import until
 from command_line import CommandLine
-from messages import FETCH, FIND_COORDINATOR, INIT_PRODUCER_ID, METADATA, PRODUCE
-from records import batch
-from talk import place, produce
-from test_cluster import start_together
-from test_cluster_replicas import create, put, under_one_controller
+from messages import (ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, DELETE_RECORDS, FETCH, FIND_COORDINATOR, INIT_PRODUCER_ID,
+                      METADATA, PRODUCE)
+from records import Record, batch
+from talk import list_offset, place, produce
+from test_cluster import start_together, until_known
+from test_cluster_replicas import create, end, put, under_one_controller
 from wire import Closed
 
 PATIENT = "broker.session.timeout.ms=300000\nreplica.lag.time.max.ms=300000\n"
@@ -194,3 +195,22 @@ def test_heartbeats_leave_a_connection_that_has_died_in_silence(executable):
                 until(lambda: beating - dead, 20, what="a heartbeat over another connection")
         finally:
             firewall.shutdown()
+
+
+def test_routed_records_that_were_deleted_while_a_leader_was_silent_do_not_come_again(executable):
+    with running(under_one_controller(executable, 2, 3, more=PATIENT)) as nodes, nodes[0].connect() as wire:
+        wire.call(CREATE_TOPICS, 5, topics=[{
+            "name": "t", "configs": [{"name": "partitioner.mode", "value": "route"}],
+            "assignments": [{"index": index, "brokers": [index + 1]} for index in (0, 1)]}])
+        until_known(nodes, "t")
+        records, others = batch([Record(b"v", b"%d" % key) for key in range(10)]), {1: nodes[0], 3: nodes[2]}
+        assert produce(wire, "t", records).error == 0
+        nodes[1].freeze()
+        assert produce(wire, "t", records).error == 0
+        time.sleep(3)  # it notes who has them
+        count = list_offset(wire, "t", -1).offset
+        wire.call(DELETE_RECORDS, 2, topics=[{"name": "t", "partitions": [{"index": 0, "offset": count}]}])
+        wire.call(ALTER_PARTITION_REASSIGNMENTS, 0, topics=[{"name": "t", "partitions": [{"index": 0, "replicas": [3]}]}])
+        end(others, "t", {3})
+        time.sleep(2)  # the next router goes on
+        assert end(others, "t", {3}) == count < 20

@@ -42,7 +42,9 @@ final class Router: Sendable {
         /// Why it does not go on.
         var problem: PartitionError?
         /// The partitions that lack their part of the oldest decision, if that was tried.
-        var missing: [PartitionIndex] = []
+        var missing: Set<PartitionIndex> = []
+        /// Whether some did when time passed last.
+        var isHeldUp = false
         var release: ReleaseRound.Release?
     }
 
@@ -153,11 +155,13 @@ final class Router: Sendable {
 
     /// Time has passed: some have waited long enough.
     func passed(to now: Int64) {
-        state.withLock { state in
+        let (due, isHeldUp) = state.withLock { state in
             let due = state.waiting.expired(at: now, with: nil)
             if !due.isEmpty { state.isBehind = true }
-            return due
-        }.give()
+            return (due, exchange(&state.isHeldUp, with: !state.missing.isEmpty))
+        }
+        due.give()
+        if isHeldUp { inTurn { self.noteServed() } }
     }
 
     /// Whether it is to take no more for now: no retention bounds an intake, and a log that is newer than the metadata stays so.
@@ -324,10 +328,10 @@ final class Router: Sendable {
         guard let partitions, let topic = partitions.metadata.image.topics[topic] else {
             throw PartitionError(.unknownTopicOrPartition)
         }
-        state.withLock { $0.missing = [] }
         let served = work.decision.served
         let batches = work.records.sorted(by: work.decision, from: source.partition, partitions.settings(of: topic))
             .filter { !served.contains($0.partition) }
+        state.withLock { $0.missing = Set(batches.map(\.partition)) }
         // All of them, and that all were begun.
         let gathering = Gathering(PartitionError?.none, left: batches.count + 1)
         let held = batches.reduce(0) { $0 + max($1.bytes.readableBytes, Self.leastWeight) }
@@ -335,16 +339,13 @@ final class Router: Sendable {
         let settle: @Sendable (PartitionError?) -> Void = { [self] error in
             guard let problem = gathering.settle({ $0 = error ?? $0 }) else { return }
             hold(-held)
-            if let problem {
-                noteServed()
-                return pause(because: problem)
-            }
+            if let problem { return pause(because: problem) }
             carriedOut()
             inTurn { self.run() }
         }
         for batch in batches {
             partitions.deliver(batch, of: topic.id) { [self, partition = batch.partition] error in
-                if error != nil { state.withLock { $0.missing.append(partition) } }
+                if error == nil { state.withLock { _ = $0.missing.remove(partition) } }
                 settle(error)
             }
         }
@@ -352,13 +353,16 @@ final class Router: Sendable {
     }
 
     /// Only those that lack their part of the oldest decision are tried again, by the next leader too: by then the others may have
-    /// deleted theirs, and moved to a replica that never had it.
+    /// deleted theirs, and moved to a replica that never had it. On the lane, so that no later decision is written meanwhile.
     private func noteServed() {
-        let (decisions, missing) = state.withLock { ($0.decisions, $0.missing) }
-        guard let rest = decisions.first?.decision.lacking(missing), rest != decisions[0].decision else { return }
-        state.withLock { $0.decisions[0].decision = rest }
-        // It has to be the last one there.
-        guard decisions.count == 1, partitions?.hasCompany == true else { return }
+        let rest = state.withLock { state -> RoutingDecision? in
+            guard !state.missing.isEmpty, let rest = state.decisions.first?.decision.lacking(state.missing),
+                exchange(&state.decisions[0].decision, with: rest) != rest
+            else { return nil }
+            // It has to be the last one there.
+            return state.decisions.count == 1 ? rest : nil
+        }
+        guard let rest, partitions?.hasCompany == true else { return }
         _ = try? intake.append(rest.batch(at: world.wallTime()), from: .router)
     }
 
@@ -366,7 +370,7 @@ final class Router: Sendable {
     private func carriedOut() {
         state.withLock { state in
             guard let written = state.decisions.popFirst() else { return Acknowledgements.Due() }
-            (state.problem, state.missing, state.isBehind) = (nil, [], false)
+            (state.problem, state.missing, state.isBehind, state.isHeldUp) = (nil, [], false, false)
             state.position = written.next
             return state.waiting.settled(below: written.decision.offsets.upperBound)
         }.give()
@@ -381,6 +385,7 @@ final class Router: Sendable {
         }
         due.give()
         guard !isOver else { return }
+        inTurn { self.noteServed() }
         if isNew {
             logger.warning(
                 "records wait to be brought to their partitions",

@@ -39,7 +39,7 @@ struct RoutingDecision: Hashable, Sendable {
     var served: Set<PartitionIndex> { Set(runs.lazy.filter { $0.count == 0 }.map(\.partition)) }
 
     /// The same, knowing that all others have their part.
-    func lacking(_ missing: [PartitionIndex]) -> RoutingDecision {
+    func lacking(_ missing: Set<PartitionIndex>) -> RoutingDecision {
         var rest = self
         let others = Set(runs.map(\.partition)).subtracting(served).subtracting(missing)
         rest.runs += others.sorted().map { Run(count: 0, partition: $0) }
