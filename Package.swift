@@ -144,9 +144,8 @@ let frameworkTargets: [Target] = [
         "Doors/Admin",
         values + [
             "BrokerMetadata", "BrokerWire", "BrokerCLibrary", "BrokerWorld", "BrokerCommitLog", "BrokerRuntime",
-            "BrokerClient", "BrokerNetwork", "BrokerPluginTesting", "DefaultPlugins", "FileStorage", nioCore, nioPosix,
-            logging,
-            argumentParser, signals,
+            "BrokerClient", "BrokerNetwork", "BrokerPluginTesting", "DefaultPlugins", "FileStorage", "BrokerHTTP",
+            nioCore, nioPosix, logging, argumentParser, signals,
         ]),
     framework(
         "Doors/Testing",
@@ -259,7 +258,7 @@ let testTargets: [Target] = [
         "BrokerAdmin",
         [
             "BrokerPrimitives", "BrokerModel", "BrokerMetadata", "BrokerClient", "BrokerTestKit", "BrokerPluginAPI",
-            "BrokerPluginTesting", "DefaultPlugins", "SASLPlain", nioCore, argumentParser,
+            "BrokerPluginTesting", "DefaultPlugins", "SASLPlain", "BrokerHTTP", nioCore, argumentParser,
         ]),
     tests("BrokerTesting", ["BrokerClient", "BrokerModel", "BrokerWire", "BrokerPrimitives", nioCore]),
     tests("FileStorage", ["BrokerPluginAPI", "BrokerPluginTesting", nioCore]),

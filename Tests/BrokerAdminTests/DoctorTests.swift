@@ -3,6 +3,7 @@ import BrokerClient
 import BrokerMetadata
 import BrokerModel
 import BrokerPrimitives
+import BrokerHTTP
 import Testing
 
 @testable import BrokerAdmin
@@ -156,7 +157,7 @@ struct DoctorTests {
     @Test func `the flags of start are taken`() async throws {
         let flags = ["--ephemeral", "--no-format", "--log-format", "json", "--log-level", "debug", "--http", "off"]
         let doctor = try await DoctorCommand.asyncParse(flags)
-        #expect(doctor.ephemeral && doctor.http == "off")
+        #expect(doctor.start.ephemeral && doctor.start.http == "off")
     }
 
     @Test func `listeners are judged by who answers`() {
@@ -245,7 +246,7 @@ struct DoctorTests {
         "# HELP x\nbroker_info{cluster_id=\"c\",node_id=\"1\"} 1\nbroker_build_info{version=\"0.0.9\"} 1\n"
 
     @Test func `what the broker says of itself is told, with its reasons`() {
-        let ready = HTTPProbe.Answer(status: 200, body: "{}")
+        let ready = HTTPAnswer(status: 200, body: "{}")
         let fine = HealthChecks.findings(at: "h:1", metrics: page, readiness: ready, clusterID: "c")
         #expect(verdicts(fine) == ["health ok", "version warn"])
         let body = #"{"checks":[{"name":"a","ok":false,"detail":"Broken."},{"name":"b","ok":true,"detail":"Fine."}]}"#
@@ -259,11 +260,5 @@ struct DoctorTests {
         #expect(
             verdicts(HealthChecks.findings(at: "h:1", metrics: page, readiness: ready, clusterID: "z"))
                 == ["health warn"])
-    }
-
-    @Test func `an answer in HTTP is taken apart, and anything else is none`() {
-        #expect(HTTPProbe.parse("HTTP/1.1 503 Service\r\nA: b\r\n\r\nbody\r\n\r\n")?.status == 503)
-        #expect(HTTPProbe.parse("HTTP/1.1 503 Service\r\nA: b\r\n\r\nbody\r\n\r\n")?.body == "body\r\n\r\n")
-        for text in ["", "HTTP/1.1 200", "HTTP/1.1\r\n\r\n", "kafka\r\n\r\n"] { #expect(HTTPProbe.parse(text) == nil) }
     }
 }

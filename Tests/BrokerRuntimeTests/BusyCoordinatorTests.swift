@@ -367,7 +367,7 @@ struct BusyCoordinatorTests {
             #expect(held.withLock { $0.keys.sorted() } == left)
         }
         let taken = (0..<1_500).count { number in
-            turns.wait(for: "a") { turn in held.withLock { $0["\(number)"] = turn } }
+            turns.wait(for: "a", mostWaiting: 1_000) { turn in held.withLock { $0["\(number)"] = turn } }
         }
         #expect(taken == 1_001 && held.withLock { $0.count } == 1)
     }

@@ -5,9 +5,6 @@ package import BrokerWire
 internal import NIOCore
 
 extension Controller {
-    /// How often a password may be hashed: fewer times are too easy to guess, more would hold up logins.
-    package static let scramIterations = 4096...16_384
-
     /// Decides an AlterUserScramCredentials request, user by user: all of a user's changes or none (KIP-554).
     package func alterScramCredentials(
         _ request: AlterUserScramCredentialsRequest
@@ -75,7 +72,7 @@ extension Controller {
     private func credential(
         _ wanted: AlterUserScramCredentialsRequest.ScramCredentialUpsertion, _ hash: ScramHash
     ) throws(KafkaError) -> UserScramCredentialRecord {
-        let bounds = Self.scramIterations
+        let bounds = ScramHash.iterations
         guard bounds.contains(Int(wanted.iterations)) else {
             let problem = wanted.iterations < bounds.lowerBound ? "Too few iterations" : "Too many iterations"
             throw KafkaError(

@@ -57,6 +57,14 @@ public struct Timers: Sendable {
         return Timer { repetition.cancel() }
     }
 
+    /// Returns after so many milliseconds, at least one, or as soon as the task is cancelled.
+    package func pause(milliseconds: Int64) async {
+        let (stream, end) = AsyncStream.makeStream(of: Void.self)
+        let timer = schedule(afterMilliseconds: max(1, milliseconds)) { end.finish() }
+        for await _ in stream {}
+        if Task.isCancelled { timer.cancel() }
+    }
+
     /// The time that many milliseconds from now; never, if that is beyond the clock's range.
     public func deadline(afterMilliseconds milliseconds: Int64) -> Int64 {
         now().later(by: max(0, milliseconds).multipliedCapped(by: 1_000_000))

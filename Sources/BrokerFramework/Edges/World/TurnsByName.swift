@@ -26,7 +26,7 @@ package final class TurnsByName: Sendable {
     ///
     /// - Parameter queue: is called here, or where the name's work before it begins.
     package func hand(_ work: @escaping Work, of name: String, to queue: @escaping @Sendable (@escaping Work) -> Void) {
-        _ = wait(for: name, mostWaiting: .max) { turn in
+        wait(for: name) { turn in
             queue {
                 turn.end()
                 work()
@@ -41,7 +41,8 @@ package final class TurnsByName: Sendable {
     ///
     /// - Parameter begin: is called when all before it have let go of their turns, on the thread of the last: it must hand the
     ///   turn on to a queue.
-    package func wait(for name: String, mostWaiting: Int = 1_000, _ begin: @escaping @Sendable (Turn) -> Void) -> Bool {
+    @discardableResult
+    package func wait(for name: String, mostWaiting: Int = .max, _ begin: @escaping @Sendable (Turn) -> Void) -> Bool {
         let count = waiting.withLock { waiting in
             let count = waiting[name]?.count
             if count == nil {
@@ -53,6 +54,13 @@ package final class TurnsByName: Sendable {
         }
         if count == nil { begin(turn(of: name)) }
         return count != mostWaiting
+    }
+
+    /// Runs `work` when all that came this way before is done, even if its task is cancelled meanwhile.
+    package func run<Failure: Error>(_ work: () async throws(Failure) -> Void) async throws(Failure) {
+        let turn = await withCheckedContinuation { next in wait(for: "") { next.resume(returning: $0) } }
+        defer { turn.end() }
+        try await work()
     }
 
     private func turn(of name: String) -> Turn {

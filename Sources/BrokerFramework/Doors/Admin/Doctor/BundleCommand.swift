@@ -1,7 +1,10 @@
 import ArgumentParser
 import BrokerClient
+import BrokerHTTP
 import BrokerMetadata
 import BrokerPrimitives
+import BrokerWorld
+import NIOCore
 
 /// `broker bundle`: what a bug report needs.
 struct BundleCommand: AsyncParsableCommand {
@@ -55,8 +58,9 @@ struct BundleCommand: AsyncParsableCommand {
         guard let address = try? BrokerAddress.list(http).first else {
             throw ValidationError("--http must be host:port.")
         }
+        let host = await HostNames.system.listeningAddress(of: address.host)
         for path in ["/livez?verbose", "/readyz?verbose", "/startupz", "/metrics"] {
-            let answer = HTTPProbe.get(host: address.host, port: address.port, path: path, token: token)
+            let answer = try? await HTTPAnswer.of(path, host: host, port: address.port, token: token).get()
             let lines = (answer?.body ?? "nobody answers in plain HTTP").split(separator: "\n").map(String.init)
             write("http://\(http)\(path)", lines, ended: answer?.status)
         }

@@ -1,8 +1,11 @@
 import ArgumentParser
 import BrokerClient
+import BrokerHTTP
 import BrokerMetadata
 import BrokerPrimitives
 import BrokerRuntime
+import BrokerWorld
+import NIOCore
 
 /// `broker doctor`: looks for what is wrong before it hurts.
 struct DoctorCommand: AsyncParsableCommand {
@@ -25,34 +28,7 @@ struct DoctorCommand: AsyncParsableCommand {
               broker doctor --output json | jq 'select(.verdict != "ok")'
             """)
 
-    @Argument(help: "A file in Kafka's server.properties format.", completion: .file(extensions: ["properties"]))
-    var properties: String?
-
-    @Option(help: "The directory of the data; Kafka's log.dirs.", completion: .directory)
-    var data: String?
-
-    @Option(help: "The port to listen on.")
-    var port: Int?
-
-    @Option(
-        help: ArgumentHelp(
-            "Where /metrics and /readyz are served, or 'off'; http.listener.", valueName: "host:port"))
-    var http: String?
-
-    @Option(name: .customLong("override"), help: "Set a config, as key=value. May be repeated.")
-    var overrides: [String] = []
-
-    @Flag(help: "The broker keeps everything in memory: look at no directory.")
-    var ephemeral = false
-
-    @Flag(help: .hidden)
-    var noFormat = false
-
-    @Option(help: .hidden)
-    var logFormat = OutputFormat.text
-
-    @Option(help: .hidden)
-    var logLevel = "info"
+    @OptionGroup var start: StartOptions
 
     @Option(
         name: [.customShort("b"), .customLong("bootstrap-server")],
@@ -79,11 +55,10 @@ struct DoctorCommand: AsyncParsableCommand {
     private var server: String? {
         Self.server(
             option: bootstrapServer, environment: Terminal.variable("BROKER_BOOTSTRAP"),
-            isPlaced: properties != nil || port != nil || http != nil)
+            isPlaced: start.properties != nil || start.port != nil || start.http != nil)
     }
 
     mutating func validate() throws {
-        if let port, !(0...65535).contains(port) { throw ValidationError("--port must be from 0 to 65535.") }
         guard timeout > 0, timeout < 1e6 else { throw ValidationError("--timeout must be more than 0 seconds.") }
     }
 
@@ -103,7 +78,9 @@ struct DoctorCommand: AsyncParsableCommand {
 
     private func findings() async throws -> [Finding] {
         let joined = JoinedConfig(
-            try ServerConfiguration.layers(file: properties, data: data, port: port, http: http, overrides: overrides),
+            try ServerConfiguration.layers(
+                file: start.properties, data: start.data, port: start.port, http: start.http, overrides: start.overrides
+            ),
             schema: AdminPlugins.schemas.broker)
         let values = joined.values
         let config = try BrokerConfig(layers: [ConfigurationChecks.usable(values)], plugins: AdminPlugins.current)
@@ -113,7 +90,7 @@ struct DoctorCommand: AsyncParsableCommand {
         ]
         findings += ConfigurationChecks.findings(joined, config)
         let directories =
-            ephemeral || values["storage", default: "file"] != "file"
+            start.ephemeral || values["storage", default: "file"] != "file"
             ? [] : config.logDirectories.map(DirectoryFacts.gather)
         findings += directories.flatMap { DirectoryChecks.findings($0, nodeID: config.nodeID) }
         findings += MachineChecks.findings(.gather())
@@ -149,28 +126,27 @@ struct DoctorCommand: AsyncParsableCommand {
         for probe in probes {
             let facts = await ListenerFacts.gather(
                 probe.address, listener: probe.listener, configured: probe.configured,
-                nodeID: server != nil && properties == nil ? nil : config.nodeID,
+                nodeID: server != nil && start.properties == nil ? nil : config.nodeID,
                 logins: logins, seconds: timeout)
             if case .broker = facts.answer { answering = probe.address }
             findings += NetworkChecks.findings(
                 facts, isWanted: server != nil || process != nil, clusterID: server == nil ? clusterID : nil,
                 process: server == nil ? process : nil)
         }
-        if answering != nil || process != nil { findings += healthFindings(config, clusterID) }
+        if answering != nil || process != nil { findings += await healthFindings(config, clusterID) }
         findings += ClusterChecks.findings(
             await .gather(config, broker: answering, logins: logins, seconds: timeout), nodeID: config.nodeID,
-            isRunning: directories.isEmpty || properties == nil && data == nil ? nil : process != nil)
+            isRunning: directories.isEmpty || start.properties == nil && start.data == nil ? nil : process != nil)
         return findings
     }
 
-    private func healthFindings(_ config: BrokerConfig, _ clusterID: String?) -> [Finding] {
+    private func healthFindings(_ config: BrokerConfig, _ clusterID: String?) async -> [Finding] {
         guard server == nil, let plan = try? HTTPListenerPlan(config), !plan.isEncrypted,
             let endpoint = plan.endpoints.first, endpoint.port != 0
         else { return [] }
-        let get = {
-            HTTPProbe.get(host: endpoint.host, port: endpoint.port, path: $0, token: config.text("http.token"))
-        }
-        guard let metrics = get("/metrics"), let readiness = get("/readyz?verbose") else { return [] }
+        let (host, token) = (await HostNames.system.listeningAddress(of: endpoint.host), config.text("http.token"))
+        let get = { try? await HTTPAnswer.of($0, host: host, port: endpoint.port, token: token).get() }
+        guard let metrics = await get("/metrics"), let readiness = await get("/readyz?verbose") else { return [] }
         return HealthChecks.findings(
             at: endpoint.address, metrics: metrics.body, readiness: readiness, clusterID: clusterID)
     }

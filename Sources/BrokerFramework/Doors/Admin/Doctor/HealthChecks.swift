@@ -1,3 +1,4 @@
+internal import BrokerHTTP
 internal import BrokerPrimitives
 internal import BrokerRuntime
 
@@ -8,7 +9,7 @@ enum HealthChecks {
     ///   - readiness: the answer of `/readyz?verbose`.
     ///   - clusterID: the cluster of the broker that is meant; nil if that is not known.
     static func findings(
-        at address: String, metrics: String, readiness: HTTPProbe.Answer, clusterID: String?
+        at address: String, metrics: String, readiness: HTTPAnswer, clusterID: String?
     ) -> [Finding] {
         let theirs = label("cluster_id", of: "broker_info", in: metrics)
         if let clusterID, let theirs, theirs != clusterID {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import BrokerClient
+import BrokerMetadata
 import BrokerPluginAPI
 import BrokerPrimitives
 
@@ -73,7 +74,7 @@ struct SetUserCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {
-        guard (4096...16_384).contains(iterations) else {
+        guard ScramHash.iterations.contains(iterations) else {
             throw ValidationError("--iterations must be from 4096 to 16384.")
         }
     }

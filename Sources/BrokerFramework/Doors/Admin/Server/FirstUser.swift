@@ -20,7 +20,7 @@ enum FirstUser {
         guard let name = fields["name"] else { throw Self.failure("has no name") }
         guard name.isComposed else { throw Self.failure("has a name that is not written in composed letters (NFC)") }
         if let empty = fields.first(where: \.value.isEmpty) { throw Self.failure("has an empty \(empty.key)") }
-        guard let iterations = Int(fields["iterations"] ?? "8192"), (4096...16_384).contains(iterations) else {
+        guard let iterations = Int(fields["iterations"] ?? "8192"), ScramHash.iterations.contains(iterations) else {
             throw Self.failure("must have iterations from 4096 to 16384")
         }
         guard fields["saltedpassword"] == nil || fields["salt"] != nil else { throw Self.failure("has no salt") }

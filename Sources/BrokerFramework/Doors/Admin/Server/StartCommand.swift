@@ -28,58 +28,25 @@ struct StartCommand: AsyncParsableCommand {
               broker start --ephemeral --port 0
             """)
 
-    @Argument(help: "A file in Kafka's server.properties format.", completion: .file(extensions: ["properties"]))
-    var properties: String?
-
-    @Option(help: "The directory of the data; Kafka's log.dirs.", completion: .directory)
-    var data: String?
-
-    @Option(help: "The port to listen on; 0 takes a free one.")
-    var port: Int?
-
-    @Option(
-        help: ArgumentHelp(
-            "Where to serve /metrics, /livez, /readyz and /startupz, or 'off'; http.listener. Not set, 127.0.0.1:9644, or a free port where that is taken.",
-            valueName: "host:port"))
-    var http: String?
-
-    @Option(name: .customLong("override"), help: "Set a config, as key=value. May be repeated.")
-    var overrides: [String] = []
-
-    @Flag(help: "Keep everything in memory; nothing is left when the broker ends.")
-    var ephemeral = false
-
-    @Flag(help: "Refuse to start on a directory that was not formatted with 'broker format'.")
-    var noFormat = false
-
-    @Option(help: "The form of the logs.")
-    var logFormat = OutputFormat.text
-
-    @Option(help: "What to log: trace, debug, info, notice, warning, error or critical.")
-    var logLevel = "info"
-
-    mutating func validate() throws {
-        if let port, !(0...65535).contains(port) { throw ValidationError("--port must be from 0 to 65535.") }
-        guard Logger.Level(rawValue: logLevel) != nil else {
-            throw ValidationError("'\(logLevel)' is no log level; try info, or debug for more.")
-        }
-    }
+    @OptionGroup var options: StartOptions
 
     func run() async throws {
-        let logger = logFormat.logger(level: Logger.Level(rawValue: logLevel) ?? .info)
+        let ephemeral = options.ephemeral
+        let logger = options.logFormat.logger(level: Logger.Level(rawValue: options.logLevel) ?? .info)
         Machine.raiseOpenFileLimit()
         // The main thread's queue takes a descriptor when it begins, and the process ends if there is none: not once clients
         // may have taken them all.
         await MainActor.run {}
         let config = try ServerConfiguration.read(
-            file: properties, data: ephemeral ? data ?? "(memory)" : data, port: port, http: http,
-            overrides: overrides, isEphemeral: ephemeral)
+            file: options.properties, data: ephemeral ? options.data ?? "(memory)" : options.data, port: options.port,
+            http: options.http,
+            overrides: options.overrides, isEphemeral: ephemeral)
         if !ephemeral, let directory = config.logDirectories.first { PluginCrashes.record(in: directory) }
         // The first of several is formatted by hand.
         let joins =
             config.list("controller.quorum.voters").isEmpty
             && config.list("controller.quorum.bootstrap.servers").count > 1
-        if let clusterID = ServerConfiguration.clusterID, !ephemeral, !noFormat {
+        if let clusterID = ServerConfiguration.clusterID, !ephemeral, !options.noFormat {
             _ = try BrokerFormatter.format(
                 config: config, plugins: try BrokerPlugins(config), clusterID: clusterID, ignoresFormatted: true,
                 isFirst: joins ? false : nil)
@@ -88,10 +55,10 @@ struct StartCommand: AsyncParsableCommand {
         // A terminal that is closed ends it in order, unless nohup says to go on.
         let hangUp: [UnixSignal] = signal(SIGHUP, SIG_IGN) == nil ? [.sighup] : []
         let ended = try await untilSignal([.sigterm, .sigint] + hangUp) {
-            [ephemeral, noFormat] () -> (Broker, String?) in
+            () -> (Broker, String?) in
             let before = ephemeral ? nil : Self.home(config)
             let broker = try await Broker.start(
-                config: config, plugins: plugins, isEphemeral: ephemeral, formatsEmptyDirectories: !noFormat,
+                config: config, plugins: plugins, isEphemeral: ephemeral, formatsEmptyDirectories: !options.noFormat,
                 logger: logger)
             let home = ephemeral ? nil : before ?? Self.home(config)
             ReadyLine(broker).print()

@@ -1,12 +1,9 @@
+import BrokerPluginAPI
+
 /// Durations and sizes as people write them, for config keys that hold milliseconds or bytes.
 enum HumanUnits {
-    private static let durations: [(suffix: String, factor: Int64)] = [
-        ("ms", 1), ("s", 1000), ("m", 60_000), ("h", 3_600_000), ("d", 86_400_000), ("w", 604_800_000),
-    ]
-    private static let sizes: [(suffix: String, factor: Int64)] = [
-        ("B", 1), ("KiB", 1 << 10), ("MiB", 1 << 20), ("GiB", 1 << 30), ("TiB", 1 << 40), ("kB", 1000), ("KB", 1000),
-        ("MB", 1_000_000), ("GB", 1_000_000_000), ("TB", 1_000_000_000_000),
-    ]
+    private static let durations = Quantity.durations + [("w", 604_800_000)]
+    private static let sizes = Quantity.sizes + [("KB", 1000)]
 
     /// `1 partition`, `2 partitions`.
     static func count(_ number: some BinaryInteger, _ noun: String) -> String {
@@ -32,13 +29,7 @@ enum HumanUnits {
 
     /// A number with one of the units behind it.
     private static func amount(_ text: Substring, in units: [(suffix: String, factor: Int64)]) -> Int64? {
-        let digits = text.prefix { $0.isASCII && $0.isNumber }
-        let unit = text.dropFirst(digits.count)
-        guard let number = Int64(digits), let factor = units.first(where: { $0.suffix == unit })?.factor else {
-            return nil
-        }
-        let (product, overflow) = number.multipliedReportingOverflow(by: factor)
-        return overflow ? nil : product
+        text.last?.isLetter == true && !text.contains(" ") ? Quantity.parse(String(text), units: units) : nil
     }
 
     /// Bytes a second of `200MB/s` or `200MB`; nil for anything else.
@@ -49,7 +40,7 @@ enum HumanUnits {
         guard milliseconds > 0 else { return "\(milliseconds)ms" }
         var rest = milliseconds
         var text = ""
-        for (suffix, factor) in durations.dropLast().reversed() where rest >= factor {
+        for (suffix, factor) in Quantity.durations where rest >= factor {
             text += "\(rest / factor)\(suffix)"
             rest %= factor
         }
@@ -58,7 +49,7 @@ enum HumanUnits {
 
     /// `1073741824` as `1 GiB`, with one digit behind the point where it is not whole.
     static func size(_ bytes: Int64) -> String {
-        guard let unit = sizes[1...4].last(where: { bytes >= $0.factor }) else { return "\(bytes) B" }
+        guard let unit = Quantity.binarySizes.first(where: { bytes >= $0.factor }) else { return "\(bytes) B" }
         let tenths = bytes / unit.factor * 10 + bytes % unit.factor * 10 / unit.factor
         return tenths % 10 == 0 ? "\(tenths / 10) \(unit.suffix)" : "\(tenths / 10).\(tenths % 10) \(unit.suffix)"
     }

@@ -1,6 +1,7 @@
+internal import BrokerCLibrary
 internal import BrokerModel
 
-/// Points in time as people write them, without a calendar library: UTC, and the Gregorian calendar at all times.
+/// Points in time as people write them: UTC, and the Gregorian calendar at all times.
 enum Timestamps {
     /// Reads milliseconds since 1970, or a date of ISO 8601: `2026-03-01`, `2026-03-01T12:30`, `…:15`, `…:15.250`,
     /// and `Z` or `+01:00` behind it; UTC if there is neither. Nil for anything else.
@@ -8,7 +9,7 @@ enum Timestamps {
         if let number = Int64(text) { return number >= 0 ? Timestamp(number) : nil }
         var scanner = Scanner(text)
         guard let year = scanner.digits(4), scanner.take("-"), let month = scanner.digits(2), scanner.take("-"),
-            let day = scanner.digits(2), (1...12).contains(month),
+            let day = scanner.digits(2),
             date(daysSince1970: daysSince1970(year, month, day)) == (year, month, day)
         else { return nil }
         var milliseconds = daysSince1970(year, month, day) * 86_400_000
@@ -48,26 +49,16 @@ enum Timestamps {
         return String(repeating: "0", count: max(0, width - text.count)) + text
     }
 
-    /// Counts from 1 March, so that the leap day is a year's last.
     private static func daysSince1970(_ year: Int64, _ month: Int64, _ day: Int64) -> Int64 {
-        let shifted = month <= 2 ? year - 1 : year
-        let era = (shifted >= 0 ? shifted : shifted - 399) / 400
-        let yearOfEra = shifted - era * 400
-        let dayOfYear = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + day - 1
-        let dayOfEra = yearOfEra * 365 + yearOfEra / 4 - yearOfEra / 100 + dayOfYear
-        return era * 146_097 + dayOfEra - 719_468
+        var parts = tm()
+        (parts.tm_year, parts.tm_mon, parts.tm_mday) = (Int32(year - 1900), Int32(month - 1), Int32(day))
+        return Int64(timegm(&parts)) / 86_400
     }
 
     private static func date(daysSince1970 days: Int64) -> (Int64, Int64, Int64) {
-        let shifted = days + 719_468
-        let era = (shifted >= 0 ? shifted : shifted - 146_096) / 146_097
-        let dayOfEra = shifted - era * 146_097
-        let yearOfEra = (dayOfEra - dayOfEra / 1460 + dayOfEra / 36_524 - dayOfEra / 146_096) / 365
-        let dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
-        let monthFromMarch = (5 * dayOfYear + 2) / 153
-        let month = monthFromMarch < 10 ? monthFromMarch + 3 : monthFromMarch - 9
-        let year = yearOfEra + era * 400 + (month <= 2 ? 1 : 0)
-        return (year, month, dayOfYear - (153 * monthFromMarch + 2) / 5 + 1)
+        var (seconds, parts) = (time_t(days * 86_400), tm())
+        gmtime_r(&seconds, &parts)
+        return (Int64(parts.tm_year) + 1900, Int64(parts.tm_mon) + 1, Int64(parts.tm_mday))
     }
 
     private struct Scanner {

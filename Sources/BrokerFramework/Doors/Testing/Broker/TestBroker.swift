@@ -40,7 +40,7 @@ public final class TestBroker: Sendable {
     private let versions: APIVersions
     private let state = Mutex(State())
     /// A start or stop at a time.
-    private let turns = Turns()
+    private let turns = TurnsByName()
     let world: World
     /// Of how many nodes its cluster is made, and the way between them; nil for a broker that is alone.
     private let membership: Membership?

@@ -32,7 +32,7 @@ public final class VirtualClock: Sendable {
     private let start: Timestamp
     private let state = Mutex(State())
     /// One advance at a time.
-    private let turns = Turns()
+    private let turns = TurnsByName()
 
     private let late: any EventLoopGroup
 

@@ -9,7 +9,7 @@ public final class RequestLog: Sendable {
 
     private struct Waiter {
         var isSatisfied: @Sendable (LoggedRequest) -> Bool
-        var continuation: CheckedContinuation<LoggedRequest?, Never>
+        var continuation: AsyncStream<LoggedRequest>.Continuation
     }
 
     private struct State {
@@ -19,11 +19,8 @@ public final class RequestLog: Sendable {
         var waiters: [Int: Waiter] = [:]
         var nextWaiter = 0
 
-        /// Takes out whoever waited for this.
-        mutating func take(satisfiedBy entry: LoggedRequest) -> [CheckedContinuation<LoggedRequest?, Never>] {
-            let satisfied = waiters.filter { $0.value.isSatisfied(entry) }
-            for id in satisfied.keys { waiters[id] = nil }
-            return satisfied.values.map(\.continuation)
+        func tellWaiters(of entry: LoggedRequest) {
+            for waiter in waiters.values where waiter.isSatisfied(entry) { waiter.continuation.yield(entry) }
         }
     }
 
@@ -71,33 +68,23 @@ public final class RequestLog: Sendable {
     private func wait(
         includingPast: Bool, _ isSatisfied: @escaping @Sendable (LoggedRequest) -> Bool
     ) async throws -> LoggedRequest {
+        let (found, continuation) = AsyncStream.makeStream(of: LoggedRequest.self)
         let id = state.withLock { state in
+            if includingPast, let past = state.entries.first(where: isSatisfied) { continuation.yield(past) }
             state.nextWaiter += 1
+            state.waiters[state.nextWaiter] = Waiter(isSatisfied: isSatisfied, continuation: continuation)
             return state.nextWaiter
         }
-        let found = await withTaskCancellationHandler {
-            await withCheckedContinuation { continuation in
-                let early: LoggedRequest?? = state.withLock { state in
-                    // Also here, since whoever cancelled before found no one waiting.
-                    if Task.isCancelled { return .some(nil) }
-                    if includingPast, let found = state.entries.first(where: isSatisfied) { return found }
-                    state.waiters[id] = Waiter(isSatisfied: isSatisfied, continuation: continuation)
-                    return nil
-                }
-                if let early { continuation.resume(returning: early) }
-            }
-        } onCancel: {
-            state.withLock { $0.waiters.removeValue(forKey: id) }?.continuation.resume(returning: nil)
-        }
-        guard let found else { throw CancellationError() }
-        return found
+        defer { state.withLock { $0.waiters[id] = nil } }
+        for await entry in found where !Task.isCancelled { return entry }
+        throw CancellationError()
     }
 
     // MARK: For the broker
 
     /// Answers the number by which the request's end is told.
     func received(_ entry: LoggedRequest) -> Int {
-        let (number, waiters) = state.withLock { state in
+        state.withLock { state in
             state.entries.append(entry)
             let number = state.first + state.entries.count - 1
             if state.entries.count > Self.capacity {
@@ -105,21 +92,17 @@ public final class RequestLog: Sendable {
                 state.entries.removeFirst(Self.capacity / 10)
                 state.first += Self.capacity / 10
             }
-            return (number, state.take(satisfiedBy: entry))
+            state.tellWaiters(of: entry)
+            return number
         }
-        for waiter in waiters { waiter.resume(returning: entry) }
-        return number
     }
 
     func ended(_ number: Int, _ outcome: LoggedRequest.Outcome) {
-        let ended = state.withLock { state -> (LoggedRequest, [CheckedContinuation<LoggedRequest?, Never>])? in
+        state.withLock { state in
             let index = number - state.first
-            guard state.entries.indices.contains(index) else { return nil }
+            guard state.entries.indices.contains(index) else { return }
             state.entries[index].outcome = outcome
-            let entry = state.entries[index]
-            return (entry, state.take(satisfiedBy: entry))
+            state.tellWaiters(of: state.entries[index])
         }
-        guard let (entry, waiters) = ended else { return }
-        for waiter in waiters { waiter.resume(returning: entry) }
     }
 }

@@ -11,12 +11,8 @@ internal import Synchronization
 /// get a connection each, as far as there are any, and arrive in any order. An owner, and each of its topics, gets a share of those that
 /// are idle, so that some are left where several are stuck (Choudhury and Hahne, "Dynamic queue length thresholds", 1998).
 package final class BrokerChannels: Sendable {
-    private typealias Use = @Sendable (OutboundConnection?) -> Void
-
     private struct Line {
-        var connection: OutboundConnection?
-        /// Who waits for it to be opened.
-        var waiting: [Use] = []
+        let connection = KeptConnection()
         /// The requests that are not answered.
         var load = 0
         /// What they, and others since it was last idle, may wait for.
@@ -71,10 +67,7 @@ package final class BrokerChannels: Sendable {
             for (broker, lines) in gone { state.lines[broker] = lines.map { Line(load: $0.load) } }
             return Array(gone.values.joined())
         }
-        for line in gone {
-            line.connection?.close()
-            for use in line.waiting { use(nil) }
-        }
+        for line in gone { line.connection.close() }
     }
 
     /// Sends a request.
@@ -87,7 +80,9 @@ package final class BrokerChannels: Sendable {
         _ request: Request, of broker: NodeID, about topics: Set<String>, for owner: String? = nil,
         then: @escaping @Sendable (Request.Response?) -> Void
     ) {
-        let number = state.withLock { state -> Int in
+        guard let endpoint = metadata.image.brokers[broker]?.endpoint(on: listener) else { return then(nil) }
+        let chosen = state.withLock { state -> (Int, KeptConnection)? in
+            guard !state.isStopped else { return nil }
             var lines = state.lines.removeValue(forKey: broker) ?? []
             if lines.count < state.lineCount, lines.allSatisfy({ $0.load > 0 }) { lines.append(Line()) }
             let usable = lines.indices.prefix(state.lineCount)
@@ -102,36 +97,15 @@ package final class BrokerChannels: Sendable {
             lines[number].topics.formUnion(topics)
             lines[number].load += 1
             state.lines[broker] = lines
-            return number
+            return (number, lines[number].connection)
         }
+        guard let (number, line) = chosen else { return then(nil) }
         let finish: @Sendable (Request.Response?) -> Void = { [self] response in
             state.withLock { $0.lines[broker]?[number].load -= 1 }
             then(response)
         }
-        connect(to: broker, line: number) { connection in
+        line.connect(to: endpoint, configuration) { connection in
             if let connection { connection.ask(request, then: finish) } else { finish(nil) }
-        }
-    }
-
-    private func connect(to broker: NodeID, line number: Int, then: @escaping Use) {
-        guard let endpoint = metadata.image.brokers[broker]?.endpoint(on: listener) else { return then(nil) }
-        let known = state.withLock { $0.lines[broker]?[number].connection }
-        if let known, known.isOpen, known.address == endpoint.address { return then(known) }
-        let isFirst = state.withLock { state -> Bool in
-            state.lines[broker]?[number].waiting.append(then)
-            return state.lines[broker]?[number].waiting.count == 1
-        }
-        guard isFirst else { return }
-        OutboundConnection.open(host: endpoint.host, port: endpoint.port, configuration: configuration) {
-            [self] result in
-            let opened = try? result.get()
-            let (waiting, isStopped) = state.withLock { state -> ([Use], Bool) in
-                let waiting = state.lines[broker]?[number].waiting ?? []
-                state.lines[broker]?[number].waiting = []
-                if let opened, !state.isStopped { state.lines[broker]?[number].connection = opened }
-                return (waiting, state.isStopped)
-            }
-            for use in waiting { use(isStopped ? nil : opened) }
         }
     }
 }

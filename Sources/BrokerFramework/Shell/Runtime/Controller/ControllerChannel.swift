@@ -17,18 +17,10 @@ package final class ControllerChannel: Sendable {
     private let named: VoterSet?
     /// In milliseconds: a connection that has died in silence must be replaced before the session is over.
     private let heartbeatTimeout: Int64
-    private let connections = Mutex<[Asker: OutboundConnection]>([:])
-    /// Who waits for a connection that is being opened: a login costs both sides milliseconds.
-    private let waiting = Mutex<[Opening: [@Sendable (OutboundConnection?) -> Void]]>([:])
-
+    private let connections = Mutex<[Asker: KeptConnection]>([:])
     /// Each owner has one large request under way, and a small one of each API: the controller takes a connection's in order, and
     /// could not drop any that are abandoned.
     private let turns = TurnsByName()
-
-    private struct Opening: Hashable {
-        let asker: Asker
-        let address: String
-    }
 
     /// Each has its connection: a broker's heartbeats must not wait behind what its clients ask for.
     private enum Asker: Hashable {
@@ -106,33 +98,20 @@ package final class ControllerChannel: Sendable {
     /// Another node leads now: the one before it may still answer what it has decided, but not for long. It may be cut off, or stand
     /// still, and whoever waits for it asks the new one.
     func turn(to leader: KnownLeader, _ timers: Timers) {
-        for former in connections.withLock({ $0 }).values where former.address != endpoint(of: leader)?.address {
+        for former in connections.withLock({ $0 }).values.compactMap(\.current)
+        where former.address != endpoint(of: leader)?.address {
             _ = timers.schedule(afterMilliseconds: 500) { former.close() }
         }
     }
 
-    private func connect(
-        _ asker: Asker, to leader: KnownLeader?, then: @escaping @Sendable (OutboundConnection?) -> Void
-    ) {
+    private func connect(_ asker: Asker, to leader: KnownLeader?, then: @escaping KeptConnection.Use) {
         guard let endpoint = leader.flatMap(endpoint(of:)) else { return then(nil) }
-        if let known = connections.withLock({ $0[asker] }), known.isOpen, known.address == endpoint.address {
-            return then(known)
-        }
-        let opening = Opening(asker: asker, address: endpoint.address)
-        let isFirst = waiting.withLock { waiting in
-            defer { waiting[opening, default: []].append(then) }
-            return waiting[opening] == nil
-        }
-        guard isFirst else { return }
         var configuration = configuration
         if asker == .broker { configuration.group = controlPlane }
-        OutboundConnection.open(
-            host: endpoint.host, port: endpoint.port, configuration: configuration
-        ) { [self] result in
-            let opened = try? result.get()
-            if let opened { connections.withLock { $0[asker] = opened } }
-            for then in waiting.withLock({ $0.removeValue(forKey: opening) }) ?? [] { then(opened) }
-        }
+        connections.withLock { connections in
+            if connections[asker] == nil { connections[asker] = KeptConnection() }
+            return connections[asker]
+        }?.connect(to: endpoint, configuration, then: then)
     }
 
     private func send<Command: ControllerCommand>(
@@ -158,7 +137,7 @@ package final class ControllerChannel: Sendable {
                     ?? command.response(to: failure, version: context.version))
         }
         let name = "\(connection.address) \(context.isLarge ? -1 : Command.apiKey.rawValue) \(client.owner)"
-        _ = turns.wait(for: name, mostWaiting: .max) { [configuration] turn in
+        turns.wait(for: name) { [configuration] turn in
             configuration.group.next().execute {
                 if context.isAbandoned() { return then(nil) }
                 connection.ask(envelope) { answer in withExtendedLifetime(turn) { tell(answer) } }

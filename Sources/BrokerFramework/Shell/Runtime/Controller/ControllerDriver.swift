@@ -142,8 +142,8 @@ package final class ControllerDriver: Sendable {
                 { work(then: then) }, of: "\(Command.apiKey.rawValue) \(line) \(client.owner)", to: inTurn)
         }
         // One at a time, by turns of their owners, and with a pause in which all small ones get through.
-        _ = turns.wait(for: "large \(client.owner)", mostWaiting: .max) { [self] own in
-            _ = turns.wait(for: "large", mostWaiting: .max) { [self] only in
+        turns.wait(for: "large \(client.owner)") { [self] own in
+            turns.wait(for: "large") { [self] only in
                 inTurn { [timers] in
                     let begun = timers.now()
                     work { result in

@@ -89,7 +89,11 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
                 }
                 guard !outdated.isEmpty || !pattern.isEmpty else { return submit(heartbeat, call) }
                 guard let turn else {
-                    if refreshing.wait(for: group, { findTopics(for: heartbeat, image, call, in: $0) }) { return }
+                    if refreshing.wait(
+                        for: group, mostWaiting: 1_000, { findTopics(for: heartbeat, image, call, in: $0) })
+                    {
+                        return
+                    }
                     throw KafkaError(.coordinatorLoadInProgress, "The group's patterns are being looked up; try again.")
                 }
                 // One for each group. Where all look at once, their members give up before any search has ended.

@@ -134,7 +134,8 @@ struct BrokerCollectors: Sendable {
         let node = config.nodeID
         let standard = TopicConfig(topic: "", image: image, config: config).minInSyncReplicas
         for topic in image.topics.all {
-            let own = image.config(of: ConfigResource(.topic, topic.name))["min.insync.replicas"]
+            let owner = TopicName.owner(ofIntake: topic.name).flatMap { image.topics[$0] } ?? topic
+            let own = image.config(of: ConfigResource(.topic, owner.name))["min.insync.replicas"]
             let minimum = own.flatMap { Int($0) } ?? standard
             for partition in topic.partitions {
                 if partition.replicas.contains(node) { tally.replicas += 1 }

@@ -6,7 +6,6 @@ import BrokerPrimitives
 import BrokerWorld
 import Logging
 import NIOCore
-import NIOPosix
 import Synchronization
 
 /// Tells an OpenTelemetry collector the metrics, from time to time.
@@ -46,16 +45,15 @@ final class MetricsExporter: Sendable {
         guard !isUnderWay.exchange(true, ordering: .relaxed) else { return }
         let now = operations.world.wallTime().milliseconds
         let page = operations.metrics.scrape().openTelemetry(of: resource, since: begun, at: now)
-        HTTPPost.send(
-            ByteBuffer(bytes: page), as: "application/json", to: "/v1/metrics", host: collector.host,
-            port: collector.port, on: MultiThreadedEventLoopGroup.singleton.next()
-        ).whenComplete { [self] result in
+        HTTPAnswer.of(
+            "/v1/metrics", host: collector.host, port: collector.port, posting: ByteBuffer(bytes: page),
+            timeout: .seconds(10)
+        ).map { $0.status / 100 == 2 ? nil : "it answered \($0.status)" }.recover { "\($0)" }.whenSuccess { [self] in
             isUnderWay.store(false, ordering: .relaxed)
-            guard case .failure(let error) = result else { return hasFailed.store(false, ordering: .relaxed) }
-            if !hasFailed.exchange(true, ordering: .relaxed) {
+            if !hasFailed.exchange($0 != nil, ordering: .relaxed), let problem = $0 {
                 logger.warning(
                     "the metrics cannot be told to the collector; it is tried again",
-                    metadata: ["collector": "\(collector.address)", "error": "\(error)"])
+                    metadata: ["collector": "\(collector.address)", "error": "\(problem)"])
             }
         }
     }

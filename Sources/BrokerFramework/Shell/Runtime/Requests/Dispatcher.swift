@@ -253,7 +253,7 @@ package final class Dispatcher: FrameHandler {
             return largeRequests.hand(work, of: owner(of: arrival, key), to: threads.runLong)
         }
         // Each may take seconds: an owner has one thread for them, whatever it asks for.
-        _ = largeRequests.wait(for: "huge \(arrival.peer.owner)", mostWaiting: .max) { [hugeRequests] turn in
+        largeRequests.wait(for: "huge \(arrival.peer.owner)") { [hugeRequests] turn in
             hugeRequests.run {
                 work()
                 turn.end()

@@ -97,7 +97,7 @@ extension ReplicaManager {
         if leader == nodeID || leader == -1 { return take(batch, of: topic, then: then) }
         if placing.hasRoom(for: topic) { return send(batch, of: topic, to: leader, then: then) }
         // All that brokers ask of each other would wait behind thousands. So topics take turns, one request each until there is room.
-        _ = placingTurns.wait(for: "\(topic) \(leader)", mostWaiting: .max) { [self] turn in
+        placingTurns.wait(for: "\(topic) \(leader)") { [self] turn in
             workers.run { [self] in
                 send(batch, of: topic, to: leader) { error in
                     turn.end()

@@ -49,7 +49,7 @@ package final class TransactionGate: Sendable {
         guard leader >= 0 else { return then { _ in .coordinatorNotAvailable } }
         if leader == nodeID { return coordinator.decide(change, adds: adds, for: payer, then: then) }
         let line = CoordinatorPartitioning.partition(of: change.transactionalID, count: Self.mostQuestions)
-        _ = turns.wait(for: "\(leader) \(line) \(payer.owner)", mostWaiting: .max) { [self] turn in
+        turns.wait(for: "\(leader) \(line) \(payer.owner)") { [self] turn in
             threads.run { [self] in
                 if payer.isAbandoned { return then { _ in .coordinatorNotAvailable } }
                 // Those before it may have waited for a broker that stands still.

@@ -38,7 +38,7 @@ package final class TransactionMarkerSender: Sendable {
             return begin(errand, partitions, nil, after: pause)
         }
         // An owner's transactions that can end do not wait for those that cannot.
-        _ = (pause == 0 ? turns : retryTurns).wait(for: errand.wanted.owner, mostWaiting: .max) { [self] turn in
+        (pause == 0 ? turns : retryTurns).wait(for: errand.wanted.owner) { [self] turn in
             // Not on an event loop: each may have to be opened, or to get its directory.
             (isWide ? threads.runLong : threads.run) { [self] in
                 guard let renewed = errand.renewed else { return }

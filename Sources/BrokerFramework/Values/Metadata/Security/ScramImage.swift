@@ -8,6 +8,9 @@ public enum ScramHash: Int8, Sendable, CaseIterable, Comparable {
     case sha256 = 1
     case sha512 = 2
 
+    /// How often a password may be hashed: fewer times are too easy to guess, more would hold up logins.
+    package static let iterations = 4096...16_384
+
     /// `SCRAM-SHA-512`.
     public var mechanism: String {
         switch self {

@@ -1,14 +1,18 @@
 public import BrokerModel
 
 extension PluginRegistration {
+    /// A plug-in that is one function, and is known by where that was written.
+    init(_ kind: PluginKind, _ name: String, _ summary: String, _ file: StaticString, _ line: UInt, _ it: any Sendable)
+    {
+        self.init(kind, name: name, summary: summary, typeName: "\(file):\(line)") { _ in it }
+    }
+
     /// A partitioner that is one function; see ``Partitioner/partition(for:)`` for what it promises.
     public static func partitioner(
         _ name: String, summary: String = "A function.", file: StaticString = #fileID, line: UInt = #line,
         _ choose: @escaping @Sendable (PartitionerContext) -> PartitionIndex
     ) -> PluginRegistration {
-        PluginRegistration(.partitioner, name: name, summary: summary, typeName: "\(file):\(line)") { _ in
-            ClosurePartitioner(choose: choose)
-        }
+        PluginRegistration(.partitioner, name, summary, file, line, ClosurePartitioner(choose: choose))
     }
 
     /// A cleanup policy that is one function; see ``CleanupPolicy/plan(for:)`` for what it promises.
@@ -16,9 +20,7 @@ extension PluginRegistration {
         _ name: String, summary: String = "A function.", file: StaticString = #fileID, line: UInt = #line,
         _ plan: @escaping @Sendable (CleanupLog) -> CleanupPlan
     ) -> PluginRegistration {
-        PluginRegistration(.cleanupPolicy, name: name, summary: summary, typeName: "\(file):\(line)") { _ in
-            ClosureCleanupPolicy(plan: plan)
-        }
+        PluginRegistration(.cleanupPolicy, name, summary, file, line, ClosureCleanupPolicy(plan: plan))
     }
 
     /// A record interceptor that is one function; see ``RecordInterceptor/intercept(_:in:)`` for what it promises.
@@ -26,9 +28,7 @@ extension PluginRegistration {
         _ name: String, summary: String = "A function.", file: StaticString = #fileID, line: UInt = #line,
         _ intercept: @escaping @Sendable (Record, RecordInterceptorContext) throws(PluginError) -> Record?
     ) -> PluginRegistration {
-        PluginRegistration(.recordInterceptor, name: name, summary: summary, typeName: "\(file):\(line)") { _ in
-            ClosureRecordInterceptor(function: intercept)
-        }
+        PluginRegistration(.recordInterceptor, name, summary, file, line, ClosureRecordInterceptor(function: intercept))
     }
 
     /// An authorizer that judges one action at a time; see ``Authorizer`` for what it promises.
@@ -36,9 +36,7 @@ extension PluginRegistration {
         _ name: String, summary: String = "A function.", file: StaticString = #fileID, line: UInt = #line,
         _ allows: @escaping @Sendable (AuthorizableAction, RequestContext) -> Bool
     ) -> PluginRegistration {
-        PluginRegistration(.authorizer, name: name, summary: summary, typeName: "\(file):\(line)") { _ in
-            ClosureAuthorizer(allows: allows)
-        }
+        PluginRegistration(.authorizer, name, summary, file, line, ClosureAuthorizer(allows: allows))
     }
 }
 

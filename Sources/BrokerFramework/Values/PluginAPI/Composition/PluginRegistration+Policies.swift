@@ -11,9 +11,7 @@ extension PluginRegistration {
         _ name: String, summary: String = "A function.", file: StaticString = #fileID, line: UInt = #line,
         _ refusal: @escaping @Sendable (TopicChange) -> String?
     ) -> PluginRegistration {
-        PluginRegistration(.topicPolicy, name: name, summary: summary, typeName: "\(file):\(line)") { _ in
-            ClosureTopicPolicy(refusal: refusal)
-        }
+        PluginRegistration(.topicPolicy, name, summary, file, line, ClosureTopicPolicy(refusal: refusal))
     }
 
     /// A principal builder that is one function: it answers with the principal, or nil to close the connection. See
@@ -22,9 +20,7 @@ extension PluginRegistration {
         _ name: String, summary: String = "A function.", file: StaticString = #fileID, line: UInt = #line,
         _ principal: @escaping @Sendable (AuthenticationContext) -> String?
     ) -> PluginRegistration {
-        PluginRegistration(.principalBuilder, name: name, summary: summary, typeName: "\(file):\(line)") { _ in
-            ClosurePrincipalBuilder(principal: principal)
-        }
+        PluginRegistration(.principalBuilder, name, summary, file, line, ClosurePrincipalBuilder(principal: principal))
     }
 
     /// A replica placer that is one function: it answers with each new partition's replicas, or nil to have them striped.
@@ -33,9 +29,7 @@ extension PluginRegistration {
         _ name: String, summary: String = "A function.", file: StaticString = #fileID, line: UInt = #line,
         _ place: @escaping @Sendable (PlacementRequest) -> [[NodeID]]?
     ) -> PluginRegistration {
-        PluginRegistration(.replicaPlacer, name: name, summary: summary, typeName: "\(file):\(line)") { _ in
-            ClosureReplicaPlacer(function: place)
-        }
+        PluginRegistration(.replicaPlacer, name, summary, file, line, ClosureReplicaPlacer(function: place))
     }
 
     /// A replica selector that is one function: it answers with the replica that a consumer is to read from, or nil for the
@@ -44,9 +38,7 @@ extension PluginRegistration {
         _ name: String, summary: String = "A function.", file: StaticString = #fileID, line: UInt = #line,
         _ select: @escaping @Sendable (SelectionRequest) -> NodeID?
     ) -> PluginRegistration {
-        PluginRegistration(.replicaSelector, name: name, summary: summary, typeName: "\(file):\(line)") { _ in
-            ClosureReplicaSelector(function: select)
-        }
+        PluginRegistration(.replicaSelector, name, summary, file, line, ClosureReplicaSelector(function: select))
     }
 
     /// A group assignor that is one function: it answers with each member's partitions, or nil to have them shared out evenly. See
@@ -55,9 +47,7 @@ extension PluginRegistration {
         _ name: String, summary: String = "A function.", file: StaticString = #fileID, line: UInt = #line,
         _ assign: @escaping @Sendable (GroupAssignmentRequest) -> [String: Set<AssignablePartition>]?
     ) -> PluginRegistration {
-        PluginRegistration(.groupAssignor, name: name, summary: summary, typeName: "\(file):\(line)") { _ in
-            ClosureGroupAssignor(function: assign)
-        }
+        PluginRegistration(.groupAssignor, name, summary, file, line, ClosureGroupAssignor(function: assign))
     }
 
     /// A quota policy that is one function of the kind of quota, the client, and the quotas that are set. See
@@ -66,9 +56,7 @@ extension PluginRegistration {
         _ name: String, summary: String = "A function.", file: StaticString = #fileID, line: UInt = #line,
         _ quota: @escaping @Sendable (ClientQuotaKind, RequestContext, any SetQuotas) -> ClientQuota?
     ) -> PluginRegistration {
-        PluginRegistration(.quotaPolicy, name: name, summary: summary, typeName: "\(file):\(line)") { _ in
-            ClosureQuotaPolicy(function: quota)
-        }
+        PluginRegistration(.quotaPolicy, name, summary, file, line, ClosureQuotaPolicy(function: quota))
     }
 }
 

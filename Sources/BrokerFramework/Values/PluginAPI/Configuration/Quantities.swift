@@ -18,10 +18,20 @@ public struct Percent: Hashable, Comparable, Sendable {
     public static func < (left: Percent, right: Percent) -> Bool { left.fraction < right.fraction }
 }
 
-/// What stands between a number and its unit.
-enum Quantity {
+/// Numbers with units.
+package enum Quantity {
+    /// The largest first.
+    package static let durations: [(suffix: String, factor: Int64)] = [
+        ("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1_000), ("ms", 1),
+    ]
+    package static let binarySizes: [(suffix: String, factor: Int64)] = [
+        ("TiB", 1 << 40), ("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10),
+    ]
+    package static let sizes: [(suffix: String, factor: Int64)] =
+        binarySizes + [("TB", 1_000_000_000_000), ("GB", 1_000_000_000), ("MB", 1_000_000), ("kB", 1_000), ("B", 1)]
+
     /// The number that `text` stands for in the smallest unit; nil if it is not one or too large.
-    static func parse(_ text: String, units: [(suffix: String, factor: Int64)]) -> Int64? {
+    package static func parse(_ text: String, units: [(suffix: String, factor: Int64)]) -> Int64? {
         let digits = text.prefix { $0.isASCII && $0.isNumber }
         let suffix = text.dropFirst(digits.count).drop { $0 == " " }
         guard let number = Int64(digits) else { return nil }
@@ -39,19 +49,13 @@ enum Quantity {
 }
 
 extension ByteCount: ConfigKeyValue {
-    private static let units: [(suffix: String, factor: Int64)] = [
-        ("TiB", 1 << 40), ("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10), ("TB", 1_000_000_000_000),
-        ("GB", 1_000_000_000), ("MB", 1_000_000), ("kB", 1_000), ("B", 1),
-    ]
-    private static let written = units.filter { $0.suffix.hasSuffix("iB") }
-
     public static var configType: ConfigType { .string }
     public static var expectation: String { "a number of bytes (512KiB, 16MiB)" }
     public init?(configText: String) {
-        guard let bytes = Quantity.parse(configText, units: Self.units) else { return nil }
+        guard let bytes = Quantity.parse(configText, units: Quantity.sizes) else { return nil }
         self.init(bytes)
     }
-    public var configText: String { Quantity.text(bytes, units: Self.written) }
+    public var configText: String { Quantity.text(bytes, units: Quantity.binarySizes) }
 }
 
 extension Percent: ConfigKeyValue {
@@ -72,17 +76,13 @@ extension Percent: ConfigKeyValue {
 
 /// Written as `500ms`, `30s`, `15m`, `12h`, `7d`; a number alone counts milliseconds.
 extension Duration: ConfigKeyValue {
-    private static let units: [(suffix: String, factor: Int64)] = [
-        ("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1_000), ("ms", 1),
-    ]
-
     public static var configType: ConfigType { .string }
     public static var expectation: String { "a duration (7d, 30s, 500ms)" }
     public init?(configText: String) {
-        guard let milliseconds = Quantity.parse(configText, units: Self.units) else { return nil }
+        guard let milliseconds = Quantity.parse(configText, units: Quantity.durations) else { return nil }
         self = .milliseconds(milliseconds)
     }
-    public var configText: String { Quantity.text(wholeMilliseconds, units: Self.units) }
+    public var configText: String { Quantity.text(wholeMilliseconds, units: Quantity.durations) }
 
     /// In milliseconds; what is beyond 64 bits becomes the largest number.
     public var wholeMilliseconds: Int64 {
