@@ -305,7 +305,8 @@ final class GroupBench {
     }
 }
 
-/// A consumer's subscription to one topic.
+/// A consumer's subscription to one topic, or to several with blanks between them.
 func subscription(to topic: String) -> ByteBuffer {
-    (try? ConsumerProtocol.encode(ConsumerProtocolSubscription(topics: [topic]), version: 0)) ?? ByteBuffer()
+    let topics = topic.split(separator: " ").map(String.init)
+    return (try? ConsumerProtocol.encode(ConsumerProtocolSubscription(topics: topics), version: 0)) ?? ByteBuffer()
 }

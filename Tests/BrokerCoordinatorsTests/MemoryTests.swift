@@ -26,6 +26,19 @@ struct MemoryTests {
         #expect(bench.committed(bench.commit("new", 1)) == ErrorCode.none)
     }
 
+    @Test func `rebalances that end together do so a few at a time, and within the bound`() {
+        let bench = GroupBench(room: 4 << 20) { $0.initialRebalanceDelay = 1_000 }
+        let names = (0..<8_000).map(String.init).joined(separator: " ")
+        let calls = (0..<40).map { bench.joinNew("g\($0)", protocols: [("range", names)]) }
+        bench.now.monotonic += 1_000
+        bench.shard.passed(to: bench.now)
+        bench.settle()
+        #expect((1..<30).contains(calls.compactMap(bench.joined).count))
+        bench.advance(1)
+        #expect(calls.allSatisfy { bench.joined($0)?.errorCode == ErrorCode.none })
+        #expect(bench.shard.memory.byteCount <= 5 << 20)
+    }
+
     @Test func `a long group id counts eightfold for lists, and once more with each offset`() {
         let (bench, name) = (GroupBench(room: 1 << 20), String(repeating: "g", count: 30_000))
         _ = bench.commit(name, 1)

@@ -8,6 +8,16 @@ import Testing
         bench.shard.transactions[id]?.state
     }
 
+    @Test(arguments: [true, false])
+    func `a fenced producer is not given the epoch of a successor that keeps it`(commits: Bool) throws {
+        let bench = TransactionBench()
+        let (old, new) = (try #require(bench.producer(bench.begin())), try #require(bench.producer(bench.begin())))
+        bench.add([0], new)
+        bench.end(commits: commits, new, version: 3)
+        bench.deliver()
+        #expect(bench.code(bench.end(commits: commits, old)) == .producerFenced)
+    }
+
     @Test func `transactions that are over together are aborted a few at a time`() throws {
         let bench = TransactionBench()
         for id in (0..<30).map({ "t\($0)" }) {

@@ -32,6 +32,31 @@ import Testing
         #expect(bench.shard.undecided(of: "g").isEmpty)
     }
 
+    @Test func `an offset is the last that was written and counts, and unstable while a later one is open`() {
+        var (shard, chance) = (GroupBench().shard, SeededChance(seed: 1))
+        var (open, committed): ([ProducerID: Offset], Offset) = ([:], -1)
+        for offset: Offset in 0..<5_000 {
+            let (producer, kind) = (ProducerID.random(in: 0..<12, using: &chance), chance.next() % 20)
+            let record = GroupCoordinatorRecord.offsetCommit(
+                OffsetCommitKey(group: "g", topic: "t", partition: 0), OffsetCommitValue(offset: offset))
+            switch kind {
+            case 0:
+                shard.replay(record)
+                committed = offset
+            case 1...10:
+                shard.replayEnd(ofTransactionBy: producer, commits: kind < 4)
+                if let own = open.removeValue(forKey: producer), kind < 4 { committed = max(committed, own) }
+            default:
+                shard.replay(record, ofTransactionBy: producer)
+                open[producer] = offset
+            }
+            let laterCount = open.values.count { $0 > committed }
+            #expect(shard.committed("g", "t", 0)?.offset ?? -1 == committed)
+            #expect(shard.undecided(of: "g").isEmpty == (laterCount == 0))
+            #expect(shard.writers["g"]?[partition]?.writes.count ?? 0 <= 2 * laterCount)
+        }
+    }
+
     @Test func `a wide transaction that has ended leaves no memory to one that is open`() {
         var shard = GroupBench().shard
         for number: PartitionIndex in 0...1000 {

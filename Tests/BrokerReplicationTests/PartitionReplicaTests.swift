@@ -34,6 +34,14 @@ import Testing
         }
     }
 
+    @Test func `a deletion waits for a follower that is out of sync, as long as it is alive`() {
+        var replica = replica([1, 2], minInSyncReplicas: 2)
+        var partition = replica.partition
+        (partition.isr, partition.eligibleLeaderReplicas, partition.partitionEpoch) = ([1], [2], 1)
+        replica.assigned(partition, at: 0)
+        #expect([true, false].map { lives in replica.followersHaveDeleted(below: 5) { _ in lives } } == [false, true])
+    }
+
     @Test func `what must be flushed is committed when it is, and holds back what comes behind it`() {
         var replica = replica([1])
         replica.appended(to: 1, mustFlush: true)

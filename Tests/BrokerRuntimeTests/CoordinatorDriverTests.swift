@@ -1,6 +1,5 @@
 import BrokerCommitLog
 import BrokerCoordinators
-import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
@@ -13,6 +12,7 @@ import Logging
 import Synchronization
 import Testing
 
+@testable import BrokerMetadata
 @testable import BrokerRuntime
 
 /// Coordinators that keep their transactions in the topic `t`, and do everything on the test's thread.
@@ -83,6 +83,20 @@ struct CoordinatorDriverTests {
         await clock.advance(by: .seconds(1))
         coordinator.whenReady("x") { told.withLock { $0 += 1 } }
         #expect(told.withLock { $0 } == 2)
+        coordinator.stop()
+        await broker.stop()
+    }
+
+    @Test func `topics that are deleted while a shard is busy cost it one step`() async throws {
+        let broker = try await start()
+        let threads = Workers(execute: { $0() })
+        let coordinator = load(broker, threads: threads)
+        coordinator.inTurn(of: "x", for: nil) {
+            var delta = MetadataDelta()
+            delta.removed(TopicImage(name: "u", id: .one, partitions: []))
+            for _ in 0..<10 { coordinator.metadataChanged(delta, broker.metadata.image) }
+        }
+        #expect(threads.begunCount == 2)
         coordinator.stop()
         await broker.stop()
     }

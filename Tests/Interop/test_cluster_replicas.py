@@ -948,3 +948,25 @@ def test_routed_records_that_were_deleted_while_others_waited_do_not_come_again(
     with cluster[2].start().connect() as wire:
         until(lambda: list_offset(wire, topic, -1, partition=1).offset == 10 - count, 30, what="the rest to arrive")
     assert end(cluster, topic, {3}) == count < 10
+
+
+@pytest.mark.timeout(120)
+def test_routed_records_that_a_later_router_has_brought_do_not_come_again(cluster):
+    topic = fresh()
+    with cluster[1].connect() as wire:
+        wire.call(CREATE_TOPICS, 5, topics=[{
+            "name": topic, "configs": [{"name": "partitioner.mode", "value": "route"}],
+            "assignments": [{"index": index, "brokers": [2 - index]} for index in (0, 1)]}])
+        until_known(cluster.values(), topic)
+        cluster[2].stop()
+        assert produce(wire, topic, batch([Record(b"v", b"%d" % key) for key in range(10)]), partition=1).error == 0
+    cluster[1].stop()
+    start_together([cluster[1], cluster[2]])
+    count = until(lambda: end(cluster, topic, {2}), 30, what="the records to arrive")
+    with cluster[2].connect() as wire:
+        wire.call(DELETE_RECORDS, 2, topics=[{"name": topic, "partitions": [{"index": 0, "offset": count}]}])
+        wire.call(ALTER_PARTITION_REASSIGNMENTS, 0, topics=[{"name": topic, "partitions": [{"index": 0, "replicas": [3]}]}])
+    end(cluster, topic, {3})
+    cluster[1].restart()
+    time.sleep(2)  # the next router goes on
+    assert end(cluster, topic, {3}) == count

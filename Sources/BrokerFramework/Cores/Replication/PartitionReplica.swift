@@ -185,9 +185,9 @@ package struct PartitionReplica: Sendable {
         followers.contains { $0.id == follower && $0.isCaughtUp(with: logEnd, at: now, maximumLag: maximumLag) }
     }
 
-    /// Whether no follower that is in sync, or about to be, could bring back what is below `offset` by taking over (KIP-107).
-    package func followersHaveDeleted(below offset: Offset) -> Bool {
-        followers.allSatisfy { $0.start >= offset || !$0.isNear && !partition.isr.contains($0.id) }
+    /// Whether no follower that is alive, or counts as in sync, could bring back what is below `offset` by taking over (KIP-107).
+    package func followersHaveDeleted(below offset: Offset, isAlive: (NodeID) -> Bool) -> Bool {
+        followers.allSatisfy { $0.start >= offset || !isAlive($0.id) && !partition.isr.contains($0.id) }
     }
 
     /// The replicas in sync whose logs reach from `offset` or before to it or beyond, and where they end, the leader first; empty

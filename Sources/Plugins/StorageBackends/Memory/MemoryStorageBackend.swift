@@ -6,18 +6,14 @@ internal import Synchronization
 public final class MemoryStorageBackend: StorageBackend {
     private let capacity: Int64
     private let now: @Sendable () -> Timestamp
-    private let tree = Mutex(Tree())
+    private let root = Mutex(MemoryFolder())
+    private let locks = Mutex<Set<String>>([])
     private let used = Atomic<Int64>(0)
     private let fileCount = Atomic<Int64>(0)
 
     /// A file takes memory however little is in it, which matters where there are thousands.
     private var taken: Int64 {
         used.load(ordering: .relaxed) + 1024 * max(0, fileCount.load(ordering: .relaxed) - 1000)
-    }
-
-    struct Tree {
-        var nodes: [String: MemoryNode] = [:]
-        var locks: Set<String> = []
     }
 
     /// - Parameters:
@@ -29,56 +25,40 @@ public final class MemoryStorageBackend: StorageBackend {
     }
 
     public func list(_ directory: String) throws(StorageError) -> [StorageEntry] {
-        let prefix = directory.isEmpty ? "" : directory + "/"
-        return tree.withLock { tree in
-            var entries: [String: StorageEntry] = [:]
-            for (path, node) in tree.nodes where path.hasPrefix(prefix) {
-                let rest = path.dropFirst(prefix.count)
-                if let slash = rest.firstIndex(of: "/") {
-                    let name = String(rest[..<slash])
-                    entries[name] = StorageEntry(name: name, isDirectory: true, size: 0, modified: 0)
-                } else {
-                    let (size, modified) = node.content.withLock { ($0.size, $0.modified) }
-                    entries[String(rest)] = StorageEntry(
-                        name: String(rest), isDirectory: false, size: Int64(size), modified: modified)
-                }
-            }
-            return entries.values.sorted { $0.name < $1.name }
+        let folder = root.withLock { $0.at(directory.isEmpty ? "" : "\(directory)/") { folder, _ in folder } }
+        let files = folder.files.map { name, node in
+            let (size, modified) = node.content.withLock { ($0.size, $0.modified) }
+            return StorageEntry(name: String(name), isDirectory: false, size: Int64(size), modified: modified)
         }
+        let folders = folder.folders.keys.map {
+            StorageEntry(name: String($0), isDirectory: true, size: 0, modified: 0)
+        }
+        return (files + folders).sorted { $0.name < $1.name }
     }
 
     public func file(_ path: String) -> any StorageFile { MemoryFile(path: path, backend: self) }
 
     public func rename(_ path: String, to newPath: String) throws(StorageError) {
-        try tree.withLock { tree throws(StorageError) in
-            if let node = tree.nodes.removeValue(forKey: path) {
-                if let replaced = tree.nodes.updateValue(node, forKey: newPath) { drop(replaced) }
-                return
-            }
-            let moved = tree.nodes.keys.filter { [folder = path + "/"] in $0.hasPrefix(folder) }
+        try root.withLock { root throws(StorageError) in
+            let moved = root.take(path)
             if moved.isEmpty { throw StorageError(.notFound, "rename of \(path): no such file") }
-            for old in moved {
-                tree.nodes[newPath + old.dropFirst(path.count)] = tree.nodes.removeValue(forKey: old)
+            for (rest, node) in moved {
+                root.at("\(newPath)\(rest)") { $0.files.updateValue(node, forKey: $1) }.map(drop)
             }
         }
     }
 
     public func remove(_ path: String) throws(StorageError) {
-        tree.withLock { tree in
-            if let node = tree.nodes.removeValue(forKey: path) { return drop(node) }
-            for name in tree.nodes.keys.filter({ [folder = path + "/"] in $0.hasPrefix(folder) }) {
-                if let node = tree.nodes.removeValue(forKey: name) { drop(node) }
-            }
-        }
+        for (_, node) in root.withLock({ $0.take(path) }) { drop(node) }
     }
 
     public func synchronizeDirectory(_ directory: String) throws(StorageError) {}
 
     public func lock(_ path: String) throws(StorageError) -> any StorageLock {
-        guard tree.withLock({ $0.locks.insert(path).inserted }) else {
+        guard locks.withLock({ $0.insert(path).inserted }) else {
             throw StorageError(.locked, "\(path) is locked already")
         }
-        return MemoryLock { [self] in tree.withLock { _ = $0.locks.remove(path) } }
+        return MemoryLock { [self] in locks.withLock { _ = $0.remove(path) } }
     }
 
     public func space() throws(StorageError) -> StorageSpace {
@@ -94,13 +74,13 @@ public final class MemoryStorageBackend: StorageBackend {
         fileCount.subtract(1, ordering: .relaxed)
     }
 
-    func node(at path: String) -> MemoryNode? { tree.withLock { $0.nodes[path] } }
+    func node(at path: String) -> MemoryNode? { root.withLock { $0.at(path[...]) { $0.files[$1] } } }
 
     func makeNode(at path: String) -> MemoryNode {
-        tree.withLock { tree in
-            if let node = tree.nodes[path] { return node }
+        root.withLock { root in
+            if let node = root.at(path[...], { $0.files[$1] }) { return node }
             let node = MemoryNode(modified: now())
-            tree.nodes[path] = node
+            root.at(path[...]) { $0.files[$1] = node }
             fileCount.add(1, ordering: .relaxed)
             return node
         }

@@ -16,8 +16,8 @@ package struct GroupShard: CoordinatorShard {
     package private(set) var offsets: [String: GroupOffsets] = [:]
     /// Offsets that clients have written in transactions that are still open.
     private var undecided: [ProducerID: [UndecidedOffset: (value: OffsetCommitValue, order: Int)]] = [:]
-    /// Which transactions may change an offset, by group, in the order of their writes.
-    private(set) var writers: [String: [TopicPartition: [(producer: ProducerID, order: Int)]]] = [:]
+    /// Which transactions may change an offset, by group.
+    private(set) var writers: [String: [TopicPartition: OffsetWriters]] = [:]
     private var undecidedCount = 0
     private(set) var isLoaded = false
     var context: GroupContext
@@ -95,14 +95,11 @@ package struct GroupShard: CoordinatorShard {
         var offset = UndecidedOffset(key)
         // Each record that is loaded brings a copy of the name, which may be long.
         if let index = writers.index(forKey: offset.group) { offset.group = writers.keys[index] }
-        // The last writer keeps its place: one request may name a partition 500,000 times that as many transactions have written.
-        let kept = writers[offset.group]?[offset.partition]?.last.flatMap { $0.producer == producer ? $0.order : nil }
         undecidedCount += 1
-        let before = undecided[producer, default: [:]].updateValue((value, kept ?? undecidedCount), forKey: offset)
+        let before = undecided[producer, default: [:]].updateValue((value, undecidedCount), forKey: offset)
         account(key, from: before?.value.metadata, to: value.metadata)
-        guard kept == nil else { return }
-        if before != nil { removeWriters(of: offset) { $0.producer == producer } }
-        writers[offset.group, default: [:]][offset.partition, default: []].append((producer, undecidedCount))
+        writers[offset.group, default: [:]][offset.partition, default: OffsetWriters()].add(producer, undecidedCount)
+        if before != nil { releaseWriter(of: offset) }
     }
 
     /// How many offsets a producer's open transaction has written.
@@ -111,7 +108,7 @@ package struct GroupShard: CoordinatorShard {
     package mutating func replayEnd(ofTransactionBy producer: ProducerID, commits: Bool) {
         guard let decided = undecided.removeValue(forKey: producer) else { return }
         for (offset, entry) in decided {
-            removeWriters(of: offset) { $0.producer == producer }
+            releaseWriter(of: offset)
             account(offset.key, from: entry.value.metadata, to: nil)
         }
         guard commits else { return }
@@ -123,20 +120,22 @@ package struct GroupShard: CoordinatorShard {
 
     /// What open transactions have written before something else is older than that, whenever they end.
     private mutating func outdate(_ offset: UndecidedOffset, before order: Int) {
-        let older = writers[offset.group]?[offset.partition]?.prefix { $0.order < order }.map(\.producer)
-        for producer in older ?? [] {
-            account(offset.key, from: undecided[producer]?.removeValue(forKey: offset)?.value.metadata, to: nil)
-            undecided[producer]?.trim()
+        while let older = writers[offset.group]?[offset.partition]?.writes.first, older.order < order {
+            writers[offset.group]?[offset.partition]?.writes.removeFirst()
+            guard undecided[older.producer]?[offset]?.order == older.order else { continue }
+            account(offset.key, from: undecided[older.producer]?.removeValue(forKey: offset)?.value.metadata, to: nil)
+            undecided[older.producer]?.trim()
+            releaseWriter(of: offset)
         }
-        if older?.isEmpty == false { removeWriters(of: offset) { $0.order < order } }
     }
 
-    private mutating func removeWriters(
-        of offset: UndecidedOffset, where goes: ((producer: ProducerID, order: Int)) -> Bool
-    ) {
+    /// One write of an offset is undecided no more.
+    private mutating func releaseWriter(of offset: UndecidedOffset) {
         let (group, partition) = (offset.group, offset.partition)
-        let left = writers[group]?[partition]?.filter { !goes($0) } ?? []
-        writers[group]?[partition] = left.isEmpty ? nil : left
+        writers[group]?[partition]?.openCount -= 1
+        guard let known = writers[group]?[partition], 2 * known.openCount <= known.writes.endIndex else { return }
+        let left: Array = known.writes.filter { undecided[$0.producer]?[offset]?.order == $0.order }
+        writers[group]?[partition] = left.isEmpty ? nil : OffsetWriters(writes: left[...], openCount: left.count)
         writers[group]?.trim()
         if writers[group]?.isEmpty == true { writers[group] = nil }
     }
@@ -210,7 +209,10 @@ package struct GroupShard: CoordinatorShard {
     package mutating func passed(to now: CoordinatorTime, isAwaited: (String, Int64) -> Bool = { _, _ in false }) {
         context.now = now
         var missing: OrderedDictionary<String, OrderedSet<String>> = [:]
-        while let key = context.timers.popDue(now.monotonic, unless: { isAwaited($0.group, $1) }) {
+        // A timer can cost as much as its group is large. After one group and a megabyte the rest stay due, and others have their turns.
+        var (touched, byteCount) = (Set<String>(), 0)
+        while byteCount < 1 << 20, let key = context.timers.popDue(now.monotonic, unless: { isAwaited($0.group, $1) }) {
+            if touched.insert(key.group).inserted, touched.count > 1 { byteCount += rooms[key.group] ?? 0 }
             switch key.purpose {
             case .join: with(key.group) { $0.joinTimeIsOver(&$1) }
             case .sync: with(key.group) { $0.syncTimeIsOver(&$1) }
@@ -353,13 +355,28 @@ package struct GroupShard: CoordinatorShard {
         guard let index = groups.index(forKey: id) else { return }
         let before = groups.values[index].byteCount
         body(&groups.values[index], &context)
-        if groups.values[index].byteCount != before { measure(id) }
+        guard case let after = groups.values[index].byteCount, after != before else { return }
+        // Nobody has asked for their room, and a group can do without them.
+        if !memory.hasRoom(for: after - rooms[id, default: 0], .atWork) { groups.values[index].subscribedTopics = nil }
+        measure(id)
     }
 
     /// A group that somebody asked to join and never did is not kept.
     private mutating func forgetIfTrivial(_ id: String) {
         if groups[id]?.isTrivial == true, offsets[id] == nil { groups[id] = nil }
         measure(id)
+    }
+}
+
+/// The transactions that have written an offset.
+struct OffsetWriters {
+    /// In their order. Those that are over stay until they are the most, so that the end of one of thousands costs little.
+    var writes: ArraySlice<(producer: ProducerID, order: Int)> = []
+    var openCount = 0
+
+    mutating func add(_ producer: ProducerID, _ order: Int) {
+        writes.append((producer, order))
+        openCount += 1
     }
 }
 

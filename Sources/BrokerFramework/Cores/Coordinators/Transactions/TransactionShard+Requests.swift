@@ -162,7 +162,8 @@ extension TransactionShard {
             return confirm(.ended(.failure(.invalidProducerIdMapping)), call, for: id, producer)
         }
         let raisesEpoch = version >= 5
-        if raisesEpoch, known.state != .ongoing, known.state != .empty, isRepeated(known) {
+        // After an end of an earlier version it is a successor that has raised the epoch.
+        if raisesEpoch, known.version >= 2, known.state != .ongoing, known.state != .empty, isRepeated(known) {
             let isSame = known.state == (request.committed ? .completeCommit : .completeAbort)
             if isSame, known.isSpent {
                 var next = known.begun(by: (fresh, 0, request.producerEpoch), timeout: known.timeout, at: now.wall)

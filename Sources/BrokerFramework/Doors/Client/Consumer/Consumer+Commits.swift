@@ -139,6 +139,9 @@ extension Consumer {
     func checkThatTopicExists(_ name: String, _ id: TopicID?, _ group: GroupSession) async throws(ClientError) {
         await cluster.suspect(try await group.coordinator.find().id)
         try await cluster.fetchMetadata([name], mayCreate: false)
+        if await cluster.metadata.errors[name] == .topicAuthorizationFailed {
+            throw .server(.topicAuthorizationFailed, "commit of topic '\(name)'")
+        }
         guard await cluster.metadata.topics[name]?.id == id else { throw .deleted(name) }
     }
 

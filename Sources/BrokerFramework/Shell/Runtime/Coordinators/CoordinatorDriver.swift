@@ -274,8 +274,14 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         let removed = delta.removedTopics.map(\.name)
         guard !removed.isEmpty else { return }
         for slot in slots {
+            let isFirst = slot.removedTopics.withLock { all in
+                all += removed
+                return all.count == removed.count
+            }
+            guard isFirst else { continue }
             step(slot) { [partitions] in
-                try slot.ask(at: $0) { shard, now in
+                let removed = slot.removedTopics.withLock { exchange(&$0, with: []) }
+                return try slot.ask(at: $0) { shard, now in
                     // As of this step: commits for a new topic of the name may have overtaken it.
                     let renewed = Set(removed.filter { partitions.metadata.image.topics[$0] != nil })
                     shard.removed(topics: removed, renewed: renewed, at: now)

@@ -1,3 +1,4 @@
+import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
 package import BrokerPrimitives
@@ -39,8 +40,9 @@ struct DeleteRecordsHandler: APIHandler {
         _ answers: Answers, from first: Int = 0, until deadline: Int64, pause: Int64 = 1,
         _ call: Call<DeleteRecordsRequest>
     ) {
+        let image = partitions.metadata.image
         let left = answers.deleted[first...].drop {
-            $0.partition.isGone || $0.partition.followersHaveDeleted(below: $0.logStart)
+            $0.partition.isGone || $0.partition.followersHaveDeleted(below: $0.logStart, isAlive: image.isThere)
         }
         if !left.isEmpty, partitions.timers.now() < deadline {
             _ = partitions.timers.schedule(afterMilliseconds: pause) {
@@ -50,10 +52,10 @@ struct DeleteRecordsHandler: APIHandler {
         }
         let checkpoint = Checkpoint(after: partitions.world.monotonicNanoseconds())
         // It waits for the disk.
-        partitions.workers.runLong {
+        partitions.workers.run {
             var answers = answers
             for (position, partition, logStart) in answers.deleted
-            where !partition.followersHaveDeleted(below: logStart) {
+            where !partition.followersHaveDeleted(below: logStart, isAlive: image.isThere) {
                 answers.note(
                     .failure(PartitionError(partition.isGone ? .notLeaderOrFollower : .requestTimedOut)), at: position)
             }

@@ -43,9 +43,9 @@ extension Partition {
     }
 
     /// Whether all followers that are there have let go of what is below an offset. If not, those that wait for records are told now.
-    func followersHaveDeleted(below offset: Offset) -> Bool {
+    func followersHaveDeleted(below offset: Offset, isAlive: (NodeID) -> Bool) -> Bool {
         let waiting = state.withLock {
-            $0.replica.followersHaveDeleted(below: offset) ? nil : Array($0.followers.values)
+            $0.replica.followersHaveDeleted(below: offset, isAlive: isAlive) ? nil : Array($0.followers.values)
         }
         for follower in waiting ?? [] { follower.hurry() }
         return waiting == nil

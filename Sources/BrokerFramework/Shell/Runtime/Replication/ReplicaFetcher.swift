@@ -99,14 +99,21 @@ final class ReplicaFetcher: Sendable {
             }
             let keys = state.unflushed.filter { state.resting[$0] == nil && !state.aside.contains($0) }
             state.unflushed.subtract(keys)
-            let due = keys.compactMap { key in
+            return keys.compactMap { key in
                 state.partitions[key].flatMap { partition in partition.unflushedEnd.map { (key, partition, $0) } }
             }
-            if due.count > Self.awaitedFlushCount { state.aside.formUnion(due.map(\.0)) }
-            return due
         }
-        if due.isEmpty { return ask() }
-        let isAside = due.count > Self.awaitedFlushCount
+        // A storage that a topic has chosen takes as long as its users like.
+        flush(due.filter { $0.1.logs.threads != nil }, isAside: true)
+        let own = due.filter { $0.1.logs.threads == nil }
+        let isAside = own.isEmpty || own.count > Self.awaitedFlushCount
+        flush(own, isAside: isAside)
+        if isAside { ask() }
+    }
+
+    private func flush(_ due: [(Key, Partition, Offset)], isAside: Bool) {
+        guard !due.isEmpty else { return }
+        if isAside { state.withLock { $0.aside.formUnion(due.map(\.0)) } }
         let gathering = Gathering((), left: due.count)
         for (key, partition, end) in due {
             partition.whenAcknowledged(below: end, by: .leader, within: .max) { [self] error in
@@ -121,7 +128,6 @@ final class ReplicaFetcher: Sendable {
             }
             partition.flusher.flush(partition, upTo: end)
         }
-        if isAside { ask() }
     }
 
     /// More may take seconds: the other partitions are copied meanwhile.

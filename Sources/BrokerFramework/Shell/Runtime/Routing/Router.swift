@@ -26,7 +26,7 @@ final class Router: Sendable {
         var isRunning = false
         /// Whether something was appended since the intake was last read.
         var hasNews = false
-        /// Whether something was decided since `noteRest`.
+        /// Whether something was carried out since `noteRest`.
         var isRestUnknown = false
         /// What was appended while nothing was to be done, so that it need not be read.
         var newest: RecordBatch?
@@ -162,6 +162,8 @@ final class Router: Sendable {
         }
         due.give()
         if isHeldUp { inTurn { self.noteServed() } }
+        // The intake did not take the note, or there was nobody to tell.
+        if state.withLock({ $0.isRestUnknown && !$0.isRunning }), partitions?.hasCompany == true { advance() }
     }
 
     /// Whether it is to take no more for now: no retention bounds an intake, and a log that is newer than the metadata stays so.
@@ -317,7 +319,6 @@ final class Router: Sendable {
         let written = try intake.append(decision.batch(at: world.wallTime()), from: .router)
         state.withLock { state in
             state.decisions.append(Written(decision: decision, end: written.end))
-            state.isRestUnknown = true
             for batch in batches { state.backlog.byteCount -= Int64(batch.buffer.readableBytes) }
         }
         return Work(decision: decision, records: records, end: written.end)
@@ -371,7 +372,7 @@ final class Router: Sendable {
         state.withLock { state in
             guard let written = state.decisions.popFirst() else { return Acknowledgements.Due() }
             (state.problem, state.missing, state.isBehind, state.isHeldUp) = (nil, [], false, false)
-            state.position = written.next
+            (state.position, state.isRestUnknown) = (written.next, !written.decision.offsets.isEmpty)
             return state.waiting.settled(below: written.decision.offsets.upperBound)
         }.give()
     }
