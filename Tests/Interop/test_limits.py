@@ -111,9 +111,19 @@ def test_a_waiting_fetch_is_not_idle(start_broker):
         assert answer.topics[0].partitions[0].error == 0
 
 
-def test_a_reader_of_committed_records_has_no_indexes_of_later_segments_read(start_broker):
+def test_a_topic_s_index_is_no_denser_than_the_broker_allows(start_broker):
     broker = start_broker()
-    name = create_topic(broker, index_interval_bytes=0, segment_index_bytes=120)
+    name = create_topic(broker, index_interval_bytes=0)
+    with broker.connect() as wire:
+        wire.call(PRODUCE, 9, topics=[{"name": name, "partitions": [{"index": 0, "records": batch()}] * 450}])
+    broker.stop()
+    (index,) = pathlib.Path(broker.directory).glob(f"**/{name}-0/*.index")
+    assert 0 < index.stat().st_size < 100
+
+
+def test_a_reader_of_committed_records_has_no_indexes_of_later_segments_read(start_broker):
+    broker = start_broker({"log.index.interval.bytes": "0"})
+    name = create_topic(broker, segment_index_bytes=120)
     with broker.connect() as wire:
         wire.call(PRODUCE, 9, topics=[{"name": name, "partitions": [{"index": 0, "records": batch()}] * 450}])
     broker.restart()

@@ -58,10 +58,12 @@ def test_what_comes_after_clients_choose_again_does_not_overtake_what_came_befor
         assert produce(wire, name, batch([Record(b"new", b"k")])).base_offset == 100_000
 
 
-def test_a_batch_whose_parts_might_become_too_large_to_be_read_is_refused(broker):
+@pytest.mark.parametrize("largest, sizes", [(100, (23, 25)), (5, (4, 5))])
+def test_a_batch_whose_parts_might_become_too_large_to_be_read_is_refused(start_broker, largest, sizes):
+    broker = start_broker({"socket.request.max.bytes": str(largest << 20)})
     name = create_topic(broker, **ROUTED)
     with broker.connect(timeout=60) as wire:
-        assert [produce(wire, name, batch([Record(bytes(size << 20), b"k")], codec=1)).error for size in (23, 25)] == [0, 10]
+        assert [produce(wire, name, batch([Record(bytes(size << 20), b"k")], codec=1)).error for size in sizes] == [0, 10]
 
 
 @pytest.mark.parametrize("client", ALL, ids=named)

@@ -237,7 +237,7 @@ final class Life {
     }
     static let settings = [
         "listeners": "PLAINTEXT://127.0.0.1:0", "log.dirs": "memory", "http.listener": "off",
-        "log.retention.check.interval.ms": "3000", "log.cleaner.backoff.ms": "2000",
+        "log.index.interval.bytes": "100", "log.retention.check.interval.ms": "3000", "log.cleaner.backoff.ms": "2000",
         "log.flush.offset.checkpoint.interval.ms": "10000", "offsets.topic.num.partitions": "1",
         "offsets.topic.replication.factor": "1", "metadata.log.segment.ms": "6000",
         "metadata.log.max.record.bytes.between.snapshots": "1500", "metadata.max.retention.bytes": "6000",

@@ -133,8 +133,7 @@ struct BrokerData: Sendable {
         return await storages.start(image, workers: basis.threads.workers, progress: progress) { [partitions] topic in
             partitions.settings(of: topic).plugins.rewritesRecords
         } configuration: { [config] topic in
-            TopicConfig(topic: topic.name, image: image, config: basis.config).logConfiguration(
-                producerExpirationMilliseconds: config.current.long("producer.id.expiration.ms"))
+            TopicConfig(topic: topic.name, image: image, config: basis.config).logConfiguration(on: config.current)
         }
     }
 }

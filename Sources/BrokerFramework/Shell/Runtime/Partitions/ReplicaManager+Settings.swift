@@ -200,8 +200,7 @@ extension ReplicaManager {
     }
 
     func configuration(_ settings: TopicSettings) -> LogConfiguration {
-        var log = settings.config.logConfiguration(
-            producerExpirationMilliseconds: config.current.long("producer.id.expiration.ms"))
+        var log = settings.config.logConfiguration(on: config.current)
         // Retention frees whole segments, and one of the usual size is all the memory that there is.
         if storages.choice.isFleeting(settings.config.storage) {
             let largest = TopicConfig.intercepted(limit: log.maxMessageBytes)

@@ -24,11 +24,12 @@ package struct BatchAdmission: Sendable {
 
     private let codecs: TopicCodecs
     private let requiresKeys: Bool
+    /// `socket.request.max.bytes`, which the other brokers are taken to have, too.
+    private let largestRequest: Int
 
     /// - Parameter requiresKeys: whether a cleanup policy of the topic decides by keys.
-    package init(codecs: TopicCodecs, requiresKeys: Bool = false) {
-        self.codecs = codecs
-        self.requiresKeys = requiresKeys
+    package init(codecs: TopicCodecs, requiresKeys: Bool = false, largestRequest: Int = .max) {
+        (self.codecs, self.requiresKeys, self.largestRequest) = (codecs, requiresKeys, largestRequest)
     }
 
     /// Judges `bytes`, which a Produce request of `version` has for a partition of a topic configured as `config`.
@@ -145,7 +146,7 @@ package struct BatchAdmission: Sendable {
 
     /// A router compresses the parts of a batch anew, perhaps much worse: brokers and consumers must be able to take them.
     private func checkRoutable(_ payload: ByteBuffer, _ config: TopicConfig) throws(PartitionError) {
-        let limit = min(max(config.maxMessageBytes, 24 << 20), 90 << 20)
+        let limit = min(max(config.maxMessageBytes, 24 << 20), min(largestRequest, 100 << 20) / 10 * 9)
         guard payload.readableBytes > limit else { return }
         throw PartitionError(
             .messageTooLarge,

@@ -20,7 +20,7 @@ package protocol APIHandler: Sendable {
     /// No by default: only what clients do all the time is worth an answer.
     func isQuick(_ request: Request) -> Bool
 
-    /// Whether one that is not quick may take seconds, however small it is: such take turns on one thread. No by default.
+    /// Whether one that is not quick may take seconds, however small it is: an owner has one thread for such. No by default.
     func isLong(_ request: Request) -> Bool
 
     /// Whether it is one that nodes send each other, for which clients' quotas do not hold. No by default.

@@ -28,9 +28,7 @@ package final class Dispatcher: FrameHandler {
     private let interceptor: (any RequestInterceptor)?
     private let side: any WorkThreads
     private let inquiries: any WorkThreads
-    private let hugeRequests: any WorkThreads
-    /// Small requests that may take seconds get one thread: large ones, which must be decoded, do not wait for them.
-    private let longRequests: SharedLane
+    private let longRequests: any WorkThreads
     private let largeRequests = TurnsByName()
     /// The connections over which another node has sent a large request: its next ones are told without being decoded.
     private let nodes = Mutex<Set<UInt64>>([])
@@ -53,8 +51,7 @@ package final class Dispatcher: FrameHandler {
         refusals = RateLimit(1, perMilliseconds: 10_000, world)
         self.whenDisconnected = whenDisconnected
         self.interceptor = interceptor
-        (self.side, inquiries, hugeRequests) = (side, threads.inquiries, threads.hugeRequests)
-        longRequests = SharedLane(side)
+        (self.side, inquiries, longRequests) = (side, threads.inquiries, threads.longRequests)
     }
 
     package func received(_ frame: ByteBuffer, from peer: Peer, reply: Reply) {
@@ -183,11 +180,10 @@ package final class Dispatcher: FrameHandler {
         let waiting = consume arrival
         let work = later(request, handler, waiting, metrics)
         let threads = Handler.waitsForShards ? inquiries : side
-        let owner = owner(of: waiting, Handler.Request.apiKey)
-        if handler.isLong(request) { return longRequests.inTurn(for: owner, work) }
+        if handler.isLong(request) { return runLong(work, of: waiting) }
         // A heartbeat that waits behind thousands of clients gets its broker fenced. Who only claims to be a node waits as they do.
         if handler.isFromNode(request), mayBeNode(waiting) { return threads.runFirst(work) }
-        threads.run(for: owner, work)
+        threads.run(for: owner(of: waiting, Handler.Request.apiKey), work)
     }
 
     /// Users, hosts and APIs take turns, however many connections each has.
@@ -225,7 +221,6 @@ package final class Dispatcher: FrameHandler {
         // Much is asked for, as a rule.
         setAside(arrival, Handler.Request.apiKey)
         let isKnown = nodes.withLock { $0.contains(arrival.peer.id) }
-        let owner = owner(of: arrival, Handler.Request.apiKey)
         let work: @Sendable () -> Void = { [self] in
             if isAbandoned(arrival, Handler.Request.apiKey) { return arrival.reply.sendNothing() }
             do throws(WireError) {
@@ -236,7 +231,7 @@ package final class Dispatcher: FrameHandler {
                     nodes.withLock { _ = $0.insert(arrival.peer.id) }
                 }
                 guard handler.isLong(request) else { return carryOut(request, handler, arrival, metrics) }
-                longRequests.inTurn(for: owner, later(request, handler, arrival, metrics))
+                runLong(later(request, handler, arrival, metrics), of: arrival)
             } catch { refuse(error, arrival.peer, arrival.reply) }
         }
         // A follower of some hundred busy partitions must not wait behind clients. What is huge would hold up heartbeats.
@@ -248,13 +243,14 @@ package final class Dispatcher: FrameHandler {
     func runLarge(
         _ work: @escaping @Sendable () -> Void, of arrival: Arrival, _ key: APIKey, waitsForShards: Bool = false
     ) {
-        let threads = waitsForShards ? inquiries : side
-        guard arrival.byteCount > 256 << 10 else {
-            return largeRequests.hand(work, of: owner(of: arrival, key), to: threads.runLong)
-        }
-        // Each may take seconds: an owner has one thread for them, whatever it asks for.
-        largeRequests.wait(for: "huge \(arrival.peer.owner)") { [hugeRequests] turn in
-            hugeRequests.run {
+        if arrival.byteCount > 256 << 10 { return runLong(work, of: arrival) }
+        largeRequests.hand(work, of: owner(of: arrival, key), to: (waitsForShards ? inquiries : side).runLong)
+    }
+
+    /// An owner has one thread for what may take seconds, whatever it asks for.
+    private func runLong(_ work: @escaping @Sendable () -> Void, of arrival: Arrival) {
+        largeRequests.wait(for: "long \(arrival.peer.owner)") { [longRequests] turn in
+            longRequests.run {
                 work()
                 turn.end()
             }

@@ -32,7 +32,7 @@ struct BrokerThreads: Sendable {
     /// For cleanup policies, whose rounds may take hours.
     let cleaning: any WorkThreads
     /// For what takes seconds and cannot be interrupted. Owners have one each, so it is the system that lets them take turns.
-    let hugeRequests: any WorkThreads
+    let longRequests: any WorkThreads
     let cleanupRequests: any WorkThreads
 
     /// Whether the event loops go on without this broker.
@@ -55,7 +55,7 @@ struct BrokerThreads: Sendable {
         let make: (Int) -> any WorkThreads = { [workers] in
             hooks.eventLoop == nil ? SideThreads(count: $0) as any WorkThreads : workers
         }
-        (side, groups, transactions, inquiries, hugeRequests) = (make(4), make(4), make(4), make(4), make(8))
+        (side, groups, transactions, inquiries, longRequests) = (make(4), make(4), make(4), make(4), make(8))
         (controlSide, copying, replicas, cleaning, cleanupRequests) = (make(4), make(4), make(4), make(4), make(8))
         areShared = hooks.eventLoop != nil
         opened = hooks.opened
@@ -64,7 +64,7 @@ struct BrokerThreads: Sendable {
     /// All but the event loops and the workers.
     var pools: [any WorkThreads] {
         [
-            side, controlSide, inquiries, transactions, groups, copying, replicas, cleaning, hugeRequests,
+            side, controlSide, inquiries, transactions, groups, copying, replicas, cleaning, longRequests,
             cleanupRequests,
         ]
     }

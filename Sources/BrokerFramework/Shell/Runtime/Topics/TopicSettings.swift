@@ -42,7 +42,8 @@ package final class TopicSettings: Sendable {
             config.file.schemas, topic: topic, codecs: codecs, mode: topicConfig.partitionerMode,
             previous: previous?.plugins, partitionCount: partitionCount, containment: containment, lookup: lookup)
         admission = BatchAdmission(
-            codecs: plugins.codecs, requiresKeys: plugins.cleanupPolicies.contains(where: \.policy.requiresKeys))
+            codecs: plugins.codecs, requiresKeys: plugins.cleanupPolicies.contains(where: \.policy.requiresKeys),
+            largestRequest: config.file.int("socket.request.max.bytes"))
     }
 
     /// Whether the topic's partitioner chose for its producers once, and does so no more.
@@ -56,14 +57,15 @@ package final class TopicSettings: Sendable {
 
 extension TopicConfig {
     /// What the log of a partition needs of it.
-    package func logConfiguration(producerExpirationMilliseconds: Int64) -> LogConfiguration {
+    package func logConfiguration(on broker: BrokerConfig) -> LogConfiguration {
         var log = LogConfiguration()
         log.verifiesTransactions = true
         log.segmentBytes = segmentBytes
         log.segmentMilliseconds = segmentMilliseconds
         log.segmentJitterMilliseconds = segmentJitterMilliseconds
-        // A read walks from the entry before it, on a thread that others need.
-        log.indexIntervalBytes = min(indexIntervalBytes, 32 << 10)
+        // A read walks from the entry before it, on a thread that others need. And indexes are in the heap.
+        let least = min(broker.int("log.index.interval.bytes"), 4 << 10)
+        log.indexIntervalBytes = min(max(indexIntervalBytes, least), 32 << 10)
         log.segmentIndexBytes = segmentIndexBytes
         log.maxMessageBytes = maxMessageBytes
         log.flushMessages = flushMessages
@@ -71,7 +73,7 @@ extension TopicConfig {
         log.preallocate = preallocate
         log.messageTimestampType = timestampType
         log.fileDeleteDelayMilliseconds = fileDeleteDelayMilliseconds
-        log.producerExpirationMilliseconds = producerExpirationMilliseconds
+        log.producerExpirationMilliseconds = broker.long("producer.id.expiration.ms")
         return log
     }
 }

@@ -91,16 +91,18 @@ package final class TransactionMarkerSender: Sendable {
             } else if leader < 0 {
                 for partition in wanted { settle(partition, .leaderNotAvailable) }
             } else {
-                ask(leader, errand, wanted, settle)
+                ask(leader, errand, wanted[...], settle)
             }
         }
     }
 
     private func ask(
-        _ broker: NodeID, _ errand: Errand, _ partitions: [TopicPartition],
+        _ broker: NodeID, _ errand: Errand, _ all: ArraySlice<TopicPartition>,
         _ settle: @escaping @Sendable (TopicPartition, ErrorCode) -> Void
     ) {
         let markers = errand.wanted
+        // Each may need a directory there, and other owners' markers wait for a request.
+        let (partitions, later) = (Array(all.prefix(2_000)), all.dropFirst(2_000))
         let request = WriteTxnMarkersRequest(markers: [
             .init(
                 producerID: markers.producerID, producerEpoch: markers.epoch, transactionResult: markers.commits,
@@ -115,6 +117,10 @@ package final class TransactionMarkerSender: Sendable {
                 }
             }
             for partition in partitions { settle(partition, codes[partition] ?? .networkException) }
+            if !later.isEmpty, response != nil, let renewed = errand.renewed {
+                return self.ask(broker, renewed, later, settle)
+            }
+            for partition in later { settle(partition, .networkException) }
         }
     }
 

@@ -35,7 +35,8 @@ extension ConfigSchema {
         throttledReplicas(of: "follower"),
         inherited(
             "index.interval.bytes", .int, "4096", .range(0...Int64(Int32.max)), from: "log.index.interval.bytes",
-            "How many bytes of the log lie between two entries of its index; here 32 KiB at most."),
+            "How many bytes of the log lie between two entries of its index; here from 4 KiB, or the broker's own if that is less, to 32 KiB."
+        ),
         throttledReplicas(of: "leader"),
         ConfigDefinition(
             "local.retention.bytes", .long, "-2", .range(-2...Int64.max),
