@@ -352,6 +352,17 @@ struct LogRecoveryTests {
         #expect(try again.read(from: 18, maxBytes: 1, upperBound: .max).batches().count == 1)
     }
 
+    @Test func `K: a cut brings back no transaction from a snapshot below the log's start`() throws {
+        let before = try open(storage)
+        try before.append(batch(producer: 5, producerEpoch: 0, sequence: 0, attributes: .transactional))
+        try before.roll(now: 0)
+        try before.flush(now: 0)
+        let log = try open(storage.reopened(), facts: LogRecoveryFacts(wasClean: false, logStartOffset: 30))
+        for _ in 0..<2 { try log.append(batch()) }
+        try log.truncate(to: 31, now: 0)
+        #expect(log.lastStableOffset(highWatermark: 31) == 31)
+    }
+
     @Test func `K: the segments of a log that ends below its start are set aside`() throws {
         _ = try written()
         let crashed = storage.reopened()

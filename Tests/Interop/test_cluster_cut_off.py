@@ -17,6 +17,7 @@ from records import Record, batch
 from talk import list_offset, place, produce
 from test_cluster import start_together, until_known
 from test_cluster_replicas import create, end, put, under_one_controller
+from test_hostile_leftovers import ADD_PARTITIONS_TO_TXN
 from wire import Closed
 
 PATIENT = "broker.session.timeout.ms=300000\nreplica.lag.time.max.ms=300000\n"
@@ -214,3 +215,21 @@ def test_routed_records_that_were_deleted_while_a_leader_was_silent_do_not_come_
         end(others, "t", {3})
         time.sleep(2)  # the next router goes on
         assert end(others, "t", {3}) == count < 20
+
+
+def test_a_wide_transaction_ends_in_all_partitions_of_another_broker(executable):
+    more = PATIENT + "transaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\ntransaction.state.log.num.partitions=1\n"
+    with running(under_one_controller(executable, 2, more=more)) as nodes, nodes[0].connect(30) as wire:
+        port = until(lambda: (found := wire.call(FIND_COORDINATOR, 3, key="x", type=1)).error == 0 and found.port, 30)
+        other, partitions = int(port == nodes[0].port), list(range(2100))
+        wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "configs": [{"name": "storage", "value": "memory"}],
+                                             "assignments": [{"index": index, "brokers": [other + 1]} for index in partitions]}])
+        until_known(nodes, "t")
+        with nodes[1 - other].connect(30) as coordinator, nodes[other].connect(30) as leader:
+            def begin():
+                return until(lambda: (found := coordinator.call(INIT_PRODUCER_ID, 4, transactional_id="x")).error == 0 and found, 30)
+
+            coordinator.call(ADD_PARTITIONS_TO_TXN, 3, transactional_id="x", producer_id=begin().producer_id,
+                             topics=[{"name": "t", "partitions": partitions}])
+            begin()
+            assert all(list_offset(leader, "t", -1, partition=index).offset > 0 for index in partitions)

@@ -4,8 +4,7 @@ internal import Synchronization
 
 /// The content of one file.
 ///
-/// Bytes lie in chunks. A chunk that is full is not written to again as long as the file only grows, so a read within
-/// one is a slice of it; any other read copies.
+/// Bytes lie in chunks. A read copies: a slice would keep its chunk, uncounted, for as long as a client likes.
 final class MemoryNode: Sendable {
     static let chunkSize = 1 << 20
 
@@ -25,14 +24,6 @@ extension MemoryNode.Content {
     func read(at offset: Int, count: Int) -> ByteBuffer {
         let end = min(size, offset + count)
         guard offset >= 0, offset < end else { return ByteBuffer() }
-        let first = offset / MemoryNode.chunkSize
-        let start = offset % MemoryNode.chunkSize
-        let chunk = chunks[first]
-        if chunk.readableBytes == MemoryNode.chunkSize,
-            let slice = chunk.getSlice(at: start, length: end - offset)
-        {
-            return slice
-        }
         var result = ByteBufferAllocator().buffer(capacity: end - offset)
         var position = offset
         while position < end {

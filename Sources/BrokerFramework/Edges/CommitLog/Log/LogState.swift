@@ -56,6 +56,8 @@ struct LogState: ~Copyable, Sendable {
     var logEndOffset: Offset { active.nextOffset }
     var segments: [Segment] { sealed + [active] }
     var firstBase: Offset { sealed.first?.baseOffset ?? active.baseOffset }
+    /// Behind older ones batches may be missing: they would bring back sequences that are over, and transactions that have ended.
+    var continuedSnapshots: [Offset] { snapshots.filter { $0 >= firstBase } }
     var hasFiles: Bool { active.file != nil || !sealed.isEmpty }
 
     func checkUsable() throws(LogError) {

@@ -187,7 +187,7 @@ extension PartitionLog {
     /// The producers as of `end`: from the newest snapshot that is usable, and the batches after it.
     private func replay(upTo end: Offset, tail: Segment, now: Timestamp) throws(LogError) -> ProducerStateTable {
         let (snapshots, pending, configuration, known) = state.withLock { state in
-            (state.snapshots, state.pendingSnapshots, state.configuration, state.sealed)
+            (state.continuedSnapshots, state.pendingSnapshots, state.configuration, state.sealed)
         }
         var sources = known.filter { $0.baseOffset < tail.baseOffset }
         if tail.size > 0 { sources.append(tail) }

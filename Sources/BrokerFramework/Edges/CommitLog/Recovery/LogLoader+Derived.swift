@@ -56,8 +56,7 @@ extension LogLoader {
             report.rows.insert(.noSnapshot)
             sources = []
         }
-        // Between an older snapshot and the log's start batches may be missing: rather none than an outdated sequence.
-        let continued = state.snapshots.filter { $0 >= state.firstBase }
+        let continued = state.continuedSnapshots
         let outcome = try ProducerReplay(files: files, configuration: state.configuration, now: state.lastFlush).run(
             fromSnapshotUpTo: min(end, firstRead ?? end), snapshots: continued, pending: [], segments: sources)
         state.producers = outcome.producers
