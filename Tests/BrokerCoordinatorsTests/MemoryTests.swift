@@ -30,12 +30,13 @@ struct MemoryTests {
         let bench = GroupBench(room: 4 << 20) { $0.initialRebalanceDelay = 1_000 }
         let names = (0..<8_000).map(String.init).joined(separator: " ")
         let calls = (0..<40).map { bench.joinNew("g\($0)", protocols: [("range", names)]) }
+        let waiting = calls.filter { bench.joined($0) == nil }
         bench.now.monotonic += 1_000
         bench.shard.passed(to: bench.now)
         bench.settle()
-        #expect((1..<30).contains(calls.compactMap(bench.joined).count))
+        #expect((1..<waiting.count).contains(waiting.compactMap(bench.joined).count))
         bench.advance(1)
-        #expect(calls.allSatisfy { bench.joined($0)?.errorCode == ErrorCode.none })
+        #expect(waiting.allSatisfy { bench.joined($0)?.errorCode == ErrorCode.none })
         #expect(bench.shard.memory.byteCount <= 5 << 20)
     }
 

@@ -177,6 +177,20 @@ struct LimitTests {
         }
     }
 
+    @Test func `small records that clients leave behind take three times the budget at most`() async throws {
+        let taken = Atomic(0)
+        let handler = TestHandler { frame, _, _ in taken.add(frame.readableBytes, ordering: .relaxed) }
+        try await withServer(handler, .test(inFlight: 640)) { _, port in
+            for _ in 0..<250 {
+                let connection = try await RawConnection.open(port: port)
+                try await connection.send(framed("0123456789"))
+                try await connection.close()
+                _ = await handler.departures.first(1)
+            }
+        }
+        #expect(taken.load(ordering: .relaxed) == 3 * 640)
+    }
+
     @Test func `what a client has left behind gets ten seconds`() async throws {
         let lost = Atomic<Int64>(0)
         let handler = TestHandler { frame, _, _ in

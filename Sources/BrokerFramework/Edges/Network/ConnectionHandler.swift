@@ -184,7 +184,9 @@ final class ConnectionHandler: ChannelInboundHandler {
     /// for connections that are gone, so they get little time and room.
     private func handleRest(mustWait: Bool = false) {
         let begun = timers.now()
-        guard let restLoop, let peer, !isTurnedAway, !isLoginOver, begun < restEnd else { return endRest() }
+        guard let restLoop, let peer, !isTurnedAway, !isLoginOver, begun < restEnd, !isOverdrawn else {
+            return endRest()
+        }
         let bound = NIOLoopBound(self, eventLoop: restLoop)
         while heldFor == nil, !mustWait, timers.now() - begun < LoopTurns.longest {
             guard case .frame(let frame) = accumulator.next(), !belongsToLogin(frame) else { return endRest() }
@@ -268,11 +270,15 @@ final class ConnectionHandler: ChannelInboundHandler {
     private func isModest() -> Bool {
         guard replies.count == 0 else { return false }
         let halves = accumulator.nextKey.map(handler.hasRecords) == false ? 3 : 4
-        let most = budget.isUsed(halves: halves) && !budget.hasCredit(for: owner) ? Self.smallByteCount : 1 << 20
+        let most = budget.isUsed(halves: halves) && !budget.mayLend(to: owner) ? Self.smallByteCount : 1 << 20
+        if accumulator.nextKey.map(handler.hasRecords) == true, isOverdrawn { return false }
         if accumulator.nextByteCount <= min(most, budget.limit / 64) { return true }
         guard let peer, let key = accumulator.nextKey, accumulator.nextByteCount <= 2 << 20 else { return false }
         return handler.isAwaited(key, from: peer)
     }
+
+    /// Whether not even small records of its owner are taken: they stay when their connection goes, so nothing else bounds them.
+    private var isOverdrawn: Bool { budget.isUsed(halves: 6) && !budget.mayLend(to: owner) }
 
     private static let smallByteCount = 16 << 10
 
@@ -317,7 +323,8 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     /// Counts a request as being in hand; answers its number.
     private func open(_ frame: ByteBuffer) -> UInt64 {
-        let byteCount = frame.readableBytes > Self.smallByteCount ? weigh(large: frame) : frame.readableBytes
+        let isLight = frame.readableBytes <= Self.smallByteCount && !budget.isExhausted
+        let byteCount = isLight ? frame.readableBytes : weigh(frame)
         budget.take(byteCount)
         return replies.open(byteCount: byteCount)
     }
@@ -333,7 +340,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     /// How much memory it may come to take when it is decoded; but no one request takes the room that is kept for records.
     /// Beyond the budget it counts against its owner.
     @inline(never)
-    private func weigh(large frame: ByteBuffer) -> Int {
+    private func weigh(_ frame: ByteBuffer) -> Int {
         var weight = frame.readableBytes
         if weight > Self.lightByteCount, let key: Int16 = frame.peekInteger(), !handler.hasRecords(key) {
             weight = max(weight, min(weight + 7 * (weight - Self.lightByteCount), budget.limit / 2))

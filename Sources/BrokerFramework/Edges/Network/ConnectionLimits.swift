@@ -64,14 +64,12 @@ final class InFlightBudget: Sendable {
     }
     func endOverdraft(_ byteCount: Int) { overdrawn.subtract(byteCount, ordering: .relaxed) }
 
-    /// Whether an owner may have more, though others have used up all room: each has an eighth of the limit, until all have three times the limit.
-    func hasCredit(for owner: String) -> Bool {
-        !isUsed(halves: 6) && credits.withLock { $0[owner, default: 0] } < limit / 8
-    }
-
-    /// The same where nothing bounds what others have: until the credits alone amount to the limit.
-    func mayLend(_ byteCount: Int, to owner: String) -> Bool {
-        credits.withLock { $0[owner, default: 0] + byteCount <= limit / 8 && $0.values.reduce(0, +) < limit }
+    /// Whether an owner may have more, though others have used up all room: each has an eighth of the limit, eight owners at a time.
+    func mayLend(_ byteCount: Int = 1, to owner: String) -> Bool {
+        let share = limit / 8
+        return credits.withLock { all in
+            all[owner, default: 0] + byteCount <= share && all.values.reduce(0) { $0 + min($1, share) } < 8 * share
+        }
     }
 
     /// Counts against an owner for as long as somebody holds it.

@@ -40,7 +40,7 @@ package struct ClassicGroup: Sendable {
     /// What is left of the first rebalance's waiting.
     var remainingInitialDelay: Int64 = 0
     /// The topics that members are subscribed to; nil if that cannot be told.
-    var subscribedTopics: Set<String>?
+    private(set) var subscribedTopics: Set<String>?
 
     /// How many members wait in the rebalance.
     private(set) var joinedCount = 0

@@ -101,7 +101,7 @@ extension ClassicGroup {
     var byteCount: Int {
         // Its name is part of each timer.
         overhead + id.utf8.count * (1 + memberCount + pendingCount) + (protocolType?.utf8.count ?? 0) + memberByteCount
-            + (subscribedTopics?.count ?? 0) * 50 + id.listingByteCount + (protocolType?.listingByteCount ?? 0)
+            + id.listingByteCount + (protocolType?.listingByteCount ?? 0)
     }
 
     /// Of an id that was given out.
@@ -115,7 +115,7 @@ extension ClassicGroup {
             id: known?.id ?? join.newMemberID, instanceID: request.groupInstanceID, client: join.client,
             rebalanceTimeout: 0, sessionTimeout: 0, protocols: [])
         member.assignment = known?.assignment ?? ByteBuffer()
-        return byteCount + member.byteCount + join.metadataByteCount + request.protocols.count * 100
+        return byteCount + member.byteCount + join.metadataByteCount + request.protocols.lazy.map(\.metadata).overhead
             - (known?.byteCount ?? (isPending(request.memberID) ? Self.byteCount(ofPending: request.memberID) : 0))
     }
 
@@ -130,7 +130,18 @@ extension ClassicGroup {
 extension ClassicMember {
     var byteCount: Int {
         overhead + id.utf8.count + (instanceID?.utf8.count ?? 0) + client.id.utf8.count + metadataByteCount
-            + protocols.count * 100 + assignment.readableBytes
+            + protocols.lazy.map(\.metadata).overhead + assignment.readableBytes
+    }
+}
+
+extension Collection<ByteBuffer> {
+    /// What a member's protocols take beside their bytes: its group comes to keep the topics of one, if they are subscriptions.
+    fileprivate var overhead: Int {
+        let topicCounts = lazy.map { metadata -> Int in
+            let count = Int(metadata.getInteger(at: metadata.readerIndex + 2, as: UInt32.self) ?? 0)
+            return count <= metadata.readableBytes / 2 ? count : 0
+        }
+        return 100 * count + 50 * (topicCounts.max() ?? 0)
     }
 }
 

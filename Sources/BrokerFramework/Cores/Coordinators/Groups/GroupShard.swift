@@ -355,10 +355,7 @@ package struct GroupShard: CoordinatorShard {
         guard let index = groups.index(forKey: id) else { return }
         let before = groups.values[index].byteCount
         body(&groups.values[index], &context)
-        guard case let after = groups.values[index].byteCount, after != before else { return }
-        // Nobody has asked for their room, and a group can do without them.
-        if !memory.hasRoom(for: after - rooms[id, default: 0], .atWork) { groups.values[index].subscribedTopics = nil }
-        measure(id)
+        if groups.values[index].byteCount != before { measure(id) }
     }
 
     /// A group that somebody asked to join and never did is not kept.
