@@ -40,6 +40,13 @@ struct MemoryTests {
         #expect(bench.shard.memory.byteCount <= 5 << 20)
     }
 
+    @Test func `the groups that a transaction makes count before its commit`() {
+        let bench = GroupBench(room: 100_000)
+        for number in 0..<1_000 { bench.commit("g\(number)", 1, by: 7) }
+        bench.end(transactionOf: 7, commits: true)
+        #expect((50_000...125_000).contains(bench.shard.memory.byteCount))
+    }
+
     @Test func `a long group id counts eightfold for lists, and once more with each offset`() {
         let (bench, name) = (GroupBench(room: 1 << 20), String(repeating: "g", count: 30_000))
         _ = bench.commit(name, 1)

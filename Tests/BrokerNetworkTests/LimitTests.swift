@@ -177,18 +177,24 @@ struct LimitTests {
         }
     }
 
-    @Test func `small records that clients leave behind take three times the budget at most`() async throws {
-        let taken = Atomic(0)
-        let handler = TestHandler { frame, _, _ in taken.add(frame.readableBytes, ordering: .relaxed) }
-        try await withServer(handler, .test(inFlight: 640)) { _, port in
-            for _ in 0..<250 {
+    @Test func `an owner that has left too much behind waits until that is done`() async throws {
+        let kept = Mutex<[Reply]>([])
+        let handler = TestHandler { frame, _, reply in
+            if frame.readableBytes > 10 { kept.withLock { $0.append(reply) } } else { reply.send("served") }
+        }
+        try await withServer(handler, .test(inFlight: 1 << 30)) { _, port in
+            for _ in 0..<1_000 {
                 let connection = try await RawConnection.open(port: port)
-                try await connection.send(framed("0123456789"))
+                try await connection.send(framed(ByteBuffer(repeating: 0, count: 16 << 10)))
                 try await connection.close()
                 _ = await handler.departures.first(1)
             }
+            #expect((900..<950).contains(kept.withLock { $0.count }))
+            let next = try await RawConnection.open(port: port)
+            try await next.send(framed("small"))
+            for reply in kept.withLock({ $0 }) { reply.sendNothing() }
+            #expect(await next.frame() == ByteBuffer(string: "served"))
         }
-        #expect(taken.load(ordering: .relaxed) == 3 * 640)
     }
 
     @Test func `what a client has left behind gets ten seconds`() async throws {

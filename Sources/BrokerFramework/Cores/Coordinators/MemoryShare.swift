@@ -29,11 +29,12 @@ package struct MemoryShare: Sendable {
     }
 
     /// Who has taken little gets in while there is less than half as much again: the room is not all theirs who came first.
+    /// A few do beyond that, since groups can grow without asking.
     func hasRoom(for more: Int, _ purpose: Purpose) -> Bool {
         guard more > 0, case let sum = total(byteCount, isLoaded) + more, sum / purpose.rawValue > limit / 4 else {
             return true
         }
-        return taken[owner, default: 0] + more <= limit / 2048 && sum / 6 <= limit / 4
+        return taken[owner, default: 0] + more <= limit / 2048 && (sum / 6 <= limit / 4 || taken.count < 16)
     }
 
     /// What is added from now on is what clients ask for.

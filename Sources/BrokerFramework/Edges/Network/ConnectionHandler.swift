@@ -22,20 +22,20 @@ final class ConnectionHandler: ChannelInboundHandler {
     var isTurnedAway = false
     var arrivalCheck: Timers.Timer?
     /// What half-read frames of clients count against that are served.
-    private let halfReadBudget: InFlightBudget
+    let halfReadBudget: InFlightBudget
     /// The same for the others, and for large messages of logins.
     let strangerBudget: InFlightBudget
     private let identify: (AuthenticationContext) -> String?
     /// Who is served; nil until the client has shown who it is.
     var peer: Peer?
-    private let handler: any FrameHandler
+    let handler: any FrameHandler
     private let limits: ConnectionLimits
-    private let budget: InFlightBudget
-    private let turns: LoopTurns
+    let budget: InFlightBudget
+    let turns: LoopTurns
     var context: ChannelHandlerContext?
     /// This handler for other threads; there while it has a context.
     var bound: NIOLoopBound<ConnectionHandler>?
-    private var accumulator: FrameAccumulator
+    var accumulator: FrameAccumulator
     var replies: ReplyQueue<ReplyOutcome>
     private var wantsRead = false
     /// Whether the client takes its answers.
@@ -46,18 +46,20 @@ final class ConnectionHandler: ChannelInboundHandler {
     private var isWaitingForBudget = false
     /// What the requests in hand have beyond the budget.
     private var credit: InFlightBudget.Credit?
+    /// What they count once their client has left.
+    var leftover: InFlightBudget.Credit?
     /// The request whose answer the next one waits for.
-    private var heldFor: UInt64?
+    var heldFor: UInt64?
     /// The next frame waits until others have had their turn.
     private var isWaitingForTurn = false
     /// The event loop, while frames of a client that has left are still to be carried out.
-    private var restLoop: (any EventLoop)?
+    var restLoop: (any EventLoop)?
     /// When they are given up, in the timers' nanoseconds.
-    private var restEnd: Int64 = 0
+    var restEnd: Int64 = 0
     let writer: ReplyWriter
     let timers: Timers
     private var pause: ConnectionPause
-    private var halfRead: HalfReadFrame
+    var halfRead: HalfReadFrame
     /// When bytes came last, in the timers' nanoseconds.
     var lastRead: Int64
     /// When the reads began that are not complete yet.
@@ -133,6 +135,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         accumulator.maximumFrameByteCount = limits.maximumFrameByteCount
         if login != nil { halfRead.move(to: halfReadBudget) }
         arrivalCheck.take()?.cancel()
+        if hasLeftTooMuch { pause(milliseconds: 500) }
         return true
     }
 
@@ -178,32 +181,6 @@ final class ConnectionHandler: ChannelInboundHandler {
         replies.discardAnswers()
         if let peer { handler.disconnected(peer) }
         handleRest(mustWait: turns.isCrowded && accumulator.heldByteCount > 0)
-    }
-
-    /// What the client had sent when it left is carried out all the same, if it has an effect that nobody waits for. No limit holds
-    /// for connections that are gone, so they get little time and room.
-    private func handleRest(mustWait: Bool = false) {
-        let begun = timers.now()
-        guard let restLoop, let peer, !isTurnedAway, !isLoginOver, begun < restEnd, !isOverdrawn else {
-            return endRest()
-        }
-        let bound = NIOLoopBound(self, eventLoop: restLoop)
-        while heldFor == nil, !mustWait, timers.now() - begun < LoopTurns.longest {
-            guard case .frame(let frame) = accumulator.next(), !belongsToLogin(frame) else { return endRest() }
-            guard handler.hasEffect(frame) else { continue }
-            handler.received(
-                frame, from: peer, reply: Reply(connection: bound, number: open(frame), receivedAt: lastRead))
-        }
-        halfRead.count(accumulator.heldByteCount)
-        turns.note(timers.now() - begun)
-        if halfReadBudget.isExhausted { return endRest() }
-        if heldFor == nil { turns.wait { bound.value.handleRest() } }
-    }
-
-    private func endRest() {
-        restLoop = nil
-        accumulator = FrameAccumulator(maximumFrameByteCount: 0)
-        halfRead.end()
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
@@ -271,16 +248,12 @@ final class ConnectionHandler: ChannelInboundHandler {
         guard replies.count == 0 else { return false }
         let halves = accumulator.nextKey.map(handler.hasRecords) == false ? 3 : 4
         let most = budget.isUsed(halves: halves) && !budget.mayLend(to: owner) ? Self.smallByteCount : 1 << 20
-        if accumulator.nextKey.map(handler.hasRecords) == true, isOverdrawn { return false }
         if accumulator.nextByteCount <= min(most, budget.limit / 64) { return true }
         guard let peer, let key = accumulator.nextKey, accumulator.nextByteCount <= 2 << 20 else { return false }
         return handler.isAwaited(key, from: peer)
     }
 
-    /// Whether not even small records of its owner are taken: they stay when their connection goes, so nothing else bounds them.
-    private var isOverdrawn: Bool { budget.isUsed(halves: 6) && !budget.mayLend(to: owner) }
-
-    private static let smallByteCount = 16 << 10
+    static let smallByteCount = 16 << 10
 
     /// So many bytes of answers may wait for one before them; no more requests are taken then.
     private static let maximumHeldByteCount = 4 << 20
@@ -322,9 +295,8 @@ final class ConnectionHandler: ChannelInboundHandler {
     }
 
     /// Counts a request as being in hand; answers its number.
-    private func open(_ frame: ByteBuffer) -> UInt64 {
-        let isLight = frame.readableBytes <= Self.smallByteCount && !budget.isExhausted
-        let byteCount = isLight ? frame.readableBytes : weigh(frame)
+    func open(_ frame: ByteBuffer) -> UInt64 {
+        let byteCount = frame.readableBytes > Self.smallByteCount ? weigh(large: frame) : frame.readableBytes
         budget.take(byteCount)
         return replies.open(byteCount: byteCount)
     }
@@ -340,7 +312,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     /// How much memory it may come to take when it is decoded; but no one request takes the room that is kept for records.
     /// Beyond the budget it counts against its owner.
     @inline(never)
-    private func weigh(_ frame: ByteBuffer) -> Int {
+    private func weigh(large frame: ByteBuffer) -> Int {
         var weight = frame.readableBytes
         if weight > Self.lightByteCount, let key: Int16 = frame.peekInteger(), !handler.hasRecords(key) {
             weight = max(weight, min(weight + 7 * (weight - Self.lightByteCount), budget.limit / 2))
@@ -366,7 +338,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         }
     }
 
-    private var owner: String { peer?.owner ?? session.facts.host }
+    var owner: String { peer?.owner ?? session.facts.host }
 
     var isOpen: Bool { !isClosing }
 
@@ -385,7 +357,10 @@ final class ConnectionHandler: ChannelInboundHandler {
         if isClosing { handleRest() } else { resume() }
     }
 
-    func releaseFrame(_ number: UInt64) { release(replies.discard(number)) }
+    func releaseFrame(_ number: UInt64) {
+        release(replies.discard(number))
+        if replies.openByteCount == 0 { leftover = nil }
+    }
 
     private func readIfAllowed() {
         guard wantsRead, let context else { return }
@@ -438,7 +413,8 @@ final class ConnectionHandler: ChannelInboundHandler {
     }
 
     private func endPauseIfOver() {
-        if pause.isOver { endPause() }
+        guard pause.isOver else { return }
+        if hasLeftTooMuch { pause(milliseconds: 500) } else { endPause() }
     }
 
     private func endPause() {
@@ -462,7 +438,7 @@ final class ConnectionHandler: ChannelInboundHandler {
             restLoop?.assumeIsolated().execute { self.handleRest() }
         }
         // What is still being worked on takes its memory, whether its client is there or not.
-        guard !isClosing else { return release(replies.discard(number)) }
+        guard !isClosing else { return releaseFrame(number) }
         if let byteCount = replies.endNext(number) {
             release(byteCount)
             give(outcome)

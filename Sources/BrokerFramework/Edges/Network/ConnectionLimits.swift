@@ -72,6 +72,8 @@ final class InFlightBudget: Sendable {
         }
     }
 
+    func credit(of owner: String) -> Int { credits.withLock { $0[owner] ?? 0 } }
+
     /// Counts against an owner for as long as somebody holds it.
     final class Credit {
         private let budget: InFlightBudget

@@ -110,6 +110,8 @@ extension ClassicGroup {
     private mutating func dismiss(_ memberID: String, _ context: inout GroupContext) -> Bool {
         guard let member = remove(memberID) else { return false }
         context.cancel(.member(memberID), of: id)
+        // They were counted with the members.
+        if isEmpty { noteSubscriptions() }
         refuseCalls(of: member, .unknownMemberId, &context)
         return true
     }

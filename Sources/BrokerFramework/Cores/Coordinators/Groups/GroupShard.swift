@@ -95,6 +95,8 @@ package struct GroupShard: CoordinatorShard {
         var offset = UndecidedOffset(key)
         // Each record that is loaded brings a copy of the name, which may be long.
         if let index = writers.index(forKey: offset.group) { offset.group = writers.keys[index] }
+        // The commit may make a group, and cannot be refused.
+        if writers[offset.group] == nil { memory.add(ClassicGroup(id: offset.group).byteCount) }
         undecidedCount += 1
         let before = undecided[producer, default: [:]].updateValue((value, undecidedCount), forKey: offset)
         account(key, from: before?.value.metadata, to: value.metadata)
@@ -137,7 +139,9 @@ package struct GroupShard: CoordinatorShard {
         let left: Array = known.writes.filter { undecided[$0.producer]?[offset]?.order == $0.order }
         writers[group]?[partition] = left.isEmpty ? nil : OffsetWriters(writes: left[...], openCount: left.count)
         writers[group]?.trim()
-        if writers[group]?.isEmpty == true { writers[group] = nil }
+        guard writers[group]?.isEmpty == true else { return }
+        writers[group] = nil
+        memory.add(-ClassicGroup(id: group).byteCount)
     }
 
     private mutating func replay(_ record: GroupCoordinatorRecord, of group: String) {

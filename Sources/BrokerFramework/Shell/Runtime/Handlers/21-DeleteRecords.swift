@@ -27,7 +27,7 @@ struct DeleteRecordsHandler: APIHandler {
                 }
             }
         }
-        let deadline = partitions.timers.deadline(afterMilliseconds: Int64(request.timeoutMs))
+        let deadline = partitions.timers.deadline(afterMilliseconds: Int64(min(request.timeoutMs, 120_000)))
         round.finish(partitions.timers) { awaitFollowers($0, until: deadline, call) }
     }
 
@@ -44,7 +44,7 @@ struct DeleteRecordsHandler: APIHandler {
         let left = answers.deleted[first...].drop {
             $0.partition.isGone || $0.partition.followersHaveDeleted(below: $0.logStart, isAlive: image.isThere)
         }
-        if !left.isEmpty, partitions.timers.now() < deadline {
+        if !left.isEmpty, partitions.timers.now() < deadline, !call.isAbandoned {
             _ = partitions.timers.schedule(afterMilliseconds: pause) {
                 awaitFollowers(answers, from: left.startIndex, until: deadline, pause: min(2 * pause, 200), call)
             }

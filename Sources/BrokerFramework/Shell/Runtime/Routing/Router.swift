@@ -60,7 +60,6 @@ final class Router: Sendable {
 
     /// Small batches are brought on their way together, up to so many bytes when they are decompressed.
     private static let byteCountAtOnce = 16 << 10
-    private static let readByteCount = 128 << 10
     /// What decompresses to more is brought on its way by one router after the other, so that little of it is in memory.
     private static let quickByteCount = 4 << 20
     /// A batch on its way counts for so many bytes at least, with what waits for it.
@@ -79,7 +78,7 @@ final class Router: Sendable {
     private let lane: SideLane
     private let timers: Timers
     private let world: World
-    private let logger: Logger
+    let logger: Logger
     private let state = Mutex(State())
 
     init(from source: Partition, by intake: Partition, partitions: ReplicaManager, lane: SideLane) {
@@ -438,29 +437,6 @@ final class Router: Sendable {
         state.withLock { $0.position = next }
         noteRest(at: next)
         return nil
-    }
-
-    /// Hands over batch after batch until `body` answers that it has enough. What is found damaged is passed over.
-    private func visit(
-        from start: Offset, to end: Offset, _ body: (RecordBatch) throws(PartitionError) -> Bool
-    ) throws(PartitionError) {
-        var offset = start
-        while offset < end {
-            let batches: [RecordBatch]
-            do throws(LogError) {
-                batches = try intake.log.soundBatches(from: offset, maxBytes: Self.readByteCount, upperBound: end) {
-                    reason in
-                    logger.error(
-                        "an intake is damaged; records there that had not reached their partitions are lost",
-                        metadata: ["sentTo": "\(source)", "offset": "\(offset)", "reason": "\(reason)"])
-                }
-            } catch { throw PartitionError(error) }
-            guard let last = batches.last, last.header.nextOffset > offset else { return }
-            for batch in batches where batch.header.nextOffset > offset {
-                guard try body(batch) else { return }
-            }
-            offset = last.header.nextOffset
-        }
     }
 
     // MARK: Letting go
