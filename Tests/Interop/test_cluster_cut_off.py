@@ -233,3 +233,16 @@ def test_a_wide_transaction_ends_in_all_partitions_of_another_broker(executable)
                              topics=[{"name": "t", "partitions": partitions}])
             begin()
             assert all(list_offset(leader, "t", -1, partition=index).offset > 0 for index in partitions)
+
+
+def test_a_follower_gets_in_though_clients_of_its_host_have_left_much_that_waits_for_it(executable):
+    with running(under_one_controller(executable, 2, more=PATIENT)) as (first, second):
+        topic = create({1: first, 2: second}, [1, 2], {"min.insync.replicas": 2})
+        second.freeze()
+        rows = [{"name": topic, "partitions": [{"index": 0, "records": batch([Record(bytes(16_000))])}]}]
+        for _ in range(1000):
+            with first.connect() as wire:
+                wire.send(PRODUCE, 9, acks=-1, timeout=120_000, topics=rows)
+        second.kill()
+        second.start()
+        put(first, topic, b"x")

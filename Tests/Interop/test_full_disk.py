@@ -359,22 +359,3 @@ def test_records_that_cannot_be_routed_do_not_fill_the_disk(nodes):
         until(lambda: produce(wire, "t").error == 19, 40, 0.2, "a refusal")
         nodes[2].start(60)
         until(lambda: produce(wire, "t").error == 0, 40, 0.2, "records being taken again")
-
-
-@pytest.mark.timeout(120)
-def test_routed_records_that_expire_on_a_full_disk_do_not_come_again(start_broker, small_disk):
-    data, ballast = pathlib.Path(small_disk, "data"), os.path.join(small_disk, "ballast")
-    broker = start_broker({"log.retention.check.interval.ms": "500", "log.initial.task.delay.ms": "0"}, data)
-    name = create_topic(broker, partitioner_mode="route", retention_ms=3000, message_timestamp_type="LogAppendTime")
-    with broker.connect() as wire:
-        assert produce(wire, name, batch(producer_id=7, epoch=0, sequence=0)).error == 0
-
-    def are_gone():
-        fill(ballast)
-        return not [*data.glob(f"__intake*/{0:020}.log"), *data.glob(f"{name}-0/{0:020}.log")]
-
-    until(are_gone, 90, 0.05, "the segments to go")
-    broker.kill()
-    os.remove(ballast)
-    with broker.start().connect() as wire:
-        assert produce(wire, name).error == 0 and end_offset(wire, name) == 2

@@ -1,3 +1,4 @@
+import BrokerWire
 import BrokerWorld
 import NIOCore
 
@@ -26,8 +27,13 @@ extension ConnectionHandler {
         if heldFor == nil { turns.wait { bound.value.handleRest() } }
     }
 
-    /// Whether the owner's new connections wait: each is served a small request whatever the budget says, and could leave it behind.
+    /// Each of an owner's connections is served a small request whatever the budget says, and can leave it behind.
     var hasLeftTooMuch: Bool { replies.budget.credit(of: owner) > 16 << 20 }
+
+    /// Not who may be a follower: without them what was left never ends.
+    var waitsForLeftovers: Bool {
+        hasLeftTooMuch && peer.map { handler.isAwaited(APIKey.fetch.rawValue, from: $0) } == false
+    }
 
     private func endRest() {
         restLoop = nil

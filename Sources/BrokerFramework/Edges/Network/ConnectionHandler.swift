@@ -135,7 +135,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         accumulator.maximumFrameByteCount = limits.maximumFrameByteCount
         if login != nil { halfRead.move(to: halfReadBudget) }
         arrivalCheck.take()?.cancel()
-        if hasLeftTooMuch { pause(milliseconds: 500) }
+        if waitsForLeftovers { pause(milliseconds: 500) }
         return true
     }
 
@@ -248,7 +248,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         guard replies.count == 0 else { return false }
         let halves = accumulator.nextKey.map(handler.hasRecords) == false ? 3 : 4
         let most = budget.isUsed(halves: halves) && !budget.mayLend(to: owner) ? Self.smallByteCount : 1 << 20
-        if accumulator.nextByteCount <= min(most, budget.limit / 64) { return true }
+        if accumulator.nextByteCount <= min(hasLeftTooMuch ? 256 : most, budget.limit / 64) { return true }
         guard let peer, let key = accumulator.nextKey, accumulator.nextByteCount <= 2 << 20 else { return false }
         return handler.isAwaited(key, from: peer)
     }
@@ -414,7 +414,7 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     private func endPauseIfOver() {
         guard pause.isOver else { return }
-        if hasLeftTooMuch { pause(milliseconds: 500) } else { endPause() }
+        if waitsForLeftovers { pause(milliseconds: 500) } else { endPause() }
     }
 
     private func endPause() {

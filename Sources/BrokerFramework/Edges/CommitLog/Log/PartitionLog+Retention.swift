@@ -60,11 +60,6 @@ extension PartitionLog {
         }
     }
 
-    /// Whether segments have gone without such a snapshot, so that a start would not know their producers.
-    package var hasUnsavedProducers: Bool {
-        state.withLock { $0.snapshotsLackRoom && $0.firstBase > 0 && $0.continuedSnapshots.isEmpty }
-    }
-
     /// Who appends waits meanwhile, on a network thread: there may be thousands of segments.
     private func deleteFewSegments(below offset: Offset, makesRoom: Bool) throws(LogError) -> DeletedFiles {
         if state.withLock({ $0.sealed.first?.nextOffset ?? .max <= offset }) { try holdPlace() }

@@ -201,11 +201,6 @@ extension ReplicaManager {
         for intake in filled where intake.log.logStartOffset > intake.log.activeBaseOffset {
             if let end = try? intake.log.roll(now: world.wallTime()) { flusher.flushAside(intake, upTo: end) }
         }
-        // After a start they would take all again that an intake still has: it rather forgets its producers, as they do.
-        let forgetful = Set(led.filter { $0.settings.hasIntake && $0.log.hasUnsavedProducers }.map(\.topic.topic))
-        for log in routers.filter({ forgetful.contains($0.source.topic) }).map(\.intake.log) {
-            try? log.unlink(log.deleteSegments(below: log.logStartOffset))
-        }
         return filled
     }
 }
