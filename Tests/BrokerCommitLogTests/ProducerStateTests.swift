@@ -286,6 +286,13 @@ struct ProducerStateTests {
         #expect(log.activeProducers.isEmpty == (next == 2))
     }
 
+    @Test func `a follower keeps its producers when its clock is set right`() throws {
+        let log = try open(MemoryStorageBackend(), smallSegments { $0.producerExpirationMilliseconds = 100 })
+        _ = try log.appendReplicated(idempotent(0), now: 0)
+        log.removeExpiredProducers(now: 1001)
+        #expect(log.activeProducers.count == 1)
+    }
+
     @Test func `a replica that begins at a snapshot's batch knows its producers, also after a crash`() throws {
         let (leader, storage) = (try open(MemoryStorageBackend()), MemoryStorageBackend())
         let sent = [idempotent(0), idempotent(0, producer: 8), idempotent(1)]

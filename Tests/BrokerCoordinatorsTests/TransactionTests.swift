@@ -18,6 +18,15 @@ import Testing
         #expect(bench.code(bench.end(commits: commits, old)) == .producerFenced)
     }
 
+    @Test func `a transaction that was begun by a clock which was ahead times out all the same`() throws {
+        let bench = TransactionBench()
+        bench.add([0], try #require(bench.producer(bench.begin(timeout: 1000))))
+        bench.now.wall += -86_400_000
+        try bench.crash()
+        bench.advance(10_000)
+        #expect(state(bench) == .prepareAbort)
+    }
+
     @Test func `transactions that are over together are aborted a few at a time`() throws {
         let bench = TransactionBench()
         for id in (0..<30).map({ "t\($0)" }) {

@@ -5,11 +5,12 @@ import select
 import socket
 
 from broker import free_port, until
+from bystander import MIB
 from command_line import CommandLine
 from conftest import create_topic
 from groups import serving
 from messages import (API_VERSIONS, CREATE_TOPICS, DESCRIBE_CONFIGS, FETCH, FIND_COORDINATOR, INIT_PRODUCER_ID, LIST_GROUPS,
-                      LIST_OFFSETS, METADATA, OFFSET_COMMIT, PRODUCE)
+                      JOIN_GROUP, LIST_OFFSETS, METADATA, OFFSET_COMMIT, PRODUCE)
 from records import batch
 from talk import end_offset, place
 from wire import Api, framed, request_bytes
@@ -171,3 +172,18 @@ def test_a_listener_without_descriptors_does_not_spin(start_broker):
         assert cost(broker, lambda: select.select([wire.socket], [], [], 1)) < 15
         resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE, limits)
         assert wire.call(API_VERSIONS, 0).error == 0
+
+
+def test_a_join_that_waits_keeps_no_buffers_of_its_closed_connection(start_broker):
+    broker = start_broker({"group.initial.rebalance.delay.ms": "60000"})
+    serving(broker, "g")
+    rows = [{"name": "none", "partitions": [{"index": 0, "records": bytes(30_000)}]}]
+    frames = framed(request_bytes(PRODUCE, 9, 1, {"topics": rows})) * 70 + framed(request_bytes(JOIN_GROUP, 3, 2, {
+        "group": "g", "session": 60_000, "rebalance": 60_000, "type": "x", "protocols": [{"name": "r", "metadata": b""}]}))
+    before = broker.rss()
+    for _ in range(500):
+        with broker.connect() as wire:
+            wire.write(frames)
+            for _ in range(70):
+                wire.frame()
+    assert broker.rss() - before < 40 * MIB

@@ -6,10 +6,11 @@ import NIOCore
 /// Writes the answers of a connection, and closes it where they cannot get on. On the connection's event loop.
 final class ReplyWriter {
     /// The connection's handler's, while that is in its pipeline.
-    var context: ChannelHandlerContext?
+    var context: ChannelHandlerContext? { didSet { if context == nil { (socket, gathered) = (nil, nil) } } }
     /// Who the client is, and where.
     var owner = ""
-    let socket: PlainSocket?
+    /// It holds its channel's buffers, and a request that waits may outlast the connection by far.
+    private(set) var socket: PlainSocket?
     private let timers: Timers
     /// How many writes wait in the channel.
     private var queuedCount = 0

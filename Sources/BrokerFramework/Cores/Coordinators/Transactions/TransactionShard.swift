@@ -188,7 +188,7 @@ package struct TransactionShard: CoordinatorShard {
     private mutating func setTimeout(of id: String, _ transaction: Transaction, notBefore soonest: Int64 = 0) {
         // librdkafka aborts it just after that time, and does not recover if it finds that done.
         let allowed = Int64(transaction.timeout) + min(settings.grace, 2000)
-        let left = max(soonest, allowed - (now.wall - transaction.started))
+        let left = max(soonest, allowed - max(0, now.wall - transaction.started))
         timers.set(.timeout(id), at: now.monotonic + left)
     }
 

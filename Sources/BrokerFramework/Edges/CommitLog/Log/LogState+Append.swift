@@ -226,7 +226,9 @@ extension LogState {
         {
             throw .unverifiedTransaction(header.producerID)
         }
-        try append.add(header, at: now, strictness: origin.strictness, in: producers)
+        // A follower whose clock is behind would forget the producer when that is set right.
+        let seen = origin.strictness == .none ? max(now, header.maxTimestamp) : now
+        try append.add(header, at: seen, strictness: origin.strictness, in: producers)
     }
 
     // MARK: Stamping
