@@ -57,6 +57,17 @@ import Testing
         }
     }
 
+    @Test func `of thousands of offsets for one partition only the last is written`() {
+        let bench = GroupBench()
+        let request = OffsetCommitRequest(
+            groupID: "g", topics: [.init(name: "t", partitions: (1...2_000).map { .init(committedOffset: $0) })])
+        bench.shard.commit(
+            request, version: 8, topics: [.init(name: "t", id: .one, partitionCount: 1, refusal: nil)], bench.call(),
+            at: bench.now)
+        bench.settle()
+        #expect(bench.log.count == 1 && bench.shard.committed("g", "t", 0)?.offset == 2_000)
+    }
+
     @Test func `a wide transaction that has ended leaves no memory to one that is open`() {
         var shard = GroupBench().shard
         for number: PartitionIndex in 0...1000 {

@@ -26,6 +26,7 @@ extension GroupShard {
             }
             response.topics.append(.init(name: wanted.name, topicID: wanted.topicID, partitions: answers))
         }
+        if records.count > 1_000 { records = Self.lastOfEach(records) }
         guard !records.isEmpty else { return context.reply(call, .offsetCommit(response)) }
         if let code = self.refusal(of: records, for: request.groupID, isTransactional: transaction != nil) {
             return context.reply(call, GroupReply.offsetCommit(response).failed(code))
@@ -39,6 +40,15 @@ extension GroupShard {
                 for: .transactionalCommit(transaction.producerID, records, .offsetCommit(response), call))
         }
         context.write(records, for: .commit(group: request.groupID, records, .offsetCommit(response), call))
+    }
+
+    /// A request may name one partition 500,000 times.
+    private static func lastOfEach(_ commits: [GroupCoordinatorRecord]) -> [GroupCoordinatorRecord] {
+        var seen: Set<TopicPartition> = []
+        return commits.reversed().filter {
+            guard case .offsetCommit(let key, _) = $0 else { return true }
+            return seen.insert(TopicPartition(topic: key.topic, partition: key.partition)).inserted
+        }.reversed()
     }
 
     /// Writes down that a transaction has ended, and lets the offsets count that were written in it if it was committed; answers

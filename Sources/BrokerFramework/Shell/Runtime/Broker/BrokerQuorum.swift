@@ -96,7 +96,7 @@ struct BrokerQuorum: Sendable {
                     metadata: MetadataPublisher(
                         log: log, schemas: settings.config.schemas, subscribers: [first] + data.subscribers),
                     settings: settings, bootstrapRecords: bootstrap, policyReview: policyReview, channel: channel,
-                    watch: data.watch, workers: threads.workers, world: world, timers: timers, logger: logger))
+                    watch: data.watch, workers: threads.metadata, world: world, timers: timers, logger: logger))
             peers.whenAnswered { [weak controller] in controller?.answered($0, $1) }
             quorum.whenHeard = data.watch.heard
             data.watch.whenGone { [weak controller] in controller?.isGone($0) }

@@ -6,6 +6,7 @@ import BrokerPrimitives
 import BrokerWorld
 import DequeModule
 import Logging
+import NIOCore
 import Synchronization
 
 /// Brings what clients send to one partition of a topic to the partitions that the topic's partitioner chooses
@@ -28,7 +29,7 @@ final class Router: Sendable {
         var hasNews = false
         /// Whether something was carried out since `noteRest`.
         var isRestUnknown = false
-        /// What was appended while nothing was to be done, so that it need not be read.
+        /// A small batch that was appended while nothing was to be done, so that it need not be read.
         var newest: RecordBatch?
         /// Who has sent last: the work takes that one's turns.
         var owner = ""
@@ -103,7 +104,10 @@ final class Router: Sendable {
             state.hasNews = true
             if let owner { state.owner = owner }
             state.backlog.byteCount += Int64(batch?.buffer.readableBytes ?? 0)
-            if !state.isRunning { state.newest = batch }
+            if !state.isRunning, let bytes = batch?.buffer, bytes.readableBytes <= 4 << 10 {
+                // A slice would keep its whole request.
+                state.newest = try? RecordBatch(ByteBuffer(bytes: bytes.readableBytesView))
+            }
             return !exchange(&state.isRunning, with: true)
         }
         if begins { inTurn { self.run() } }

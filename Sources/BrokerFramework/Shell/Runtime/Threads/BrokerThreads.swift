@@ -29,6 +29,8 @@ struct BrokerThreads: Sendable {
     let copying: any WorkThreads
     /// For replicas that take up their roles: a failover must not wait for flushes.
     let replicas: any WorkThreads
+    /// For the controller's large decisions and snapshots: all changes wait for those, and must not wait for flushes.
+    let metadata: any WorkThreads
     /// For cleanup policies, whose rounds may take hours.
     let cleaning: any WorkThreads
     /// For what takes seconds and cannot be interrupted. Owners have one each, so it is the system that lets them take turns.
@@ -55,18 +57,19 @@ struct BrokerThreads: Sendable {
         let make: (Int) -> any WorkThreads = { [workers] in
             hooks.eventLoop == nil ? SideThreads(count: $0) as any WorkThreads : workers
         }
-        (side, groups, transactions, inquiries, longRequests) = (make(4), make(4), make(4), make(4), make(8))
-        (controlSide, copying, replicas, cleaning, cleanupRequests) = (make(4), make(4), make(4), make(4), make(8))
+        (side, groups, transactions, inquiries) = (make(4), make(4), make(4), make(4))
+        (controlSide, copying, replicas, cleaning) = (make(4), make(4), make(4), make(4))
+        (metadata, longRequests, cleanupRequests) = (make(4), make(8), make(8))
         areShared = hooks.eventLoop != nil
         opened = hooks.opened
     }
 
     /// All but the event loops and the workers.
-    var pools: [any WorkThreads] {
-        [
-            side, controlSide, inquiries, transactions, groups, copying, replicas, cleaning, longRequests,
-            cleanupRequests,
-        ]
+    var pools: [any WorkThreads] { [side, controlSide, inquiries, longRequests] + awaitedPools }
+
+    /// Those whose work a stop waits for: it answers by an event loop.
+    private var awaitedPools: [any WorkThreads] {
+        [transactions, groups, copying, replicas, metadata, cleaning, cleanupRequests]
     }
 
     /// How this broker speaks to other nodes, on its own threads.
@@ -113,8 +116,7 @@ struct BrokerThreads: Sendable {
         for threads in pools { await threads.stop() }
         await workers.stop()
         guard !areShared else { return }
-        // A step that is under way answers by an event loop.
-        for threads in [transactions, groups, copying, replicas, cleaning, cleanupRequests] { await threads.idle() }
+        for threads in awaitedPools { await threads.idle() }
         end.come()
         for loops in [controller, controlPlane, network] { try? await loops.shutdownGracefully() }
     }
