@@ -268,6 +268,8 @@ final class FetchOperation: Sendable {
             round.answers.fit(&read, at: index)
             round.ask(for: index) { () throws(PartitionError) in (read, try place(of: wanted.key)) }
         }
+        // A huge batch would wait in no budget.
+        if round.answers.memoryByteCount > 2 * Self.fullByteCount { round.giveUp() }
         if call.eventLoop.inEventLoop, round.isComplete { return judge(round.answers) }
         round.finish(handler.timers, for: call) { results in
             if self.call.eventLoop.inEventLoop { return self.judge(results) }

@@ -28,7 +28,7 @@ struct DeleteRecordsHandler: APIHandler {
             }
         }
         let deadline = partitions.timers.deadline(afterMilliseconds: Int64(min(request.timeoutMs, 120_000)))
-        round.finish(partitions.timers) { awaitFollowers($0, until: deadline, call) }
+        round.finish(partitions.timers, for: call) { awaitFollowers($0, until: deadline, call) }
     }
 
     /// What was told to be deleted must not be back with another leader.
@@ -71,7 +71,7 @@ struct DeleteRecordsHandler: APIHandler {
                 (checkpoint, try partitions.place(of: partition.id, partition.topic.partition))
             }
         }
-        round.finish(partitions.timers) { secured in
+        round.finish(partitions.timers, for: call) { secured in
             call.respond(secured.response) { answers.changed.map { "topic \($0)" } }
         }
     }

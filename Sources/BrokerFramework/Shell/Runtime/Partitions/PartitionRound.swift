@@ -36,6 +36,11 @@ package struct PartitionRound<Answers: PartitionAnswers>: Sendable {
     /// Whether all answers are there.
     package var isComplete: Bool { visits.isEmpty }
 
+    /// Asks none of those that have not answered at once.
+    mutating func giveUp() {
+        for visit in exchange(&visits, with: []) { answers.note(.failure(.stuck), at: visit.position) }
+    }
+
     /// Calls `then` once, with all answers: at once on this thread if they are there, or later on any.
     package func finish(_ timers: Timers, for payer: (any Payer)? = nil, then: @escaping @Sendable (Answers) -> Void) {
         if isComplete { return then(answers) }

@@ -180,7 +180,7 @@ package final class Dispatcher: FrameHandler {
         let waiting = consume arrival
         let work = later(request, handler, waiting, metrics)
         let threads = Handler.waitsForShards ? inquiries : side
-        if handler.isLong(request) { return runLong(work, of: waiting) }
+        if handler.isLong(request) { return runLong(watched(work, waiting, Handler.Request.apiKey), of: waiting) }
         // A heartbeat that waits behind thousands of clients gets its broker fenced. Who only claims to be a node waits as they do.
         if handler.isFromNode(request), mayBeNode(waiting) { return threads.runFirst(work) }
         threads.run(for: owner(of: waiting, Handler.Request.apiKey), work)
@@ -236,7 +236,20 @@ package final class Dispatcher: FrameHandler {
         }
         // A follower of some hundred busy partitions must not wait behind clients. What is huge would hold up heartbeats.
         if isKnown, arrival.byteCount <= 1 << 20 { return (Handler.waitsForShards ? inquiries : side).runFirst(work) }
-        runLarge(work, of: arrival, Handler.Request.apiKey, waitsForShards: Handler.waitsForShards)
+        let key = Handler.Request.apiKey
+        runLarge(watched(work, arrival, key), of: arrival, key, waitsForShards: Handler.waitsForShards)
+    }
+
+    /// Work that drops an abandoned request does so without waiting for its turn: until then it would keep its memory.
+    private func watched(_ work: @escaping TurnsByName.Work, _ arrival: Arrival, _ key: APIKey) -> TurnsByName.Work {
+        let waiting = Mutex<TurnsByName.Work?>(work)
+        let once: TurnsByName.Work = { waiting.withLock { $0.take() }?() }
+        @Sendable func look() {
+            if isAbandoned(arrival, key) { return once() }
+            if waiting.withLock({ $0 != nil }) { _ = timers.schedule(afterMilliseconds: 600, look) }
+        }
+        look()
+        return once
     }
 
     /// Does a step of a large request in its owner's turn.

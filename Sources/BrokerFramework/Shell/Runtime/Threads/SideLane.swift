@@ -15,7 +15,7 @@ package final class SideLane: Sendable {
 
     private let threads: any WorkThreads
     private let otherwise: SideLane?
-    private let state: Mutex<State>
+    private let state: UnfairMutex<State>
     /// The state's, where reading it costs nothing.
     private let inUse: Atomic<Bool>
     /// Whether appends, or other work, were given up on, and none has ended since.
@@ -25,7 +25,7 @@ package final class SideLane: Sendable {
     /// - Parameter otherwise: the lane that it leads into while it is not wanted.
     init(_ threads: any WorkThreads, isWanted: Bool = false, otherwise: SideLane? = nil) {
         (self.threads, self.otherwise) = (threads, otherwise)
-        state = Mutex(State(isWanted: isWanted))
+        state = UnfairMutex(State(isWanted: isWanted))
         inUse = Atomic(isWanted)
     }
 
