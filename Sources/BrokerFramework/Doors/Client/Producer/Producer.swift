@@ -78,16 +78,22 @@ public final class Producer: Sendable {
     public func send(
         contentsOf records: some Sequence<ProducerRecord>
     ) async -> [Result<RecordMetadata, ClientError>] {
-        let results = AwaitedResults<Result<RecordMetadata, ClientError>>()
-        for record in records {
-            let index = results.expect()
+        let (outcomes, told) = AsyncStream.makeStream(of: (Int, Result<RecordMetadata, ClientError>).self)
+        var count = 0
+        for (index, record) in records.enumerated() {
+            count += 1
             do throws(ClientError) {
-                try await enqueue(record) { results.put($0, at: index) }
+                try await enqueue(record) { told.yield((index, $0)) }
             } catch {
-                results.put(.failure(error), at: index)
+                told.yield((index, .failure(error)))
             }
         }
-        return await results.all()
+        // A stream ends for a task that is cancelled.
+        return await Task { [count] in
+            var results = [Result<RecordMetadata, ClientError>](repeating: .failure(.closed), count: count)
+            for await (index, result) in outcomes.prefix(count) { results[index] = result }
+            return results
+        }.value
     }
 
     /// Hands a record in and returns once there is room for it, long before it is delivered.
