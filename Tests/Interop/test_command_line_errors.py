@@ -3,7 +3,9 @@ import json
 import os
 import pty
 import signal
+import socketserver
 import subprocess
+import threading
 import time
 
 import pytest
@@ -268,3 +270,18 @@ def test_several_topics_answer_one_by_one_though_some_fail(cli, topic):
     done = cli.run("topics", "delete", "cli-never-was", "cli-fresh", "--output", "json", "-b", cli.broker.address)
     first, second = (json.loads(line) for line in done.stdout.splitlines())
     assert done.returncode == 2 and first["deleted"] is False and second["deleted"] is True
+
+
+@pytest.mark.parametrize("answer, code", [
+    (b"HTTP/1.1 503 Service\r\nA: b\r\n\r\nbody", 503), (b"", None), (b"HTTP/1.1 200", None), (b"kafka\r\n\r\n", None)])
+def test_a_bundle_has_an_answer_in_http_and_takes_nothing_else_for_one(executable, broker, answer, code):
+    class Server(socketserver.BaseRequestHandler):
+        def handle(self):
+            self.request.recv(4096)
+            self.request.sendall(answer)
+
+    with socketserver.TCPServer(("127.0.0.1", 0), Server) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        last = CommandLine(executable, broker).rows("bundle", "--http", "%s:%d" % server.server_address)[-1]
+        server.shutdown()
+    assert (last["code"], last["answer"] == "body") == (code, code is not None)

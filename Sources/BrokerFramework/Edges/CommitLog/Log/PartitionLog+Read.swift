@@ -204,7 +204,7 @@ extension PartitionLog {
         let (found, configuration, snapshots, generation) = state.withLock { state in
             (
                 state.sealedIndex(of: baseOffset).map { state.sealed[$0] }, state.configuration,
-                state.continuedSnapshots, state.generation
+                state.snapshots, state.generation
             )
         }
         // Deleted meanwhile, or active again: the caller looks anew.

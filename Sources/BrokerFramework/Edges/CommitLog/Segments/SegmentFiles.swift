@@ -98,8 +98,11 @@ struct SegmentFiles: Sendable {
         var producers = ProducerStateTable()
         // Without a snapshot this reads all earlier segments, and only markers need it.
         if try mayHaveMarkers(file, size: segment.size) {
+            // As `LogState.continuedSnapshots`, which would cost every segment that is loaded a look at all.
+            let earlier = earlier()
+            let continued = snapshots.filter { $0 >= earlier.first?.baseOffset ?? base }
             producers = try ProducerReplay(files: self, configuration: configuration, now: nil).run(
-                fromSnapshotUpTo: base, snapshots: snapshots, pending: [], segments: earlier()
+                fromSnapshotUpTo: base, snapshots: continued, pending: [], segments: earlier
             ).producers
         }
         var scan = SegmentScan(

@@ -231,7 +231,8 @@ package final class Dispatcher: FrameHandler {
                     nodes.withLock { _ = $0.insert(arrival.peer.id) }
                 }
                 guard handler.isLong(request) else { return carryOut(request, handler, arrival, metrics) }
-                runLong(later(request, handler, arrival, metrics), of: arrival)
+                runLong(
+                    watched(later(request, handler, arrival, metrics), arrival, Handler.Request.apiKey), of: arrival)
             } catch { refuse(error, arrival.peer, arrival.reply) }
         }
         // A follower of some hundred busy partitions must not wait behind clients. What is huge would hold up heartbeats.
