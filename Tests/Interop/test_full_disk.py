@@ -359,3 +359,20 @@ def test_records_that_cannot_be_routed_do_not_fill_the_disk(nodes):
         until(lambda: produce(wire, "t").error == 19, 40, 0.2, "a refusal")
         nodes[2].start(60)
         until(lambda: produce(wire, "t").error == 0, 40, 0.2, "records being taken again")
+
+
+def test_routed_records_that_expire_on_a_full_disk_make_room_and_do_not_come_again(small_disk, start_broker):
+    broker = start_broker({"log.retention.check.interval.ms": 300, "log.initial.task.delay.ms": 0},
+                          directory=os.path.join(small_disk, "data"))
+    name = create_topic(broker, partitioner_mode="route", retention_ms=3000)
+    until(lambda: os.path.exists(os.path.join(small_disk, "data", "room-for-a-start")))
+    with broker.connect() as wire:
+        assert produce(wire, name).error == 0
+        fill(ballast := os.path.join(small_disk, "ballast"))
+        until(lambda: list_offset(wire, name, -2).offset == 1)
+    broker.kill()
+    os.remove(ballast)
+    broker.start()
+    with broker.connect() as wire:
+        assert produce(wire, name).error == 0
+        assert end_offset(wire, name) == 2

@@ -19,6 +19,8 @@ package final class DiskReserve: StorageBackend {
     private let sizes = Mutex<(wanted: Int64, kept: Int64)>((0, 0))
     /// Held while room that was lent is not used yet.
     private let lending = Mutex(())
+    /// The directories of the logs whose snapshots may take what is left free.
+    private let guests = Mutex<Set<String>>([])
 
     /// - Parameter directory: the metadata log's.
     package init(on storage: any StorageBackend, for directory: String) {
@@ -43,6 +45,14 @@ package final class DiskReserve: StorageBackend {
     /// Frees what recovery and checkpoints need, if the disk lacks it.
     package func makeRoomForStart() {
         if isFull { lending.withLock { _ in _ = free(0) } }
+    }
+
+    /// Lets a log write snapshots of its producers meanwhile, so that it can delete segments. The reserve never runs out by that.
+    func lend(to directory: String, during body: () -> Void) {
+        lending.withLock { _ in if sizes.withLock({ 6 * $0.kept > 5 * $0.wanted }) { _ = free(0) } }
+        guests.withLock { _ = $0.insert(directory) }
+        body()
+        guests.withLock { _ = $0.remove(directory) }
     }
 
     /// Takes the room again, if it is not taken and there is plenty. Does without, if that fails.
@@ -97,6 +107,7 @@ package final class DiskReserve: StorageBackend {
             let borrows = path.hasSuffix(".log") || path.hasSuffix(QuorumStateFile.fileName + ".tmp")
             return borrows ? File(file, self, borrows: true) : file
         }
+        if path.hasSuffix(".snapshot.tmp"), guests.withLock({ $0.contains(parent(of: path)) }) { return file }
         // Checkpoints, and what a recovery rescues, may take what is left free.
         let isPartitions = path.utf8.contains(UInt8(ascii: "/")) && !path.hasSuffix(".log.tmp")
         return isPartitions ? File(file, self, borrows: false) : file

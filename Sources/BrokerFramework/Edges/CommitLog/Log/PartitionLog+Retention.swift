@@ -47,7 +47,15 @@ extension PartitionLog {
     ///   producer that is forgotten has its repeats stored again.
     /// - Returns: the files, for `unlink(_:)` after the delay for readers that still use them.
     package func deleteSegments(below offset: Offset, makesRoom: Bool = true) throws(LogError) -> DeletedFiles {
-        var all = DeletedFiles()
+        var (all, makesRoom) = (DeletedFiles(), makesRoom)
+        let known = state.withLock { $0.sealed.first?.nextOffset ?? .max <= offset ? $0.producers.producers : [:] }
+        // A router that is forgotten would bring the deleted records again.
+        if known.keys.contains(where: RouterProducerID.contains), let reserve = storage as? DiskReserve {
+            makesRoom = false
+            if let time = state.withLock({ $0.snapshotsLackRoom ? $0.lastFlush : nil }) {
+                reserve.lend(to: directory) { _ = try? flush(upTo: 0, now: time) }
+            }
+        }
         while true {
             let some: DeletedFiles
             do { some = try deleteFewSegments(below: offset, makesRoom: makesRoom) } catch {
