@@ -71,15 +71,13 @@ struct DevCommand: AsyncParsableCommand {
     var logLevel = "warning"
 
     mutating func validate() throws {
-        guard (0...65535).contains(port) else { throw ValidationError("--port must be from 0 to 65535.") }
+        try StartOptions.check(port: port)
         guard (1...9).contains(nodes) else { throw ValidationError("--nodes must be from 1 to 9.") }
-        guard Logger.Level(rawValue: logLevel) != nil else {
-            throw ValidationError("'\(logLevel)' is no log level; try info, or debug for more.")
-        }
+        _ = try StartOptions.level(named: logLevel)
     }
 
     func run() async throws {
-        let logger = output.logger(level: Logger.Level(rawValue: logLevel) ?? .warning)
+        let logger = output.logger(level: try StartOptions.level(named: logLevel))
         Machine.raiseOpenFileLimit()
         // A process that is gone before we look has been replaced by another already.
         let parent = outliveParent ? nil : getppid()

@@ -34,9 +34,16 @@ struct StartOptions: ParsableArguments {
     var logLevel = "info"
 
     mutating func validate() throws {
+        try Self.check(port: port)
+        _ = try Self.level(named: logLevel)
+    }
+
+    static func check(port: Int?) throws {
         if let port, !(0...65535).contains(port) { throw ValidationError("--port must be from 0 to 65535.") }
-        guard Logger.Level(rawValue: logLevel) != nil else {
-            throw ValidationError("'\(logLevel)' is no log level; try info, or debug for more.")
-        }
+    }
+
+    static func level(named name: String) throws -> Logger.Level {
+        if let level = Logger.Level(rawValue: name) { return level }
+        throw ValidationError("'\(name)' is no log level; try info, or debug for more.")
     }
 }
