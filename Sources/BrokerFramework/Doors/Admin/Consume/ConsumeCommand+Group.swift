@@ -7,7 +7,7 @@ internal import Synchronization
 extension ConsumeCommand {
     /// Reads as a member of a group, and leaves it in order when the command is stopped: the others need not wait for
     /// the session to end.
-    func run(in group: String, _ format: RecordFormat) async throws {
+    func run(in group: String, _ format: RecordFormat?) async throws {
         try await connection.withAdmin(topics: [topic], isStream: true) { admin in
             let partitions = try await admin.partitions([], of: topic)
             let bounds = PartitionBounds(partitions: partitions, isolation: isolation, admin: admin)
@@ -24,7 +24,7 @@ extension ConsumeCommand {
             let consumer = Consumer(cluster: admin.cluster, configuration: configuration, codecs: AdminPlugins.codecs)
             let reader = GroupReader(
                 consumer: consumer, group: group, limit: count ?? .max, ends: ends,
-                format: output == .json ? nil : format, patience: Patience(connection, mustEnd: exit || count != nil))
+                format: format, patience: Patience(connection, mustEnd: exit || count != nil))
             try await consumer.subscribe([topic]) { change in reader.note(change) }
             Interruption.listen()
             do { try await reader.read() } catch {

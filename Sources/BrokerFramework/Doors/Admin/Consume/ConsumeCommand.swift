@@ -165,7 +165,7 @@ struct ConsumeCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let format = try recordFormat()
+        let format: RecordFormat? = output == .json ? nil : try recordFormat()
         if let group { return try await run(in: group, format) }
         let (start, stop) = try place()
         try await connection.withAdmin(topics: [topic], isStream: true) { admin in
@@ -181,7 +181,7 @@ struct ConsumeCommand: AsyncParsableCommand {
             for partition in partitions {
                 if let start = starts[partition] { try await consumer.seek(partition, to: start) }
             }
-            var writer = RecordWriter(format: output == .json ? nil : format)
+            var writer = RecordWriter(format: format)
             try await read(consumer, bounds, ends: ends, stop: stop, into: &writer)
             await consumer.close()
             try writer.check()

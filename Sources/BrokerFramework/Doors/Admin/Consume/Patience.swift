@@ -8,7 +8,7 @@ struct Patience {
     private var hasSpoken = false
 
     init(_ connection: ConnectionOptions, mustEnd: Bool) {
-        limitMilliseconds = mustEnd ? connection.streamTimeoutMilliseconds : Int64(connection.timeout * 1000)
+        limitMilliseconds = mustEnd ? connection.streamTimeoutMilliseconds : connection.timeoutMilliseconds
         self.mustEnd = mustEnd
     }
 

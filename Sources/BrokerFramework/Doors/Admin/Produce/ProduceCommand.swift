@@ -143,7 +143,7 @@ struct ProduceCommand: AsyncParsableCommand {
             ? try await EditDistance.nearest(to: topic, among: admin.listTopics(includingInternal: true).map(\.name))
             : nil
         let found = try await admin.cluster.topic(
-            topic, timeoutMilliseconds: min(Int64(connection.timeout * 1000), 5_000))
+            topic, timeoutMilliseconds: min(connection.timeoutMilliseconds, 5_000))
         guard isNew else { return }
         let count = found.partitions.count
         Output.note(

@@ -34,6 +34,7 @@ struct ConnectionOptions: ParsableArguments {
     }
 
     var timeout: Double { givenTimeout ?? 30 }
+    var timeoutMilliseconds: Int64 { Int64(timeout * 1000) }
 
     /// What goes on for long must outlast a request to a machine that has vanished.
     var streamTimeoutMilliseconds: Int64 { Int64((givenTimeout ?? 120) * 1000) }
@@ -45,12 +46,11 @@ struct ConnectionOptions: ParsableArguments {
     var configuration: ClientConfiguration {
         get throws(ClientError) {
             var configuration = try ClientConfiguration(bootstrapServers: servers)
-            let milliseconds = Int64(timeout * 1000)
             configuration.clientID = "broker-cli"
             configuration.allowsAutoTopicCreation = false
-            configuration.operationTimeoutMilliseconds = milliseconds
-            configuration.requestTimeoutMilliseconds = min(milliseconds, 30_000)
-            configuration.connectTimeoutMilliseconds = min(milliseconds, 10_000)
+            configuration.operationTimeoutMilliseconds = timeoutMilliseconds
+            configuration.requestTimeoutMilliseconds = min(timeoutMilliseconds, 30_000)
+            configuration.connectTimeoutMilliseconds = min(timeoutMilliseconds, 10_000)
             configuration.security = try Self.security(in: commandConfig) ?? ClientSecurity()
             return configuration
         }

@@ -78,8 +78,7 @@ enum Habits {
         ],
         "produce": [
             "-P": "Leave it out: 'broker produce' is what it says.",
-            "--property": "Write -K ':' where parse.key and key.separator stood, and -H for headers.",
-            "--reader-property": "Write -K ':' where parse.key and key.separator stood, and -H for headers.",
+            "--property": readerProperties, "--reader-property": readerProperties,
             "--compression-codec": "Write --compression, or -z.", "--producer-property": noFile,
             "--request-required-acks": "Write --acks.",
             "-l": "Give the file on standard input: 'broker produce TOPIC < FILE'.",
@@ -92,13 +91,14 @@ enum Habits {
             "--dry-run": "Leave it out: without --execute nothing is changed.",
         ],
         "configs": [
-            "--entity-type": "Write --topic, --broker, --all-brokers or --group with the name.",
-            "--entity-name": "Write --topic, --broker, --all-brokers or --group with the name.",
+            "--entity-type": entities, "--entity-name": entities,
             "--add-config": "Write 'broker configs set --topic orders key=value'.",
             "--delete-config": "Write 'broker configs unset --topic orders key'.",
         ],
     ]
 
+    private static let entities = "Write --topic, --broker, --all-brokers or --group with the name."
+    private static let readerProperties = "Write -K ':' where parse.key and key.separator stood, and -H for headers."
     private static let properties =
         "Write -K ':' for print.key, --timestamps, --headers, or what is wanted with --format; see 'broker help consume'."
 }

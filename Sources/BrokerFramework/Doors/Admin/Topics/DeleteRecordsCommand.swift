@@ -47,7 +47,7 @@ struct DeleteRecordsCommand: AsyncParsableCommand {
     func run() async throws {
         let place = try place()
         try await connection.withAdmin(topics: [topic.topic]) { admin in
-            let partitions = try await TopicSelection.resolve([topic], admin)
+            let partitions = try await admin.partitions(topic.partitions, of: topic.topic)
             let bounds = PartitionBounds(partitions: partitions, admin: admin)
             let starts = try await admin.deleteRecords(before: try await bounds.offsets(of: place))
             for (partition, start) in starts.sorted(by: { $0.key < $1.key }) {

@@ -68,7 +68,7 @@ struct DescribeTransactionCommand: AsyncParsableCommand {
                 "transactionalId": .string(found.id), "state": .string(found.state),
                 "producerId": .integer(found.producerID), "producerEpoch": .integer(found.producerEpoch),
                 "timeoutMs": .integer(found.timeoutMilliseconds),
-                "startTimeMs": .optional(found.started?.milliseconds),
+                "startTimeMs": .milliseconds(found.started),
                 "coordinator": .integer(found.coordinator.id),
                 "partitions": .array(found.partitions.map(\.json)),
             ]
