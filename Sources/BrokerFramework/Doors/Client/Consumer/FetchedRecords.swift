@@ -22,7 +22,6 @@ struct FetchedRecords: Sendable {
     private var header: RecordBatchHeader?
     /// Nil if aborted transactions are shown.
     private var aborted: AbortedTransactions?
-    private var missingCodec: CompressionType?
 
     init(partition: TopicPartition, position: Offset, bytes: ByteBuffer, aborted: AbortedTransactions?) {
         self.partition = partition
@@ -33,7 +32,7 @@ struct FetchedRecords: Sendable {
 
     /// The next record, or nil once there is none.
     mutating func next(_ reader: Reader) throws(ClientError) -> ConsumerRecord? {
-        do throws(RecordBatchError) {
+        do throws {
             while true {
                 if let header {
                     while let record = try records?.next() {
@@ -49,14 +48,7 @@ struct FetchedRecords: Sendable {
                 guard try open(reader) else { return nil }
             }
         } catch {
-            if let missingCodec {
-                throw ClientError(
-                    .missingCodec,
-                    "\(partition) at offset \(position) is compressed by \(missingCodec.name), and the client has no codec for it"
-                        + (missingCodec.isCustom
-                            ? ": give the consumer the one that the topic's compression.custom names" : "")
-                )
-            }
+            if let error = error as? ClientError { throw error }
             throw ClientError(
                 .corruptRecords, "\(partition) at offset \(position): \(error)", server: .corruptMessage,
                 underlying: error)
@@ -71,7 +63,7 @@ struct FetchedRecords: Sendable {
     }
 
     /// Opens the next batch; false at the end. A batch that is cut off by the fetch's limit is left for the next one.
-    private mutating func open(_ reader: Reader) throws(RecordBatchError) -> Bool {
+    private mutating func open(_ reader: Reader) throws -> Bool {
         guard let batch = try batches.nextWhole() else { return false }
         header = batch.header
         guard batch.header.lastOffset >= position else { return true }
@@ -89,18 +81,22 @@ struct FetchedRecords: Sendable {
         return true
     }
 
-    private mutating func payload(of batch: RecordBatch, _ reader: Reader) throws(RecordBatchError) -> ByteBuffer {
+    private func payload(of batch: RecordBatch, _ reader: Reader) throws -> ByteBuffer {
         let type = batch.header.attributes.compression
         guard type != .none else { return batch.payload }
         guard let codec = reader.codecs[type] else {
-            missingCodec = type
-            throw .undecompressible("there is no codec")
+            throw ClientError(
+                .missingCodec,
+                "\(partition) at offset \(position) is compressed by \(type.name), and the client has no codec for it"
+                    + (type.isCustom
+                        ? ": give the consumer the one that the topic's compression.custom names" : "")
+            )
         }
         var output = ByteBufferAllocator().buffer(
             capacity: min(batch.payload.readableBytes * 4, reader.decompressedLimit))
         do throws(CodecError) {
             try codec.decompress(batch.payload, limit: reader.decompressedLimit, into: &output)
-        } catch { throw .undecompressible("\(error)") }
+        } catch { throw RecordBatchError.undecompressible("\(error)") }
         return output
     }
 }
