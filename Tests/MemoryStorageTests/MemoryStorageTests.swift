@@ -24,6 +24,16 @@ struct MemoryStorageTests {
         #expect(try storage.space().usable == 800)
     }
 
+    @Test func `neither a handle nor what was read keeps a file that is removed`() throws {
+        let storage = MemoryStorageBackend()
+        let file = storage.file("a")
+        try file.write(ByteBuffer(repeating: 1, count: 1 << 20), at: 0)
+        #expect(try file.read(at: 0, count: 20_000).storageCapacity < 40_000)
+        try storage.remove("a")
+        #expect(try file.size() == 0)
+        #expect(throws: StorageError.self) { try file.read(at: 0, count: 1) }
+    }
+
     @Test func `tiny files use up the capacity, too`() throws {
         let storage = MemoryStorageBackend(capacity: 1 << 20)
         let written = (0..<5000).prefix { (try? storage.file("a/\($0)").write(ByteBuffer(string: "x"), at: 0)) != nil }

@@ -66,10 +66,8 @@ public final class MemoryStorageBackend: StorageBackend {
     }
 
     private func drop(_ node: MemoryNode) {
-        let size = node.content.withLock { content in
-            content.isRemoved = true
-            return content.size
-        }
+        // A handle that somebody still has must not keep what counts as free.
+        let size = node.content.withLock { exchange(&$0, with: .init(modified: 0, isRemoved: true)) }.size
         used.subtract(Int64(size), ordering: .relaxed)
         fileCount.subtract(1, ordering: .relaxed)
     }
@@ -133,8 +131,9 @@ final class MemoryFile: StorageFile {
     func size() throws(StorageError) -> Int64 { Int64(node()?.content.withLock { $0.size } ?? 0) }
 
     func read(at offset: Int64, count: Int) throws(StorageError) -> ByteBuffer {
-        guard let node = node() else { throw StorageError(.notFound, "read of \(path): no such file") }
-        return node.content.withLock { $0.read(at: Int(offset), count: count) }
+        let bytes = node()?.content.withLock { $0.isRemoved ? nil : $0.read(at: Int(offset), count: count) }
+        guard let bytes else { throw StorageError(.notFound, "read of \(path): no such file") }
+        return bytes
     }
 
     func write(_ bytes: ByteBuffer, at offset: Int64) throws(StorageError) {

@@ -130,7 +130,7 @@ final class PeriodicTasks: Sendable {
     ///
     /// - Parameters:
     ///   - logs: what it is about; nil if it is about none of them.
-    ///   - run: has it done in place of the workers, unless those logs have threads of their own.
+    ///   - run: has it done in place of the workers, or of those logs' own threads.
     private func begin(
         _ name: String, in logs: DirectoryLogs? = nil, by run: ((@escaping @Sendable () -> Void) -> Void)? = nil,
         _ work: @escaping @Sendable (PeriodicTasks) throws -> Void
@@ -143,8 +143,8 @@ final class PeriodicTasks: Sendable {
             }
             _ = self.running.withLock { $0.remove(name) }
         }
-        if let own = logs?.threads { return own.run(round) }
-        if let run { run(round) } else { threads.workers.run(round) }
+        let usual: any WorkThreads = logs?.threads ?? threads.workers
+        if let run { run(round) } else { usual.run(round) }
     }
 
     private func flushWhatIsDue(in logs: DirectoryLogs) {
@@ -178,9 +178,8 @@ final class PeriodicTasks: Sendable {
             partition.settings.plugins.cleanupPolicies.map(\.use.monitor.name).joined(separator: ",")
         }
         // Retention makes room, and does not wait for rewrites.
-        func run(_ round: @escaping @Sendable () -> Void) {
-            if looksAtRecords { threads.cleaning.run(round) } else { threads.cleaning.runFirst(round) }
-        }
+        let pool = logs.ownThreads?.scans ?? threads.cleaning
+        let run = looksAtRecords ? pool.run(_:) : pool.runFirst
         for (policies, partitions) in rounds.sorted(by: { $0.key < $1.key }) {
             begin("\(looksAtRecords ? "cleaning" : "retention") by \(policies)", in: logs, by: run) { tasks in
                 tasks.clean(

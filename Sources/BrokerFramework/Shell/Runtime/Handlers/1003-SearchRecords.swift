@@ -38,8 +38,7 @@ struct SearchRecordsHandler: APIHandler {
                             refuse(error)
                         }
                     }
-                    if let threads = partition.logs.threads { return threads.runLong(step) }
-                    lane.inTurn(for: call.owner) { call.pay(for: step) }
+                    (partition.logs.ownThreads?.searches ?? lane).inTurn(for: call.owner) { call.pay(for: step) }
                 } catch { refuse(error) }
             }
         } catch { refuse(error) }

@@ -36,7 +36,7 @@ struct CleanupRequestHandler<Request: CleanupRequest>: APIHandler {
 
     private func wait(with request: Request, _ partition: Partition, _ call: Call<Request>) throws(PartitionError) {
         let isInLine = turns.wait(for: call.owner, mostWaiting: 4) { turn in
-            (partition.logs.threads?.runLong ?? threads.run) {
+            (partition.logs.ownThreads?.scans ?? threads).run {
                 if call.isAbandoned { call.respondNothing() } else { serve(request, partition, call) }
                 turn.end()
             }

@@ -76,7 +76,8 @@ package final class DirectoryLogs: Sendable {
     package let storage: String?
     /// Where this storage is called, so that it holds up nobody else; nil for the broker's own, which requests and workers
     /// call as it suits them.
-    package let threads: SideThreads?
+    let ownThreads: StorageThreads?
+    package var threads: SideThreads? { ownThreads?.requests }
     let directory: LogDirectory
     let opened: LogDirectory.Opened
     let world: World
@@ -89,10 +90,11 @@ package final class DirectoryLogs: Sendable {
     private let checkpointing = Mutex(Int64.min)
 
     package init(
-        opened: LogDirectory.Opened, storage: String? = nil, threads: SideThreads? = nil, world: World, logger: Logger
+        opened: LogDirectory.Opened, storage: String? = nil, threads: StorageThreads? = nil, world: World,
+        logger: Logger
     ) {
         self.storage = storage
-        self.threads = threads
+        ownThreads = threads
         directory = opened.directory
         self.opened = opened
         pendingDeletes = PendingDeletes(world)

@@ -75,7 +75,7 @@ package final class LogManager: Sendable {
 
     /// The threads on which alone a topic's logs are to be used; nil if any will do.
     package func threads(of topic: TopicImage) -> SideThreads? {
-        chosen(by: topic).map(containment.threads(ofStorage:))
+        chosen(by: topic).map(containment.threads(ofStorage:))?.requests
     }
 
     /// The logs of topics that chose that storage; nil for the broker's own. May block.

@@ -25,7 +25,7 @@ package final class PluginContainment: Sendable {
         var watching: Timers.Timer?
         /// When the watch last came, and when it last came much too late; in monotonic nanoseconds.
         var looks: (last: Int64, late: Int64)?
-        var storageThreads: [String: SideThreads] = [:]
+        var storageThreads: [String: StorageThreads] = [:]
     }
 
     private let world: World
@@ -81,12 +81,11 @@ package final class PluginContainment: Sendable {
         state.withLock { $0.monitors.values.sorted { ($0.kind, $0.name) < ($1.kind, $1.name) } }
     }
 
-    /// The threads that call the storage of that name where it is not the broker's own: if it does not answer, only those
-    /// wait who need it.
-    package func threads(ofStorage name: String) -> SideThreads {
+    /// Of the storage of that name, where it is not the broker's own.
+    package func threads(ofStorage name: String) -> StorageThreads {
         state.withLock { state in
             if let threads = state.storageThreads[name] { return threads }
-            let threads = SideThreads()
+            let threads = StorageThreads()
             state.storageThreads[name] = threads
             return threads
         }
@@ -94,7 +93,8 @@ package final class PluginContainment: Sendable {
 
     /// All threads on which plug-ins are called.
     var allThreads: [SideThreads] {
-        [threads, codecThreads, routerThreads] + state.withLock { Array($0.storageThreads.values) }
+        [threads, codecThreads, routerThreads]
+            + state.withLock { $0.storageThreads.values.flatMap { [$0.requests, $0.scans] } }
     }
 
     /// Whether a call of that storage has been under way for a second.
@@ -146,7 +146,7 @@ package final class PluginContainment: Sendable {
         // What stands there is as a rule a high level of compression: each thread more takes a processor, and tens of megabytes.
         codecThreads.setStuckCount(min(stuck, 4))
         for (name, threads) in state.withLock({ $0.storageThreads }) {
-            threads.setStuckCount(stuck + monitor(.storage, name).stuckCount)
+            threads.requests.setStuckCount(stuck + monitor(.storage, name).stuckCount)
         }
     }
 
