@@ -36,7 +36,7 @@ enum Ciphers {
         ]
         guard !settings.cipherSuites.isEmpty else { return }
         let chosen = settings.cipherSuites.compactMap { suites[$0] }
-        guard !chosen.isEmpty || always.isSuperset(of: settings.cipherSuites) else {
+        guard !chosen.isEmpty || versions.contains("TLSv1.3") && always.isSuperset(of: settings.cipherSuites) else {
             throw .reject(
                 "None of the suites for TLS 1.2 in ssl.cipher.suites is served; there are "
                     + "\((Array(always) + suites.keys).sorted().joined(separator: ", ")).")

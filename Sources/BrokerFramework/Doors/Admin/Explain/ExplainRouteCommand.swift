@@ -48,7 +48,7 @@ struct ExplainRouteCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {
-        if let partitions, partitions < 1 { throw ValidationError("--partitions must be at least 1.") }
+        if let partitions, !(1...400_000 ~= partitions) { throw ValidationError("--partitions can be 1 to 400000.") }
         if fromFile != nil, key != nil { throw ValidationError("Use --key or --from-file, not both.") }
         if partitioner != nil, config.contains(where: { $0.name == PluginKind.partitioner.prefix }) {
             throw ValidationError("Use --partitioner or -c \(PluginKind.partitioner.prefix)=…, not both.")

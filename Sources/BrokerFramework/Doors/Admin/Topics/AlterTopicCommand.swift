@@ -49,7 +49,7 @@ struct AlterTopicCommand: AsyncParsableCommand {
             for key in reset { changes[key] = .delete }
             try await admin.checkSpelling(of: reset, .topic(name))
             // Or a count that is refused would leave the configs changed.
-            if let partitions, !changes.isEmpty {
+            if let partitions {
                 try await admin.createPartitions(topic: name, total: partitions, validateOnly: true)
             }
             if !changes.isEmpty { try await admin.alterConfigs(.topic(name), changes, validateOnly: dryRun) }

@@ -238,10 +238,8 @@ final class ProducerDriver: Sendable {
             let timeout = timers.schedule(afterMilliseconds: deadline - now) { self.wakeMemoryWaiters() }
             await withCheckedContinuation { continuation in
                 let isOver = state.withLock { state in
-                    // Memory may have come back in the meantime.
-                    if state.refusal != nil || state.core.hasRoom(for: byteCount) {
-                        return true
-                    }
+                    // Memory may have come back in the meantime, or the timer.
+                    if state.refusal != nil || state.core.hasRoom(for: byteCount) || now >= deadline { return true }
                     state.memoryWaiters.append(continuation)
                     return false
                 }
