@@ -36,6 +36,17 @@ extension LogRecoveryTests {
         #expect(try again.append(batch(1, producer: 5, producerEpoch: 0, sequence: 0)).isDuplicate != makesRoom)
     }
 
+    @Test(arguments: 0...2)
+    func `an epoch that was copied behind a hole begins before that after a crash, too`(flushCount: Int) throws {
+        let log = try open(storage)
+        for (index, bytes) in [batch(epoch: 1), batch(offset: 9, epoch: 2)].enumerated() {
+            _ = try log.appendReplicated(bytes, now: 0)
+            if index < flushCount { try log.flush(now: 0) }
+        }
+        let again = try reopen(clean: false, recoveryPoint: 0)
+        #expect(again.logEndOffset == 10 && again.endOffset(for: 1).endOffset == 1)
+    }
+
     @Test func `each segment keeps its snapshot, so that none before it has to be read`() throws {
         let log = try open(storage)
         for sequence in 0..<6 as Range<Int32> {

@@ -27,7 +27,7 @@ extension LogLoader {
             state.epochs.truncate(toEnd: entry.startOffset)
         }
         for entry in readEpochs where entry.epoch != state.epochs.epoch(for: entry.startOffset) {
-            state.epochs.assign(entry.epoch, startOffset: entry.startOffset)
+            state.epochs.assign(entry.epoch, startOffset: earliestStarts[entry] ?? entry.startOffset)
         }
         state.epochs.truncate(toStart: state.logStartOffset)
         if state.epochs != before { state.epochsAreDirty = true }
@@ -43,6 +43,7 @@ extension LogLoader {
             let file = files.storage.file(files.path(segment.baseOffset, .log))
             try scan.runPastDamage(file, of: segment)
             all += scan.epochs.entries
+            earliestStarts.merge(scan.earliestStarts) { $1 }
         }
         return all
     }

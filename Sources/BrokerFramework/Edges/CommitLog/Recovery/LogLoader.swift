@@ -14,6 +14,7 @@ struct LogLoader: ~Copyable {
     var entries: [StorageEntry] = []
     /// The epochs of batches that were read.
     var readEpochs: [LeaderEpochs.Entry] = []
+    var earliestStarts: [LeaderEpochs.Entry: Offset] = [:]
 
     init(
         directory: String, storage: any StorageBackend, configuration: LogConfiguration, facts: LogRecoveryFacts,
@@ -179,6 +180,7 @@ struct LogLoader: ~Copyable {
         if next == nil, !facts.wasClean, awaitsFlush { try writeAgain(scan.segment, in: file) }
         report.bytesRead += Int64(scan.segment.size)
         readEpochs += scan.epochs.entries
+        earliestStarts.merge(scan.earliestStarts) { $1 }
         if let wrong = scan.firstWrongEpoch, !facts.wasClean, scan.segment.nextOffset > facts.recoveryPoint {
             noteGap(at: max(wrong, facts.recoveryPoint))
         }

@@ -24,6 +24,8 @@ struct SegmentScan {
     let verifiesChecksums: Bool
     var segment: Segment
     var epochs = LeaderEpochs()
+    /// Where the batch before each of them ends: it may have begun anywhere in a hole that compaction has left.
+    var earliestStarts: [LeaderEpochs.Entry: Offset] = [:]
     /// From where on the epochs cannot be right, since one is below that before it. No checksum covers them.
     var firstWrongEpoch: Offset?
     var hasMetTransaction = false
@@ -82,11 +84,13 @@ struct SegmentScan {
     }
 
     private mutating func accept(_ header: RecordBatchHeader, _ bytes: ByteBuffer) {
-        segment.appended(header, configuration: configuration)
         if let last = epochs.entries.last, header.partitionLeaderEpoch < last.epoch {
             firstWrongEpoch = firstWrongEpoch ?? last.startOffset
         }
-        epochs.assign(header.partitionLeaderEpoch, startOffset: header.baseOffset)
+        if epochs.assign(header.partitionLeaderEpoch, startOffset: header.baseOffset), let new = epochs.entries.last {
+            earliestStarts[new] = segment.nextOffset
+        }
+        segment.appended(header, configuration: configuration)
         if header.attributes.contains(.transactional) { hasMetTransaction = true }
         guard header.baseOffset >= producersFrom else { return }
         if ProducerSnapshot.isInBatch(header) { producers.recall(from: bytes) }
