@@ -12,6 +12,7 @@ from conftest import create_topic
 from messages import INCREMENTAL_ALTER_CONFIGS
 from records import Record, batch
 from talk import end_offset, fetch, list_offset, produce, values
+from wire import Api
 from test_retention import SOON
 
 
@@ -104,6 +105,21 @@ def test_a_long_compaction_holds_up_neither_flushes_nor_the_stop(start_broker):
         while time.monotonic() < end:
             assert produce(wire, flushed, timeout=15_000).error == 0
     broker.stop()
+
+
+def test_long_compactions_in_a_topic_s_storage_hold_up_no_producer_there(start_broker):
+    broker = start_broker({**SOON, "log.cleaner.io.max.bytes.per.second": 10_000})
+    with broker.connect(timeout=20) as wire, broker.connect() as asker:
+        for policy in "compact", "compact,delete", "delete,compact", "compact":
+            slow = create_topic(broker, cleanup_policy=policy, segment_bytes=MIB, storage="memory")
+            for key in range(30):
+                assert produce(wire, slow, batch([Record(bytes(100_000), key=b"%d" % key)])).error == 0
+            time.sleep(0.3)
+        asker.send(Api("RunCleanup", 1002, 0, "topic:string partition:i32", ""), 0, topic=slow, partition=0)
+        end = time.monotonic() + 1
+        while time.monotonic() < end:
+            assert produce(wire, slow, batch([Record(b"", key=b"k")])).error == 0
+    broker.kill()
 
 
 def test_the_marker_by_which_a_value_is_replaced_is_on_the_disk_first(start_broker):

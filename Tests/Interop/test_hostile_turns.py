@@ -52,9 +52,10 @@ def test_a_large_request_is_carried_out_once_beside_others(start_broker):
         assert len(one.call(METADATA, 9, topics=None).topics) == 1000
 
 
-def test_a_plan_waits_for_none_of_another_owner(start_broker):
+@pytest.mark.parametrize("storage", ["file", "memory"])
+def test_a_plan_waits_for_none_of_another_owner(start_broker, storage):
     broker = start_broker()
-    large, empty = create_topic(broker, segment_bytes=1 << 20), create_topic(broker)
+    large, empty = create_topic(broker, segment_bytes=1 << 20, storage=storage), create_topic(broker, storage=storage)
     records = batch([Record(b"", key=b"k")] * 50_000)
     with broker.connect(timeout=60) as wire:
         for _ in range(20):

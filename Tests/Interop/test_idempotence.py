@@ -214,6 +214,7 @@ def test_java_hears_that_a_batch_is_stored_however_many_have_followed(connection
         pytest.skip("Kafka knows the last five")
     connection.call(API_VERSIONS, 3, software_name="apache-kafka-java", software_version="4.3.1")
     name, (identity, _) = topic(partitioner_mode=mode), producer_id(connection)
+    assert produce(connection, name, numbered(identity, 10, 2)).error == NOT_ENOUGH_REPLICAS, "the last leader may have the first"
     for first in range(10, 50, 2):
         assert produce(connection, name, numbered(identity, first, 2)).error == 0
     errors = [produce(connection, name, numbered(identity, *span)).error for span in [(10, 2), (38, 2), (8, 2), (9, 2), (38, 20), (52, 2)]]

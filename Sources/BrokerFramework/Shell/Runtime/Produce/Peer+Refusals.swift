@@ -28,7 +28,7 @@ extension Peer {
                         .notEnoughReplicas, "The producer's batch before this one was refused; send both again.")
                 }
             }
-            guard isLibrdkafka else { return try partition.append(batch, room: &room) }
+            if library.load(ordering: .relaxed) == .other { return try partition.append(batch, room: &room) }
             return try appendInOrder(batch, to: partition, room: &room)
         } catch var error {
             // What is missing may be with the next leader, and a producer that hears otherwise gives up.
@@ -49,7 +49,7 @@ extension Peer {
         }
     }
 
-    /// When the leader changes, librdkafka can send a batch before the one that it has yet to repeat. So one that may have overtaken
+    /// When the leader changes, a client can send a batch before the one that it has yet to repeat. So one that may have overtaken
     /// another is sent back, once. Told that it is out of order, librdkafka would take a new epoch and number anew what is stored already.
     private func appendInOrder(
         _ batch: ProducedBatch, to partition: Partition, room: inout Int
@@ -61,7 +61,7 @@ extension Peer {
             try partition.sendBackOnce(header)
         }
         do { return try partition.append(batch, room: &room) } catch {
-            if error.code == .outOfOrderSequenceNumber { try partition.sendBackOnce(header) }
+            if error.code == .outOfOrderSequenceNumber, isLibrdkafka { try partition.sendBackOnce(header) }
             throw error
         }
     }
