@@ -18,6 +18,7 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
     /// What one heartbeat finds for its group's patterns serves all that wait behind it.
     private let refreshing = TurnsByName()
     private let world: World
+    private static let busy = KafkaError(.coordinatorLoadInProgress, "Patterns are being looked up; try again.")
 
     init(
         groups: GroupCoordinator, metadata: MetadataCache, config: BrokerConfig, threads: any WorkThreads, world: World
@@ -56,7 +57,8 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
             var heartbeat = ConsumerHeartbeat(
                 request: request,
                 client: GroupClient(id: call.context.clientID ?? "", address: call.context.host),
-                topics: SubscribableTopics(image),
+                // Each step looks anew: what waits would keep an image of its own.
+                topics: .none,
                 newID: KafkaUUID.random(using: &generator).description,
                 sessionTimeout: setting("group.consumer.session.timeout.ms", of: request.groupID, image),
                 interval: Int32(clamping: setting("group.consumer.heartbeat.interval.ms", of: request.groupID, image)))
@@ -70,14 +72,13 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
             _ = try Self.matcher(for: request.subscribedTopicRegex)
             // Each may begin a search, which keeps the names of all topics.
             if call.eventLoop.inEventLoop { call.holdNext() }
-            findTopics(for: heartbeat, image, call)
+            findTopics(for: heartbeat, call)
         } catch { call.respond(.failure(error)) }
     }
 
     /// Finds what the group's patterns and a new one stand for, where that is not known, and goes on.
     private func findTopics(
-        for heartbeat: ConsumerHeartbeat, _ image: MetadataImage,
-        _ call: Call<ConsumerGroupHeartbeatRequest>, in turn: TurnsByName.Turn? = nil
+        for heartbeat: ConsumerHeartbeat, _ call: Call<ConsumerGroupHeartbeatRequest>, in turn: TurnsByName.Turn? = nil
     ) {
         let group = heartbeat.request.groupID
         groups.inTurn(of: group, answering: call) {
@@ -85,25 +86,27 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
                 let asked = heartbeat.request.subscribedTopicRegex ?? ""
                 let (outdated, pattern, now) = try groups.ask(group) { shard, now in
                     let new = shard.hasPattern(asked, in: group) ? "" : asked
-                    return (shard.outdatedPatterns(of: group, heartbeat.topics, at: now), new, now.monotonic)
+                    return (shard.outdatedPatterns(of: group, .init(metadata.image), at: now), new, now.monotonic)
                 }
                 guard !outdated.isEmpty || !pattern.isEmpty else { return submit(heartbeat, call) }
                 guard let turn else {
-                    if refreshing.wait(
-                        for: group, mostWaiting: 1_000, { findTopics(for: heartbeat, image, call, in: $0) })
-                    {
+                    if refreshing.wait(for: group, mostWaiting: 1_000, { findTopics(for: heartbeat, call, in: $0) }) {
                         return
                     }
-                    throw KafkaError(.coordinatorLoadInProgress, "The group's patterns are being looked up; try again.")
+                    throw Self.busy
                 }
                 // One for each group. Where all look at once, their members give up before any search has ended.
                 let isKept = !outdated.isEmpty && heartbeat.request.memberEpoch > 0
                 inTurn(of: searches.usual, for: call, isKept: isKept) {
+                    let image = metadata.image
                     let matchers = outdated + [try? Self.matcher(for: pattern)].compactMap(\.self)
                     let names = candidates(for: matchers, image).filter { !TopicName.isInternal($0) }
+                    // Each search keeps its names until it ends.
+                    let waitingCount = searches.usual.count(of: call.owner) + searches.costly.count(of: call.owner)
+                    guard waitingCount * names.count < 8_000_000 else { return call.respond(.failure(Self.busy)) }
                     let rights = call.rights { names.map { .topic(.describe, $0) } }
                     let visible = names.filter { rights.allows(.topic(.describe, $0)) }
-                    let search = TopicSearch(matchers, among: visible, version: heartbeat.topics.version, at: now)
+                    let search = TopicSearch(matchers, among: visible, version: image.offset, at: now)
                     goOn(with: search, for: call, isKept: isKept) { found in
                         var informed = heartbeat
                         informed.matchers = found
@@ -153,6 +156,8 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
         holding turn: TurnsByName.Turn? = nil
     ) {
         groups.submit(heartbeat.request.groupID, for: isKept && call.isAbandoned ? nil : call) { shard, token, now in
+            var heartbeat = heartbeat
+            heartbeat.topics = SubscribableTopics(metadata.image)
             shard.heartbeat(heartbeat, token, at: now)
         } answer: { reply in
             if case .heartbeat(let response) = reply { withExtendedLifetime(turn) { call.respond(response) } }

@@ -37,7 +37,7 @@ struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
         // Clients hear why nothing is decided before they give up.
         let wait = min(25_000, request.timeoutMs > 0 ? Int64(request.timeoutMs) : .max)
         // What is deleted has no name afterwards.
-        let image = metadata.image
+        let subjects = request.validateOnly ? [] : request.subjects(in: metadata.image)
         var context = ControllerRequestContext(call, quota)
         // Where this controller is not the active one, it goes on with this node's own rights.
         if comesFromNodes, call.rights.allows(.cluster(.clusterAction)), call.rights.allows(.cluster(.create)) {
@@ -49,13 +49,12 @@ struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
                 call.respond(
                     response, throttleMilliseconds: max(quota?.throttleMilliseconds ?? 0, response.toldMilliseconds)
                 ) {
-                    let hasFailed = (response as? any TopLevelErrorResponse)?.errorCode ?? .none != .none
-                    return request.validateOnly || hasFailed ? [] : request.subjects(in: image)
+                    (response as? any TopLevelErrorResponse)?.errorCode ?? ErrorCode.none == .none ? subjects : []
                 }
             case .failure(let error):
                 call.respond(request.response(to: error, version: call.version)) {
                     // What was given up on may still be done.
-                    error.code == .requestTimedOut && !request.validateOnly ? request.subjects(in: image) : []
+                    error.code == .requestTimedOut ? subjects : []
                 }
             }
         }

@@ -92,10 +92,13 @@ package struct RequestPosition: Sendable {
 
 /// Work on its way to a partition that is touched on other threads.
 private final class Visit<Answers: PartitionAnswers>: Sendable {
+    typealias Done = @Sendable (Result<Answers.Work.Answer, PartitionError>) -> Void
+
     private struct State {
         /// Nil once it has begun, or was given up.
         var work: Answers.Work?
-        var isOver = false
+        /// Nil once it is over: what is given up stays in its queue, and must not keep its request.
+        var asker: (gathering: Gathering<Answers>, done: Done)?
     }
 
     let position: Answers.Position
@@ -120,13 +123,12 @@ private final class Visit<Answers: PartitionAnswers>: Sendable {
     }
 
     /// - Parameter done: called once, on any thread, unless the visit is given up.
-    func run(
-        for gathering: Gathering<Answers>, _ payer: (any Payer)?,
-        _ done: @escaping @Sendable (Result<Answers.Work.Answer, PartitionError>) -> Void
-    ) {
+    func run(for gathering: Gathering<Answers>, _ payer: (any Payer)?, _ done: @escaping Done) {
+        state.withLock { $0.asker = (gathering, done) }
         place.run(for: use, of: payer?.owner) { [self] partition in
-            let work = state.withLock { $0.work.take() }
-            guard var work else { return }
+            guard case (var work?, let gathering?) = state.withLock({ ($0.work.take(), $0.asker?.gathering) }) else {
+                return
+            }
             gathering.peek { $0.fit(&work, at: position) }
             var result = Result<Answers.Work.Answer, PartitionError>.failure(.stuck)
             func carryOut() {
@@ -136,22 +138,19 @@ private final class Visit<Answers: PartitionAnswers>: Sendable {
                 }
             }
             if let payer { payer.pay(for: carryOut) } else { carryOut() }
-            if end() { done(result) }
+            end()?(result)
         }
     }
 
     /// Answers whether it was still under way. What has not begun never will.
     func giveUp() -> Bool {
-        guard end() else { return false }
+        guard end() != nil else { return false }
         place.gaveUp(on: use)
         return true
     }
 
-    /// Whether it was not over before.
-    private func end() -> Bool {
-        state.withLock { state in
-            defer { (state.isOver, state.work) = (true, nil) }
-            return !state.isOver
-        }
+    /// Nil if it was over before.
+    private func end() -> Done? {
+        state.withLock { $0.asker == nil ? nil : exchange(&$0, with: State()) }?.asker?.done
     }
 }

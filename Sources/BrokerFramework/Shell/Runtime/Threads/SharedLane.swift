@@ -7,6 +7,8 @@ final class SharedLane: Sendable {
 
     init(_ threads: any WorkThreads) { lane = SideLane(threads) }
 
+    func count(of owner: String) -> Int { turns.count(of: owner) }
+
     func inTurn(for owner: String, _ work: @escaping @Sendable () -> Void) {
         turns.hand(work, of: owner) { [lane] in lane.inTurn($0) }
     }
