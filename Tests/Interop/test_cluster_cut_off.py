@@ -246,3 +246,13 @@ def test_a_follower_gets_in_though_clients_of_its_host_have_left_much_that_waits
         second.kill()
         second.start()
         put(first, topic, b"x")
+
+
+def test_a_replica_that_comes_back_flushes_the_tombstones_that_were_kept_for_it(executable):
+    with running(under_one_controller(executable, 2, more="log.flush.offset.checkpoint.interval.ms=100\n")) as (first, second):
+        topic = create({1: first, 2: second}, [1, 2], {"cleanup.policy": "compact", "min.insync.replicas": 1})
+        put(first, topic, b"x", b"key")
+        second.stop()
+        put(first, topic, None, b"key")
+        second.start()
+        until(lambda: f"{topic} 0 2" in (second.data / "recovery-point-offset-checkpoint").read_text(), 15)

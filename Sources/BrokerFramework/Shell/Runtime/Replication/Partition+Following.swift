@@ -113,7 +113,8 @@ extension Partition {
                 }
                 let result = try log.appendReplicated(records, now: world.wallTime())
                 // Once this replica is in sync the others drop the tombstones and markers that they have kept for it.
-                let isLastChance = asked.log.offset < highWatermark && has(records) { $0.deleteHorizon != nil }
+                let catchesUp = asked.log.offset < highWatermark && result.lastOffset + 1 >= highWatermark
+                let isLastChance = catchesUp && settings.plugins.rewritesRecords
                 mustFlush = state.withLock { state in
                     state.uncommittedByteCount += records.readableBytes
                     return result.mustFlush || isLastChance || asked.log.offset < state.trustedEnd
@@ -154,13 +155,11 @@ extension Partition {
     /// meanwhile as another's follower: that one's epoch would vouch for all before it. Who answers twice still leads, and its log
     /// is like that.
     private func doubts(_ records: ByteBuffer, askedAt asked: FollowedEnd) -> Bool {
-        has(records) { $0.partitionLeaderEpoch > asked.leaderEpoch }
-            && state.withLock { exchange(&$0.doubted, with: asked) != asked }
-    }
-
-    private func has(_ records: ByteBuffer, batchWhere isWanted: (RecordBatchHeader) -> Bool) -> Bool {
         var batches = RecordBatchSequence(records)
-        while let batch = try? batches.next() { if isWanted(batch.header) { return true } }
+        while let batch = try? batches.next() {
+            guard batch.header.partitionLeaderEpoch > asked.leaderEpoch else { continue }
+            return state.withLock { exchange(&$0.doubted, with: asked) != asked }
+        }
         return false
     }
 
