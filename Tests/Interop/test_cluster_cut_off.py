@@ -11,7 +11,7 @@ import pytest
 
 from broker import until
 from command_line import CommandLine
-from messages import (ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, DELETE_RECORDS, FETCH, FIND_COORDINATOR, INIT_PRODUCER_ID,
+from messages import (ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, FETCH, FIND_COORDINATOR, INIT_PRODUCER_ID,
                       METADATA, PRODUCE)
 from records import Record, batch
 from talk import list_offset, place, produce
@@ -256,3 +256,17 @@ def test_a_replica_that_comes_back_flushes_the_tombstones_that_were_kept_for_it(
         put(first, topic, None, b"key")
         second.start()
         until(lambda: f"{topic} 0 2" in (second.data / "recovery-point-offset-checkpoint").read_text(), 15)
+
+
+def test_a_deletion_that_was_given_up_during_a_pause_is_not_made_after_it(executable):
+    with running(under_one_controller(executable, 2, more=PATIENT)) as (first, second):
+        topic = create({1: first, 2: second}, [1], {})
+        time.sleep(0.6)  # it knows of the other
+        with second.connect() as wire:
+            second.freeze()
+            wire.send(DELETE_TOPICS, 5, names=[topic])
+        time.sleep(2.5)
+        second.process.send_signal(signal.SIGCONT)
+        with second.connect(30) as wire:
+            time.sleep(0.5)
+            assert wire.call(DELETE_TOPICS, 5, names=[topic]).topics[0].error == 0

@@ -39,7 +39,7 @@ struct ControllerNetwork: Sendable {
         table.add(BrokerRequestHandler<UpdateRaftVoterRequest>(controller: controller))
         table.add(BrokerRequestHandler<AssignReplicasToDirsRequest>(controller: controller))
         table.add(BrokerRequestHandler<ControllerRegistrationRequest>(controller: controller))
-        table.addChanges(controller, metadata, isForClients: false)
+        table.addChanges(controller, metadata, forClientsOf: nil)
         var envelopes = EnvelopeHandler(
             controller: controller, metadata: metadata, authorizer: authorizer, quotas: data.quotas)
         for change in HandlerList.changes { envelopes.add(change) }

@@ -52,7 +52,7 @@ struct HandlerList {
                 groups: groups, in: groupTopic, transactions: data.transactions,
                 in: .transactions(config, controller: controller, metadata: metadata), metadata: metadata,
                 endpoints: endpoints))
-        table.addChanges(controller, metadata, isForClients: true)
+        table.addChanges(controller, metadata, forClientsOf: partitions)
         table.add(DeleteRecordsHandler(partitions: partitions))
         table.add(OffsetForLeaderEpochHandler(partitions: partitions))
         table.add(DescribeConfigsHandler(metadata: metadata, config: config))
@@ -143,12 +143,14 @@ struct HandlerList {
 }
 
 extension HandlerTable {
-    mutating func addChanges(_ controller: ControllerDriver, _ metadata: MetadataCache, isForClients: Bool) {
+    mutating func addChanges(
+        _ controller: ControllerDriver, _ metadata: MetadataCache, forClientsOf broker: ReplicaManager?
+    ) {
         func add<Request: ControllerRequest>(_: Request.Type, to table: inout HandlerTable) {
             table.add(
                 ControllerRequestHandler<Request>(
                     controller: controller, metadata: metadata,
-                    comesFromNodes: !isForClients && Request.apiKey == .createTopics))
+                    comesFromNodes: broker == nil && Request.apiKey == .createTopics, standstill: broker?.standstill))
         }
         for change in HandlerList.changes { add(change, to: &self) }
     }

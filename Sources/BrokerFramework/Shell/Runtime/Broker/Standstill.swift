@@ -36,6 +36,9 @@ final class Standstill: Sendable {
         doubts(at: now) && times.withLock { $0.caughtUp < .max } || now < contact.withLock { $0.missedUntil }
     }
 
+    /// Whether a loop has stood still until just now.
+    func hasStood(at now: Int64) -> Bool { times.withLock { now >= $0.due || now < $0.caughtUp && $0.caughtUp < .max } }
+
     /// For how many of these calls a loop has stood by now. A pause of the whole process counts once, however long.
     func countOverdue(at now: Int64) -> Int64 {
         times.withLock { times in

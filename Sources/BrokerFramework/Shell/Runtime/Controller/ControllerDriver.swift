@@ -173,11 +173,10 @@ package final class ControllerDriver: Sendable {
                 guard !controller.value.isAlone else { return then(result) }
                 channel.send(command, for: context, to: controller.value.leader) { [self] answer in
                     if let answer { return then(.success(answer)) }
-                    guard standing != .stopped, timers.now() < deadline else {
-                        return then(.failure(Self.noController))
-                    }
+                    guard standing != .stopped else { return then(.failure(Self.noController)) }
                     // It has not been decided, or nobody has heard of it: whoever leads next decides it.
                     _ = timers.schedule(afterMilliseconds: Self.retryMilliseconds) { [self] in
+                        guard timers.now() < deadline else { return then(.failure(Self.noController)) }
                         submit(command, for: context, by: deadline, channel, then)
                     }
                 }

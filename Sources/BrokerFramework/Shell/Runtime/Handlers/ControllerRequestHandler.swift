@@ -3,6 +3,7 @@ import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
+import BrokerWorld
 
 /// Takes requests that change the metadata to the controller: CreateTopics, AlterConfigs and all the others.
 struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
@@ -10,6 +11,10 @@ struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
     let metadata: MetadataCache
     /// Whether other nodes send it here for themselves, which no topic policy judges. Their clients' come in envelopes.
     let comesFromNodes: Bool
+    let standstill: Standstill?
+
+    /// What has lain unread may have been given up, and done by another node: it would delete the topic that was made anew.
+    var mayBeOutdated: Bool { standstill?.hasStood(at: controller.timers.now()) == true }
 
     /// Each megabyte takes the controller half a second. Requests about tokens need no right.
     static var largestByteCount: Int { Request.needsProof ? 64 << 10 : 8 << 20 }
