@@ -13,7 +13,7 @@ extension Controller {
     /// - Parameter decided: the change, which `image` has already.
     package func intakes(
         after decided: [MetadataRecord], using generator: inout some RandomNumberGenerator
-    ) -> [MetadataRecord] {
+    ) throws -> [MetadataRecord] {
         var records: [MetadataRecord] = decided.compactMap { record in
             guard case .removeTopic(let removed) = record,
                 let intake = image.topics.intake(of: removed.topicID)
@@ -24,13 +24,23 @@ extension Controller {
         let topics = topics(concernedBy: decided)
         if topics.isEmpty { return records }
         let standard = topicDefault("partitioner.mode")
-        for topic in topics where !TopicName.isInternal(topic.name) {
-            let configs = image.config(of: ConfigResource(.topic, topic.name))
+        var count = image.topics.partitionCount
+        let growing = topics.filter { topic in
+            let mode = image.config(of: ConfigResource(.topic, topic.name))["partitioner.mode"] ?? standard
+            let had = image.topics.intake(of: topic.id)?.partitions.count ?? 0
+            guard !TopicName.isInternal(topic.name), mode == PartitionerMode.route.rawValue || had > 0 else {
+                return false
+            }
+            count += topic.partitions.count - had
+            return topic.partitions.count > had
+        }
+        // Before the records are made, which can take a second.
+        guard growing.isEmpty || count <= Self.maximumPartitionCount else { throw Self.tooWide }
+        for topic in growing {
             let name = TopicName.intake(of: topic.id)
             let intake = image.topics[name]
-            let isRouted = (configs["partitioner.mode"] ?? standard) == PartitionerMode.route.rawValue
-            guard isRouted || intake != nil, topic.partitions.count > intake?.partitions.count ?? 0 else { continue }
-            let partitions = topic.partitions.map { partition in
+            let had = intake?.partitions.count ?? 0
+            let partitions = topic.partitions[had...].map { partition in
                 var new = newPartition(partition.replicas)
                 if new.isr.contains(partition.leader) { new.leader = partition.leader }
                 return new
@@ -38,12 +48,12 @@ extension Controller {
             guard let intake else {
                 records += TopicImage(name: name, id: .random(using: &generator), partitions: partitions).records
                 let storage = PluginKind.storage.prefix
-                if let value = configs[storage] {
+                if let value = image.config(of: ConfigResource(.topic, topic.name))[storage] {
                     records.append(.config(.setting(storage, to: value, of: ConfigResource(.topic, name))))
                 }
                 continue
             }
-            records += partitions.enumerated().dropFirst(intake.partitions.count).map { number, partition in
+            records += zip(had..., partitions).map { number, partition in
                 .partition(partition.record(topicID: intake.id, partition: PartitionIndex(number)))
             }
         }

@@ -438,7 +438,7 @@ final class QuorumController {
         let end = quorum.endOffset + Offset(records.count)
         try next.decided(records, endingAt: end)
         var generator = world.generator
-        let intakes = next.controller.intakes(after: records, using: &generator)
+        let intakes = try next.controller.intakes(after: records, using: &generator)
         if !intakes.isEmpty { try next.decided(intakes, endingAt: end + Offset(intakes.count)) }
         try active?.controller.checkRoom(for: records, leadingTo: next.controller.image)
         _ = try quorum.append(

@@ -66,6 +66,6 @@ package final class PlacementVerifier: Sendable {
             route.partitions.count == 1
             ? "partition \(route.partitions.lowerBound)"
             : "one of the partitions \(route.partitions.lowerBound) to \(route.partitions.upperBound - 1)"
-        return "it belongs in \(belongs), because \(route.reason)"
+        return "it belongs in \(belongs), because \(String(route.reason.unicodeScalars.prefix(300)))"
     }
 }

@@ -140,10 +140,11 @@ package final class PluginContainment: Sendable {
         for monitor in monitors {
             for use in monitor.stalled(at: now) { use.stalled() }
         }
+        // What stands in a codec is as a rule a high level of compression: each thread more takes a processor, and 100 MB.
+        let inCodecs = min(4, monitors.reduce(0) { $0 + ($1.kind == .codec ? $1.stuckCount : 0) })
         // Other plug-ins run on a storage's threads, too: for its topics.
-        let stuck = monitors.reduce(0) { $0 + ($1.kind == .storage ? 0 : $1.stuckCount) }
+        let stuck = monitors.reduce(inCodecs) { $0 + ([.storage, .codec].contains($1.kind) ? 0 : $1.stuckCount) }
         for threads in [threads, routerThreads] { threads.setStuckCount(stuck) }
-        // What stands there is as a rule a high level of compression: each thread more takes a processor, and tens of megabytes.
         codecThreads.setStuckCount(min(stuck, 4))
         for (name, threads) in state.withLock({ $0.storageThreads }) {
             threads.requests.setStuckCount(stuck + monitor(.storage, name).stuckCount)
