@@ -82,10 +82,8 @@ struct BrokerAssembly {
         shutdown.add { await controllers.stop() }
         let life = BrokerLifecycle(basis, data, quorum.controller)
         closeAtTheEnd(basis, data, quorum, life)
-        let protection = { [world, logger] name throws(BrokerStartError) in
-            try security.listener(
-                name, metadata: data.metadata, containment: directory.containment, world: world, timers: threads.timers,
-                logger: logger)
+        let protection = { name throws(BrokerStartError) in
+            try security.listener(name, basis, metadata: data.metadata)
         }
         if quorum.formerLogins != nil { quorum.controller.trustsLoginsSince.store(.max, ordering: .relaxed) }
         let controllerListener = try await controllers.listen(protection).first { $0.name == config.controllerListener }

@@ -27,10 +27,8 @@ struct BrokerData: Sendable {
     private let acls: (any AclAuthorizer)?
 
     init(_ basis: BrokerBasis) {
-        let (directory, config, plugins, threads) = (basis.directory, basis.config, basis.plugins, basis.threads)
-        let (world, logger) = (basis.world, basis.logger)
-        let (containment, path) = (directory.containment, config.logDirectories[0])
-        let standard = config.text(PluginKind.storage.prefix) ?? ""
+        let (config, plugins, threads) = (basis.config, basis.plugins, basis.threads)
+        let (containment, world, logger) = (basis.directory.containment, basis.world, basis.logger)
         self.config = LiveBrokerConfig(config)
         let session = config.long("broker.session.timeout.ms")
         // A question must outlast the session for which a broker is excused, and the silence after it.
@@ -38,14 +36,7 @@ struct BrokerData: Sendable {
         watch = BrokerWatch(
             nodeID: config.nodeID, listener: config.interBrokerListener, configuration: watching,
             timers: threads.timers, longestSilence: config.isController ? session : nil)
-        storages = LogManager(
-            main: DirectoryLogs(opened: directory.opened, world: world, logger: logger),
-            choice: LogManager.Choice(
-                standard: standard,
-                isPersistent: !directory.isEphemeral && plugins.topicStorages.isPersistent(standard) ?? true,
-                providers: plugins.topicStorages),
-            directory: directory.isEphemeral ? path : Machine.absolutePath(path), owner: directory.owner,
-            metadata: metadata, containment: containment, world: world, logger: logger)
+        storages = LogManager(basis, metadata: metadata)
         flusher = Flusher(workers: threads.workers, world: world)
         cleaner = Cleaner(self.config, world: world, logger: logger)
         let outbound = threads.outbound(config, requestTimeout: config.long("replica.socket.timeout.ms"))
@@ -54,16 +45,7 @@ struct BrokerData: Sendable {
         let routes = BrokerChannels(metadata: metadata, listener: config.interBrokerListener, configuration: outbound)
         for each in [channels, routes] { self.config.onChange { each.limit(to: ConnectionMaximum($0)) } }
         partitions = ReplicaManager(
-            metadata: metadata, nodeID: config.nodeID, storages: storages, config: self.config,
-            codecs: CodecRegistry(plugins.codecs, plugins: config.schemas.plugins) { config.text($0) },
-            flusher: flusher,
-            fetchers: ReplicaFetchers(
-                self.config, metadata: metadata, threads: threads, world: world, logger: logger),
-            channels: routes, workers: threads.replicas,
-            routers: threads.areShared ? threads.workers : containment.routerThreads,
-            batches: threads.areShared ? threads.workers : containment.codecThreads, containment: containment,
-            world: world,
-            timers: threads.timers, logger: logger)
+            basis, self.config, metadata: metadata, storages: storages, flusher: flusher, channels: routes)
         let groupSettings = GroupSettings(config, metadata)
         groupMemory = CoordinatorMemory(of: "groups and their offsets", config, logger: logger)
         let assignors = GroupAssignors(

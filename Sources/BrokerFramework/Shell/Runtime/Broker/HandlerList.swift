@@ -23,9 +23,7 @@ struct HandlerList {
 
     func table() -> HandlerTable {
         var table = HandlerTable(now: world.monotonicNanoseconds, limit: basis.hooks.versions)
-        let gate = TransactionGate(
-            config, coordinator: data.transactions, metadata: metadata, channels: data.channels,
-            threads: threads.transactions, timers: threads.timers)
+        let gate = TransactionGate(basis, data)
         table.add(
             ProduceHandler(
                 partitions: partitions, metadata: metadata, endpoints: endpoints, gate: gate, threads: threads.side))

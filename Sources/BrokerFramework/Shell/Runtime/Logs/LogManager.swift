@@ -3,8 +3,8 @@ package import BrokerMetadata
 package import BrokerModel
 internal import BrokerPluginAPI
 internal import BrokerPrimitives
-package import BrokerWorld
-package import Logging
+internal import BrokerWorld
+internal import Logging
 internal import Synchronization
 
 /// The logs in the broker's log directory and in the storages that topics have chosen instead.
@@ -45,7 +45,9 @@ package final class LogManager: Sendable {
     /// The broker's own log directory, which also has the cluster's metadata.
     package let main: DirectoryLogs
     package let choice: Choice
+    /// The path of the broker's log directory, in which other storages have one of their own.
     private let directory: String
+    /// Whose the log directory is.
     private let owner: MetaProperties
     private let metadata: MetadataCache
     private let containment: PluginContainment
@@ -55,22 +57,16 @@ package final class LogManager: Sendable {
     /// Held by whoever opens a storage.
     private let openings: [String: DirectoryLogs.Turn]
 
-    /// - Parameters:
-    ///   - directory: the path of the broker's log directory, in which other storages have one of their own.
-    ///   - owner: whose the log directory is.
-    package init(
-        main: DirectoryLogs, choice: Choice, directory: String, owner: MetaProperties, metadata: MetadataCache,
-        containment: PluginContainment, world: World, logger: Logger
-    ) {
-        self.main = main
-        self.choice = choice
-        self.directory = directory
-        self.owner = owner
+    init(_ basis: BrokerBasis, metadata: MetadataCache) {
+        let (own, path, providers) = (basis.directory, basis.config.logDirectories[0], basis.plugins.topicStorages)
+        let standard = basis.config.text(PluginKind.storage.prefix) ?? ""
+        let isPersistent = !own.isEphemeral && providers.isPersistent(standard) ?? true
+        main = DirectoryLogs(opened: own.opened, world: basis.world, logger: basis.logger)
+        choice = Choice(standard: standard, isPersistent: isPersistent, providers: providers)
+        directory = own.isEphemeral ? path : Machine.absolutePath(path)
+        (owner, containment, world, logger) = (own.owner, own.containment, basis.world, basis.logger)
         self.metadata = metadata
-        self.containment = containment
-        self.world = world
-        self.logger = logger
-        openings = Dictionary(uniqueKeysWithValues: choice.providers.names.map { ($0, DirectoryLogs.Turn()) })
+        openings = Dictionary(uniqueKeysWithValues: providers.names.map { ($0, DirectoryLogs.Turn()) })
     }
 
     /// The threads on which alone a topic's logs are to be used; nil if any will do.

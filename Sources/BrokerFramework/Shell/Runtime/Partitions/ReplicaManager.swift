@@ -5,8 +5,8 @@ package import BrokerModel
 internal import BrokerPluginAPI
 internal import BrokerPrimitives
 internal import BrokerReplication
-package import BrokerWorld
-package import Logging
+internal import BrokerWorld
+internal import Logging
 internal import Synchronization
 
 /// The partitions this broker has replicas of. Those that it leads are made when they are first touched: one that nobody uses
@@ -92,28 +92,24 @@ package final class ReplicaManager: Sendable {
     /// For batches that take too long for a network thread.
     let batches: any WorkThreads
 
-    package init(
-        metadata: MetadataCache, nodeID: NodeID, storages: LogManager, config: LiveBrokerConfig,
-        codecs: CodecRegistry, flusher: Flusher, fetchers: ReplicaFetchers, channels: BrokerChannels,
-        workers: any WorkThreads, routers: any WorkThreads, batches: any WorkThreads, containment: PluginContainment,
-        world: World,
-        timers: Timers, logger: Logger
+    init(
+        _ basis: BrokerBasis, _ config: LiveBrokerConfig, metadata: MetadataCache, storages: LogManager,
+        flusher: Flusher, channels: BrokerChannels
     ) {
-        self.metadata = metadata
-        self.nodeID = nodeID
-        self.storages = storages
+        let (file, threads) = (basis.config, basis.threads)
         self.config = config
-        self.containment = containment
-        self.world = world
-        self.timers = timers
-        self.logger = logger
-        self.codecs = codecs
+        self.metadata = metadata
+        self.storages = storages
         self.flusher = flusher
-        self.fetchers = fetchers
         self.channels = channels
-        throttle = ReplicationThrottle("leader.replication.throttled.rate", config, world: world)
-        self.workers = workers
-        (self.routers, self.batches) = (routers, batches)
+        (nodeID, world, timers, logger) = (file.nodeID, basis.world, threads.timers, basis.logger)
+        containment = basis.directory.containment
+        codecs = CodecRegistry(basis.plugins.codecs, plugins: file.schemas.plugins) { file.text($0) }
+        fetchers = ReplicaFetchers(basis, config, metadata: metadata)
+        throttle = ReplicationThrottle("leader.replication.throttled.rate", config, world: basis.world)
+        workers = threads.replicas
+        routers = threads.areShared ? threads.workers : containment.routerThreads
+        batches = threads.areShared ? threads.workers : containment.codecThreads
         largeBatches = SharedLane(routers)
     }
 

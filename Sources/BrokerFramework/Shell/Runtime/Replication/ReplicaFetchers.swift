@@ -55,11 +55,8 @@ package final class ReplicaFetchers: Sendable {
     private let surroundings: Surroundings
     private let state = UnfairMutex(State())
 
-    init(
-        _ live: LiveBrokerConfig, metadata: MetadataCache, threads: BrokerThreads, world: World,
-        logger: Logger
-    ) {
-        let config = live.file
+    init(_ basis: BrokerBasis, _ live: LiveBrokerConfig, metadata: MetadataCache) {
+        let (config, threads, world) = (basis.config, basis.threads, basis.world)
         let wait = config.long("replica.fetch.wait.max.ms")
         let timeout = config.long("replica.socket.timeout.ms")
         var outbound = threads.outbound(config, requestTimeout: timeout)
@@ -82,7 +79,7 @@ package final class ReplicaFetchers: Sendable {
             threads: threads.copying,
             throttle: ReplicationThrottle("follower.replication.throttled.rate", live, world: world),
             timers: threads.timers,
-            logger: logger, complaints: RateLimit(5, perMilliseconds: 10_000, world))
+            logger: basis.logger, complaints: RateLimit(5, perMilliseconds: 10_000, world))
     }
 
     /// From now on copies a partition from `leader`.

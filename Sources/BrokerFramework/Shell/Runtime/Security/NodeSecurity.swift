@@ -138,8 +138,7 @@ struct NodeSecurity: Sendable {
 
     /// How a listener of this node protects its connections.
     func listener(
-        _ name: String, metadata: MetadataCache, containment: PluginContainment, world: World, timers: Timers,
-        logger: Logger
+        _ name: String, _ basis: BrokerBasis, metadata: MetadataCache
     ) throws(BrokerStartError) -> ListenerSecurity {
         do throws(PluginError) {
             var security = ListenerSecurity()
@@ -148,14 +147,11 @@ struct NodeSecurity: Sendable {
             var mechanisms: [String: ServerLogins.Offer] = [:]
             if security.securityProtocol.usesSASL {
                 for (name, (mechanism, options)) in try Self.mechanisms(for: name, config, plugins) {
-                    mechanisms[name] = (
-                        mechanism, options, containment.use(.saslMechanism, name.lowercased(), topic: nil)
-                    )
+                    let use = basis.directory.containment.use(.saslMechanism, name.lowercased(), topic: nil)
+                    mechanisms[name] = (mechanism, options, use)
                 }
             }
-            let logins = ServerLogins(
-                config, mechanisms: mechanisms, metadata: metadata, tokenSecrets: plugins.tokenSecrets, world: world,
-                timers: timers, logger: logger)
+            let logins = ServerLogins(basis, mechanisms: mechanisms, metadata: metadata)
             security.logins = mechanisms.isEmpty ? nil : logins
             security.turnedAway = { logins.complain($0, $1) }
             return security

@@ -27,17 +27,11 @@ struct ServerLogins: LoginHandler {
     private let logger: Logger
 
     /// - Parameter mechanisms: those that may be used, by name.
-    init(
-        _ config: BrokerConfig, mechanisms: [String: Offer], metadata: MetadataCache,
-        tokenSecrets: (any DelegationTokenSecrets)?, world: World, timers: Timers, logger: Logger
-    ) {
-        self.config = config
+    init(_ basis: BrokerBasis, mechanisms: [String: Offer], metadata: MetadataCache) {
+        (config, world, timers, logger) = (basis.config, basis.world, basis.threads.timers, basis.logger)
         self.mechanisms = mechanisms
         self.metadata = metadata
-        self.tokenSecrets = tokenSecrets
-        self.world = world
-        self.timers = timers
-        self.logger = logger
+        tokenSecrets = basis.plugins.tokenSecrets
         maximumFrameByteCount = config.int("sasl.server.max.receive.size")
         complaints = RateLimit(10, world)
     }

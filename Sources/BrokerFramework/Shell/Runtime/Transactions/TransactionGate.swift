@@ -1,9 +1,9 @@
 package import BrokerCoordinators
-package import BrokerMetadata
+internal import BrokerMetadata
 package import BrokerModel
 package import BrokerPrimitives
 internal import BrokerWire
-package import BrokerWorld
+internal import BrokerWorld
 
 /// Asks a transaction's coordinator, on whichever broker it is, whether a producer may write to partitions (KIP-890): without that
 /// a write that is late could begin a transaction that nobody ever ends. Safe on any thread.
@@ -23,16 +23,12 @@ package final class TransactionGate: Sendable {
     /// How long a coordinator gets to end the producer's last transaction, and how long to wait between two questions.
     private let patience: (longest: Int64, pause: Int64)
 
-    package init(
-        _ config: BrokerConfig, coordinator: TransactionCoordinator, metadata: MetadataCache, channels: BrokerChannels,
-        threads: any WorkThreads, timers: Timers
-    ) {
-        self.coordinator = coordinator
-        self.metadata = metadata
+    init(_ basis: BrokerBasis, _ data: BrokerData) {
+        let config = basis.config
+        (coordinator, metadata, channels) = (data.transactions, data.metadata, data.channels)
         nodeID = config.nodeID
-        self.channels = channels
-        self.threads = threads
-        self.timers = timers
+        threads = basis.threads.transactions
+        timers = basis.threads.timers
         patience = (
             config.long("add.partitions.to.txn.retry.backoff.max.ms"),
             config.long("add.partitions.to.txn.retry.backoff.ms")
