@@ -63,27 +63,25 @@ package final class Partition: Sendable {
     let world: World
     /// Held while another leader's records are written.
     let following = Mutex<Void>(())
-    let makeRouter: @Sendable (Partition) throws(PartitionError) -> Router
+    weak let partitions: ReplicaManager?
     private let bytesOut = Atomic<UInt64>(0)
 
     init(
         topic: TopicPartition, id: TopicID, log: PartitionLog, logs: DirectoryLogs, replica: PartitionReplica,
-        settings: TopicSettings, lane: SideLane, throttle: ReplicationThrottle, standstill: Standstill,
-        flusher: Flusher, world: World,
-        makeRouter: @escaping @Sendable (Partition) throws(PartitionError) -> Router
+        settings: TopicSettings, lane: SideLane, partitions: ReplicaManager
     ) {
         self.topic = topic
         self.id = id
         isInternal = TopicName.isInternal(topic.topic)
         isIntake = TopicName.owner(ofIntake: topic.topic) != nil
-        self.makeRouter = makeRouter
+        self.partitions = partitions
         self.log = log
         self.logs = logs
-        self.flusher = flusher
-        self.world = world
+        flusher = partitions.flusher
+        world = partitions.world
         self.lane = lane
-        self.throttle = throttle
-        self.standstill = standstill
+        throttle = partitions.throttle
+        standstill = partitions.standstill
         state = Mutex(State(replica: replica, settings: settings, isSettling: settings.placesNoMore))
         if settings.placesNoMore { lane.setWanted(true) }
     }

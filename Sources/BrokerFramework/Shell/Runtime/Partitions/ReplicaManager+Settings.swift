@@ -22,18 +22,6 @@ extension ReplicaManager {
         }
     }
 
-    private func makeSettings(
-        _ topic: TopicImage, _ image: MetadataImage, previous: TopicSettings? = nil
-    ) -> TopicSettings {
-        TopicSettings(
-            topic: topic.name, image: image, config: config, codecs: codecs, containment: containment,
-            routers: routers, batches: batches, previous: previous
-        ) {
-            [metadata, id = topic.id] in
-            PartitionIndex(clamping: metadata.image.topics[id]?.partitions.count ?? 1)
-        }
-    }
-
     private func report(_ settings: TopicSettings, of topic: TopicImage) {
         log(settings.plugins.problems, of: topic)
         containment.report(settings.plugins.problems, of: topic.name)
@@ -58,7 +46,7 @@ extension ReplicaManager {
                 ConfigSchema.topic[name] == nil || name == PluginKind.cleanupPolicy.prefix || name == "compression.type"
             }
             if known[set] == nil {
-                let problems = makeSettings(topic, image).plugins.problems
+                let problems = TopicSettings(of: topic, in: image, self).plugins.problems
                 log(problems, of: topic)
                 known[set] = problems
             }
@@ -77,7 +65,7 @@ extension ReplicaManager {
         var outdated: TopicSettings?
         while true {
             let image = metadata.image
-            let settings = makeSettings(topic, image, previous: outdated)
+            let settings = TopicSettings(of: topic, in: image, self, previous: outdated)
             let known = state.withLock { state -> TopicSettings? in
                 // A change that was published meanwhile has found no settings to replace.
                 if state.settings[topic.id] == nil, sources(in: metadata.image) == sources(in: image) {
@@ -113,7 +101,7 @@ extension ReplicaManager {
         if let conflict = TopicConfig.conflict(changed: configs.keys, schemas: schemas, lookup) {
             throw PartitionError(.invalidConfig, conflict)
         }
-        let tried = makeSettings(topic, image, previous: current)
+        let tried = TopicSettings(of: topic, in: image, self, previous: current)
         if let problem = tried.plugins.problems.first(where: { !current.plugins.problems.contains($0) }) {
             throw PartitionError(.invalidConfig, problem)
         }
@@ -166,7 +154,7 @@ extension ReplicaManager {
 
     private func reconfigure(_ topic: TopicImage, _ image: MetadataImage) {
         let previous = state.withLock { $0.settings[topic.id] }
-        let settings = makeSettings(topic, image, previous: previous)
+        let settings = TopicSettings(of: topic, in: image, self, previous: previous)
         report(settings, of: topic)
         let unchanged = settings.plugins.cleanupPolicies.filter {
             previous?.plugins.judges(by: $0) == true

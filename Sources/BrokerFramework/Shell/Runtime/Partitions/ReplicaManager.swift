@@ -64,7 +64,7 @@ package final class ReplicaManager: Sendable {
     let channels: BrokerChannels
     let handover = Handover()
     let standstill = Standstill()
-    private let throttle: ReplicationThrottle
+    let throttle: ReplicationThrottle
     /// For what waits for the disk.
     let workers: any WorkThreads
     /// Whether this broker leads what it is said to lead.
@@ -262,11 +262,7 @@ package final class ReplicaManager: Sendable {
                 ?? SideLane(
                     containment.threads, isWanted: settings.plugins.seeRecords,
                     otherwise: settings.codecLanes[Int(key.partition) % settings.codecLanes.count]),
-            throttle: throttle, standstill: standstill, flusher: flusher, world: world
-        ) { [weak self] partition throws(PartitionError) in
-            guard let self else { throw PartitionError(.notLeaderOrFollower) }
-            return try makeRouter(from: partition)
-        }
+            partitions: self)
     }
 
     /// The metadata may have moved on while the partition was made, and its news have passed by. Images are published

@@ -122,7 +122,8 @@ extension Partition {
     func router() throws(PartitionError) -> Router {
         let known = state.withLock { $0.router }
         if let known, !known.isOver { return known }
-        let router = try makeRouter(self)
+        guard let partitions else { throw PartitionError(.notLeaderOrFollower) }
+        let router = try partitions.makeRouter(from: self)
         return state.withLock { state in
             // Another thread may have been faster.
             if state.router === known { state.router = router }

@@ -1,6 +1,6 @@
 package import BrokerCommitLog
 package import BrokerMetadata
-package import BrokerModel
+internal import BrokerModel
 internal import BrokerPluginAPI
 internal import Synchronization
 
@@ -20,26 +20,22 @@ package final class TopicSettings: Sendable {
     let routerLanes: [SideLane]
     private let containment: PluginContainment
 
-    /// - Parameters:
-    ///   - config: of this broker.
-    ///   - previous: what these take the place of.
-    ///   - partitionCount: how many partitions the topic has at the time of the call.
-    package init(
-        topic: String, image: MetadataImage, config: LiveBrokerConfig, codecs: CodecRegistry,
-        containment: PluginContainment, routers: any WorkThreads, batches: any WorkThreads,
-        previous: TopicSettings? = nil,
-        partitionCount: @escaping @Sendable () -> PartitionIndex
-    ) {
-        let lookup = config.file.topicLookup(topic, image: image)
+    /// - Parameter previous: what these take the place of.
+    init(of topic: TopicImage, in image: MetadataImage, _ partitions: ReplicaManager, previous: TopicSettings? = nil) {
+        let (name, config) = (topic.name, partitions.config)
+        let partitionCount: @Sendable () -> PartitionIndex = { [metadata = partitions.metadata, id = topic.id] in
+            PartitionIndex(clamping: metadata.image.topics[id]?.partitions.count ?? 1)
+        }
+        let lookup = config.file.topicLookup(name, image: image)
         let topicConfig = TopicConfig(lookup)
         self.config = topicConfig
         verifiesTransactions = config.current.flag("transaction.partition.verification.enable")
-        self.containment = containment
-        codecLanes = previous?.codecLanes ?? (0..<3).map { _ in SideLane(batches) }
-        routerLanes = previous?.routerLanes ?? (0..<3).map { _ in SideLane(routers) }
-        hasIntake = image.topics[topic].map { image.topics.intake(of: $0.id) != nil } ?? false
+        containment = partitions.containment
+        codecLanes = previous?.codecLanes ?? (0..<3).map { _ in SideLane(partitions.batches) }
+        routerLanes = previous?.routerLanes ?? (0..<3).map { _ in SideLane(partitions.routers) }
+        hasIntake = image.topics[name].map { image.topics.intake(of: $0.id) != nil } ?? false
         plugins = TopicPlugins(
-            config.file.schemas, topic: topic, codecs: codecs, mode: topicConfig.partitionerMode,
+            config.file.schemas, topic: name, codecs: partitions.codecs, mode: topicConfig.partitionerMode,
             previous: previous?.plugins, partitionCount: partitionCount, containment: containment, lookup: lookup)
         admission = BatchAdmission(
             codecs: plugins.codecs, requiresKeys: plugins.cleanupPolicies.contains(where: \.policy.requiresKeys),
