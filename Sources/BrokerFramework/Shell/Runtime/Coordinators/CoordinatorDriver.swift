@@ -345,7 +345,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         do throws(PartitionError) {
             let partition = try partitions.leading(topic, number)
             return Slot(
-                number: number, log: CoordinatorLog(partition: partition, compression: compression),
+                log: CoordinatorLog(partition: partition, compression: compression),
                 lane: SideLane(threads),
                 blank: makeShard())
         } catch {

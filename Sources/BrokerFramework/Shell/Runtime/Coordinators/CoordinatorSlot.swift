@@ -47,7 +47,6 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         var waiting: [@Sendable () -> Void]? = []
     }
 
-    let number: PartitionIndex
     let log: CoordinatorLog<Shard.Record>
     let lane: SideLane
     /// Clients' steps come into the lane by these, one of each owner at a time.
@@ -65,8 +64,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     private let appending = Mutex(())
     private let timer = Mutex<(timer: Timers.Timer, number: UInt64)?>(nil)
 
-    init(number: PartitionIndex, log: CoordinatorLog<Shard.Record>, lane: SideLane, blank: Shard) {
-        self.number = number
+    init(log: CoordinatorLog<Shard.Record>, lane: SideLane, blank: Shard) {
         self.log = log
         self.lane = lane
         self.blank = blank
@@ -79,6 +77,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         old?.cancel()
     }
 
+    var number: PartitionIndex { log.partition.topic.partition }
     var topicID: TopicID { log.partition.id }
 
     private var phase: Phase { life.withLock { $0.phase } }

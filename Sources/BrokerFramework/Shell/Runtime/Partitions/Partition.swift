@@ -86,6 +86,7 @@ package final class Partition: Sendable {
         if settings.placesNoMore { lane.setWanted(true) }
     }
 
+    var key: ReplicaManager.Key { .init(topic: id, partition: topic.partition) }
     package var settings: TopicSettings { state.withLock { $0.settings } }
     package var replica: PartitionReplica { state.withLock { $0.replica } }
     package var leaderEpoch: LeaderEpoch { state.withLock { $0.replica.partition.leaderEpoch } }

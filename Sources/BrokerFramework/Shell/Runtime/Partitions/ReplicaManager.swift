@@ -342,7 +342,7 @@ package final class ReplicaManager: Sendable {
             if image.leader == nodeID {
                 partition.assigned(image)
             } else {
-                _ = state.withLock { $0.remove(Key(topic: id, partition: partition.topic.partition)) }
+                _ = state.withLock { $0.remove(partition.key) }
                 partition.leave()
             }
         }

@@ -34,8 +34,7 @@ final class InSyncReplicas: Sendable {
             newIsrWithEpochs: proposal.isr.map { .init(brokerID: $0, brokerEpoch: brokers[$0]?.epoch ?? -1) },
             partitionEpoch: proposal.partitionEpoch)
         let begins = state.withLock { state in
-            state.waiting[Key(topic: partition.id, partition: wanted.partitionIndex)] = Change(
-                wanted: wanted, partition: partition)
+            state.waiting[partition.key] = Change(wanted: wanted, partition: partition)
             return !exchange(&state.isAsking, with: true)
         }
         if begins { ask() }

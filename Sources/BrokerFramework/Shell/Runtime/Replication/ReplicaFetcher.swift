@@ -264,7 +264,6 @@ final class ReplicaFetcher: Sendable {
     private struct Answer {
         var data: FetchResponse.PartitionData
         let partition: Partition
-        let key: Key
         let asked: Partition.FollowedEnd
 
         var records: ByteBuffer { data.records?.buffer ?? ByteBuffer() }
@@ -278,7 +277,7 @@ final class ReplicaFetcher: Sendable {
                     let key = Key(topic: topic.topicID, partition: data.partitionIndex)
                     guard let partition = state.partitions[key], let asked = state.session.told[key] else { continue }
                     state.stirred.insert(key)
-                    answers.append(Answer(data: data, partition: partition, key: key, asked: asked))
+                    answers.append(Answer(data: data, partition: partition, asked: asked))
                 }
             }
             if response.errorCode != .none || response.sessionID == 0 {
@@ -313,10 +312,10 @@ final class ReplicaFetcher: Sendable {
     private static let awaitedFileMakerCount = 32
 
     private func take(_ answer: Answer) {
-        let (partition, key, asked) = (answer.partition, answer.key, answer.asked)
+        let (partition, asked) = (answer.partition, answer.asked)
         switch answer.data.errorCode {
         case .none where answer.data.divergingEpoch != .init():
-            cutAside(partition, key) { [self, diverging = answer.data.divergingEpoch] () throws(LogError) in
+            cutAside(partition) { [self, diverging = answer.data.divergingEpoch] () throws(LogError) in
                 let committed = partition.highWatermark
                 let kept = partition.keepCommitted(beyond: diverging, askedAt: asked)
                 try partition.cut(epoch: diverging.epoch, end: diverging.endOffset, askedAt: asked)
@@ -332,16 +331,16 @@ final class ReplicaFetcher: Sendable {
         case .none
         where partition.restarts(taking: answer.records, leaderStart: answer.data.logStartOffset, askedAt: asked):
             appendAside(answer)
-        case .none: do throws(LogError) { try append(answer) } catch { failed(partition, key, error) }
+        case .none: do throws(LogError) { try append(answer) } catch { failed(partition, error) }
         case .offsetOutOfRange where asked.log == .unknown:
-            cutAside(partition, key) { () throws(LogError) in try partition.mendGap(askedAt: asked) }
-        case .offsetOutOfRange: findStart(of: partition, key, asked)
-        default: backOff(key)
+            cutAside(partition) { () throws(LogError) in try partition.mendGap(askedAt: asked) }
+        case .offsetOutOfRange: findStart(of: partition, asked)
+        default: backOff(partition.key)
         }
     }
 
     private func append(_ answer: Answer) throws(LogError) {
-        let (partition, key) = (answer.partition, answer.key)
+        let (partition, key) = (answer.partition, answer.partition.key)
         let mustFlush = try partition.take(
             answer.records, highWatermark: answer.data.highWatermark, logStartOffset: answer.data.logStartOffset,
             askedAt: answer.asked)
@@ -362,38 +361,37 @@ final class ReplicaFetcher: Sendable {
         let byteCount = answer.records.readableBytes
         guard state.withLock({ $0.cuttingByteCount < 32 << 20 }) else {
             if isThrottled(answer.partition) { _ = surroundings.throttle.note(byteCount) }
-            return letRest([answer.key], for: surroundings.backoffMilliseconds)
+            return letRest([answer.partition.key], for: surroundings.backoffMilliseconds)
         }
         var own = answer
         // A slice would keep the whole response.
         own.data.records = .bytes(ByteBuffer(bytes: answer.records.readableBytesView))
-        cutAside(own.partition, own.key, holding: byteCount) { [self, own] () throws(LogError) in try append(own) }
+        cutAside(own.partition, holding: byteCount) { [self, own] () throws(LogError) in try append(own) }
     }
 
     /// Each cut waits for the disk, and an election brings hundreds: the other partitions are copied meanwhile.
     private func cutAside(
-        _ partition: Partition, _ key: Key, holding byteCount: Int = 0,
-        _ cut: @escaping @Sendable () throws(LogError) -> Void
+        _ partition: Partition, holding byteCount: Int = 0, _ cut: @escaping @Sendable () throws(LogError) -> Void
     ) {
-        guard state.withLock({ $0.aside.insert(key).inserted }) else { return }
+        guard state.withLock({ $0.aside.insert(partition.key).inserted }) else { return }
         state.withLock { $0.cuttingByteCount += byteCount }
         surroundings.threads.runLong { [self] in
             do throws(LogError) { if !state.withLock({ $0.isStopped }) { try cut() } } catch {
-                failed(partition, key, error)
+                failed(partition, error)
             }
             state.withLock { state in
-                state.aside.remove(key)
+                state.aside.remove(partition.key)
                 state.cuttingByteCount -= byteCount
             }
             begin()
         }
     }
 
-    private func failed(_ partition: Partition, _ key: Key, _ error: LogError) {
+    private func failed(_ partition: Partition, _ error: LogError) {
         surroundings.complaints.log(
             .warning, "a replica cannot take what its leader has",
             ["partition": "\(partition.topic)", "leader": "\(source)", "error": "\(error)"], to: surroundings.logger)
-        backOff(key)
+        backOff(partition.key)
     }
 
     /// Does not ask for a partition for a while. Not long at first: as a rule its new leader has not heard yet that it leads.
@@ -429,7 +427,8 @@ final class ReplicaFetcher: Sendable {
     }
 
     /// This log ends before the leader's begins: what is between was deleted.
-    private func findStart(of partition: Partition, _ key: Key, _ asked: Partition.FollowedEnd) {
+    private func findStart(of partition: Partition, _ asked: Partition.FollowedEnd) {
+        let key = partition.key
         backOff(key)
         let request = ListOffsetsRequest(
             replicaID: surroundings.nodeID,
@@ -441,7 +440,7 @@ final class ReplicaFetcher: Sendable {
         state.withLock { $0.connection }?.ask(request) { [self] answer in
             let start = answer?.topics.first?.partitions.first
             guard let start, start.errorCode == .none else { return }
-            cutAside(partition, key) { () throws(LogError) in try partition.restart(at: start.offset, askedAt: asked) }
+            cutAside(partition) { () throws(LogError) in try partition.restart(at: start.offset, askedAt: asked) }
         }
     }
 }

@@ -63,7 +63,7 @@ extension ReplicaManager {
         let unopenable = state.withLock { $0.unopenable }.filter {
             image.topics[$0.topic].flatMap(storages.threads) == nil
         }
-        return (failed.map { Key(topic: $0.id, partition: $0.topic.partition) } + unopenable).contains { key in
+        return (failed.map(\.key) + unopenable).contains { key in
             guard let partition = image.topics.partition(key.partition, of: key.topic), partition.isr.contains(nodeID)
             else { return false }
             return partition.isr.count > 1
