@@ -252,6 +252,11 @@ package final class ControllerDriver: Sendable {
     }
 }
 
+extension Result where Success: TopLevelErrorResponse {
+    /// Nil if there is no answer, or it tells of an error, as that of another node's controller does.
+    var granted: Success? { if case .success(let answer) = self, answer.errorCode == .none { answer } else { nil } }
+}
+
 extension RequestContext {
     var owner: String { PrincipalName.owner(principal, at: host) }
 }

@@ -1,6 +1,6 @@
 import BrokerMetadata
 package import BrokerModel
-package import BrokerPrimitives
+internal import BrokerPrimitives
 internal import BrokerWire
 internal import Synchronization
 
@@ -10,7 +10,7 @@ package final class ProducerIDs: Sendable {
         var next: ProducerID = 0
         var end: ProducerID = 0
         /// The first of them has asked for a block.
-        var waiting: [@Sendable (Result<ProducerID, KafkaError>) -> Void] = []
+        var waiting: [@Sendable (ProducerID?) -> Void] = []
     }
 
     private let controller: ControllerDriver
@@ -27,42 +27,38 @@ package final class ProducerIDs: Sendable {
     /// So many wait for a block at most: their clients may have left long ago.
     private static let mostWaiting = 5_000
 
-    /// Calls `then` with an id that nobody else ever gets; perhaps later, on any thread.
-    package func next(then: @escaping @Sendable (Result<ProducerID, KafkaError>) -> Void) {
-        let (result, asks) = state.withLock { state -> (Result<ProducerID, KafkaError>?, Bool) in
+    /// Calls `then` with an id that nobody else ever gets, or nil if there is none now; perhaps later, on any thread.
+    package func next(then: @escaping @Sendable (ProducerID?) -> Void) {
+        let (id, place) = state.withLock { state -> (ProducerID?, Int?) in
             if state.next < state.end {
                 defer { state.next += 1 }
-                return (.success(state.next), false)
+                return (state.next, nil)
             }
-            guard state.waiting.count < Self.mostWaiting else {
-                return (.failure(KafkaError(.coordinatorLoadInProgress)), false)
-            }
+            guard state.waiting.count < Self.mostWaiting else { return (nil, nil) }
             state.waiting.append(then)
-            return (nil, state.waiting.count == 1)
+            return (nil, state.waiting.count)
         }
-        if let result { return then(result) }
-        if asks { ask() }
+        guard let place else { return then(id) }
+        if place == 1 { ask() }
     }
 
     private func ask() {
         let epoch = metadata.image.brokers[broker]?.epoch ?? -1
         controller.submit(AllocateProducerIdsRequest(brokerID: broker, brokerEpoch: epoch)) { [self] result in
-            // Another node's controller tells its errors in the answer.
-            arrived(result.flatMap { $0.errorCode == .none ? .success($0) : .failure(KafkaError($0.errorCode)) })
+            arrived(result.granted)
         }
     }
 
-    private func arrived(_ block: Result<AllocateProducerIdsResponse, KafkaError>) {
+    private func arrived(_ block: AllocateProducerIdsResponse?) {
         let waiting = state.withLock { state in
-            if case .success(let block) = block {
-                (state.next, state.end) = (
-                    block.producerIDStart, block.producerIDStart + ProducerID(block.producerIDLen)
-                )
+            if let block {
+                state.next = block.producerIDStart
+                state.end = block.producerIDStart + ProducerID(block.producerIDLen)
             }
             return exchange(&state.waiting, with: [])
         }
         for then in waiting {
-            if case .failure(let error) = block { then(.failure(error)) } else { next(then: then) }
+            if block == nil { then(nil) } else { next(then: then) }
         }
     }
 }

@@ -29,8 +29,8 @@ struct InitProducerIdHandler: APIHandler {
     }
 
     private func withFreshID(_ call: Call<InitProducerIdRequest>, then: @escaping @Sendable (ProducerID) -> Void) {
-        producerIDs.next { result in
-            guard case .success(let fresh) = result else { return call.respond(.failure(.coordinatorNotAvailable)) }
+        producerIDs.next { fresh in
+            guard let fresh else { return call.respond(.failure(.coordinatorNotAvailable)) }
             then(fresh)
         }
     }

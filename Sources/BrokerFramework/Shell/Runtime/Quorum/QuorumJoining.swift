@@ -95,7 +95,7 @@ final class QuorumJoining: Sendable {
     private func giveUpVote() {
         let removal = RemoveRaftVoterRequest(clusterID: clusterID, voterID: key.id, voterDirectoryID: key.directoryID)
         controller.submit(removal) { [self] result in
-            guard (try? result.get())?.errorCode == ErrorCode.none else {
+            guard result.granted != nil else {
                 if refusalCount.add(1, ordering: .relaxed).newValue % 60 == 10 {
                     logger.error(
                         "this node is a voter without the role 'controller', and the quorum does not let it go; add that role"
@@ -122,7 +122,7 @@ final class QuorumJoining: Sendable {
             clusterID: clusterID, timeoutMs: 10_000, voterID: key.id, voterDirectoryID: key.directoryID,
             listeners: [.init(name: endpoint.name, host: endpoint.host, port: UInt16(clamping: endpoint.port))])
         controller.submit(addition) { [self] result in
-            guard (try? result.get())?.errorCode == ErrorCode.none else { return again() }
+            guard result.granted != nil else { return again() }
             awaitsVote.store(false, ordering: .relaxed)
             logger.notice("this node is a voter of the metadata quorum now")
         }
@@ -147,7 +147,7 @@ final class QuorumJoining: Sendable {
                 clusterID: clusterID, voterID: key.id, voterDirectoryID: former.key.directoryID)
             controller.submit(removal) { [self] result in
                 // At once: meanwhile the quorum bears one loss less.
-                (try? result.get())?.errorCode == ErrorCode.none ? join() : again()
+                result.granted != nil ? join() : again()
             }
         }
     }
@@ -161,7 +161,7 @@ final class QuorumJoining: Sendable {
             listeners: [.init(name: endpoint.name, host: endpoint.host, port: UInt16(clamping: endpoint.port))],
             kraftVersionFeature: .init(minSupportedVersion: 0, maxSupportedVersion: 1))
         controller.submit(update) { [self] result in
-            guard (try? result.get())?.errorCode != ErrorCode.none else { return }
+            guard result.granted == nil else { return }
             if refusalCount.add(1, ordering: .relaxed).newValue % 60 == 10 {
                 logger.warning(
                     "the quorum does not reach this node at its new address, and keeps the old one; see advertised.listeners",
