@@ -43,9 +43,7 @@ struct ConsoleDoor: Sendable {
         self.listener = listener
         nodeID = config.nodeID
         isReadOnly = mode == "read-only"
-        mechanisms =
-            kind(listener)?.usesSASL == true
-            ? ConfigDefinition.items(of: config.text("sasl.enabled.mechanisms", listener: listener.name) ?? "") : []
+        mechanisms = kind(listener)?.usesSASL == true ? config.enabledMechanisms(of: listener.name) : []
         var settings = config.tlsSettings(of: listener.name)
         let identity = exchange(&settings.identity, with: TLSSettings.Store())
         // Who issued its own certificate is trusted where nobody else is named.

@@ -10,6 +10,11 @@ extension BrokerConfig {
         do throws(JaasConfigError) { return try JaasConfig(text).options } catch { throw .reject(error.message) }
     }
 
+    /// As `sasl.enabled.mechanisms` spells them.
+    func enabledMechanisms(of listener: String) -> [String] {
+        ConfigDefinition.items(of: text("sasl.enabled.mechanisms", listener: listener) ?? "")
+    }
+
     /// The listener that brokers use among themselves; nil where none is chosen.
     var interBrokerListener: String? {
         if let name = text("inter.broker.listener.name"), !name.isEmpty { return name.uppercased() }
@@ -23,8 +28,7 @@ extension BrokerConfig {
     /// Whether other nodes log in at this one's controller as users whom the cluster keeps.
     var controllersKnowUsers: Bool {
         guard (try? securityProtocol(of: controllerListener))?.usesSASL == true else { return false }
-        let mechanisms = ConfigDefinition.items(
-            of: text("sasl.enabled.mechanisms", listener: controllerListener)?.uppercased() ?? "")
+        let mechanisms = enabledMechanisms(of: controllerListener).map { $0.uppercased() }
         return ScramHash.allCases.contains { mechanisms.contains($0.mechanism) }
     }
 

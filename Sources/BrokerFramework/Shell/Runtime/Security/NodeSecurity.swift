@@ -89,7 +89,7 @@ struct NodeSecurity: Sendable {
     private static func mechanisms(
         for listener: String, _ config: BrokerConfig, _ plugins: BrokerPlugins
     ) throws(PluginError) -> [String: (any SASLMechanism, options: [String: String])] {
-        let names = ConfigDefinition.items(of: config.text("sasl.enabled.mechanisms", listener: listener) ?? "")
+        let names = config.enabledMechanisms(of: listener)
         guard !names.isEmpty else { throw .reject("sasl.enabled.mechanisms is empty: nobody could log in.") }
         var mechanisms: [String: (any SASLMechanism, options: [String: String])] = [:]
         for name in names.map({ $0.uppercased() }) {

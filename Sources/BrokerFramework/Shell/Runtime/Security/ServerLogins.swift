@@ -65,10 +65,7 @@ struct ServerLogins: LoginHandler {
                 return .refusal(Self.frame(answer, header))
             }
             return await step(exchange, Array(buffer: request.authBytes), connection, &progress) { result in
-                Self.frame(
-                    Self.response(
-                        result, now: world.wallTime(), longest: longestMilliseconds(connection, exchange.mechanism)),
-                    header)
+                Self.frame(response(result, connection, exchange.mechanism), header)
             }
         default: return refuse("it asked for \(key.name) before it had logged in", connection)
         }
@@ -147,8 +144,7 @@ struct ServerLogins: LoginHandler {
             guard connection.login.map({ $0.user == user }) ?? true else {
                 throw .reject("Cannot change principals during re-authentication.")
             }
-            let lifetime = Self.lifetime(
-                expiry, now: world.wallTime(), longest: longestMilliseconds(connection, exchange.mechanism))
+            let lifetime = self.lifetime(expiry, connection, exchange.mechanism)
             return .success(
                 SASLLogin(mechanism: exchange.mechanism, user: user, isDelegated: isDelegated),
                 until: lifetime.map { world.monotonicMilliseconds.addingReportingOverflow($0) }
@@ -171,28 +167,24 @@ struct ServerLogins: LoginHandler {
         }
     }
 
-    /// `connections.max.reauth.ms`; nil for no limit.
-    private func longestMilliseconds(_ connection: AuthenticationContext, _ mechanism: String) -> Int64? {
+    /// For how many milliseconds a login is good, `connections.max.reauth.ms` at most; nil for ever.
+    private func lifetime(_ expiry: Timestamp?, _ connection: AuthenticationContext, _ mechanism: String) -> Int64? {
         let text = config.text("connections.max.reauth.ms", listener: connection.listener, mechanism: mechanism)
         let longest = text.flatMap { Int64($0) } ?? 0
-        return longest > 0 ? longest : nil
-    }
-
-    /// For how many milliseconds a login is good; nil for ever.
-    private static func lifetime(_ expiry: Timestamp?, now: Timestamp, longest: Int64?) -> Int64? {
-        [expiry.map { max(1, $0 - now) }, longest].compactMap { $0 }.min()
+        let left: Int64? = expiry.map { max(1, $0 - world.wallTime()) }
+        return longest > 0 ? min(left ?? longest, longest) : left
     }
 
     // MARK: Answers
 
-    private static func response(
-        _ result: Result<SASLReply, PluginError>, now: Timestamp, longest: Int64?
+    private func response(
+        _ result: Result<SASLReply, PluginError>, _ connection: AuthenticationContext, _ mechanism: String
     ) -> SaslAuthenticateResponse {
         switch result {
         case .success(let reply):
             var response = SaslAuthenticateResponse(errorMessage: nil, authBytes: ByteBuffer(bytes: reply.message))
             if case .success(_, _, let expiry, _) = reply {
-                response.sessionLifetimeMs = lifetime(expiry, now: now, longest: longest) ?? 0
+                response.sessionLifetimeMs = lifetime(expiry, connection, mechanism) ?? 0
             }
             return response
         case .failure(let error):
