@@ -44,10 +44,11 @@ public final class StorageProviders: Sendable {
 
     /// The backend that the storage of that name has at a directory. May block.
     package func open(_ name: String, at directory: String) throws(StorageError) -> any StorageBackend {
-        let provider: any StorageProvider
-        do throws(PluginError) { provider = try self.provider(named: name) } catch {
-            throw StorageError(.failed, error.message)
-        }
-        return try provider.open(directory)
+        try providerToOpen(named: name).open(directory)
+    }
+
+    /// The storage of that name; that there is none counts as a failure to open it.
+    func providerToOpen(named name: String) throws(StorageError) -> any StorageProvider {
+        do throws(PluginError) { return try provider(named: name) } catch { throw StorageError(.failed, error.message) }
     }
 }

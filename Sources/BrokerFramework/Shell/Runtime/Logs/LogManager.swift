@@ -100,10 +100,7 @@ package final class LogManager: Sendable {
     }
 
     private func open(_ name: String) throws(StorageError) -> DirectoryLogs {
-        let provider: any StorageProvider
-        do throws(PluginError) { provider = try choice.providers.provider(named: name) } catch {
-            throw StorageError(.failed, error.message)
-        }
+        let provider = try choice.providers.providerToOpen(named: name)
         let storage = try containment.open(provider, named: name, at: path(of: name))
         try claim(storage)
         let manager = DirectoryLogs(
