@@ -1,5 +1,5 @@
 package import BrokerMetadata
-package import BrokerPluginAPI
+import BrokerPluginAPI
 package import BrokerPrimitives
 package import BrokerWire
 
@@ -71,11 +71,6 @@ extension Controller {
         }
         return decision
     }
-
-    fileprivate func refusal(of context: ControllerRequestContext) -> KafkaError? {
-        guard context.rights.allows(.cluster(.alter)) else { return KafkaError.noRight }
-        return settings.keepsAcls ? nil : .noAcls
-    }
 }
 
 extension KafkaError {
@@ -128,9 +123,7 @@ extension DeleteAclsResponse.DeleteAclsMatchingAcl {
     }
 }
 
-extension CreateAclsRequest: ControllerRequest {
-    package func actions(in image: MetadataImage) -> [AuthorizableAction] { [.cluster(.alter)] }
-
+extension CreateAclsRequest: ClusterAlteration {
     package func subjects(in image: MetadataImage) -> [String] {
         creations.map { creation in
             guard let entry = try? AccessControlEntry(creation) else { return "an ACL that makes no sense" }
@@ -140,8 +133,8 @@ extension CreateAclsRequest: ControllerRequest {
         }
     }
 
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        if let refusal = input.controller.refusal(of: input.context) { return refused(input.context, with: refusal) }
+    package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+        guard input.controller.settings.keepsAcls else { return refused(input.context, with: .noAcls) }
         let decision = input.controller.createAcls(self, using: &random)
         guard decision.records.count <= Controller.maximumAclsPerRequest else {
             return refused(input.context, with: .tooManyAcls)
@@ -154,10 +147,8 @@ extension CreateAclsRequest: ControllerRequest {
     }
 }
 
-extension DeleteAclsRequest: ControllerRequest {
+extension DeleteAclsRequest: ClusterAlteration {
     package var excess: KafkaError? { filters.count > Controller.maximumAclsPerRequest ? KafkaError.tooManyAcls : nil }
-
-    package func actions(in image: MetadataImage) -> [AuthorizableAction] { [.cluster(.alter)] }
 
     package func subjects(in image: MetadataImage) -> [String] {
         filters.map {
@@ -165,8 +156,8 @@ extension DeleteAclsRequest: ControllerRequest {
         }
     }
 
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        if let refusal = input.controller.refusal(of: input.context) { return refused(input.context, with: refusal) }
+    package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+        guard input.controller.settings.keepsAcls else { return refused(input.context, with: .noAcls) }
         return input.controller.deleteAcls(self)
     }
 

@@ -1,6 +1,5 @@
-package import BrokerMetadata
+import BrokerMetadata
 import BrokerModel
-package import BrokerPluginAPI
 package import BrokerPrimitives
 package import BrokerWire
 
@@ -81,12 +80,9 @@ extension AllocateProducerIdsRequest: ControllerCommand {
     }
 }
 
-extension UnregisterBrokerRequest: ControllerRequest {
-    package func actions(in image: MetadataImage) -> [AuthorizableAction] { [.cluster(.alter)] }
-
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        guard input.context.rights.allows(.cluster(.alter)) else { return refused(input.context) }
-        return input.controller.unregister(self)
+extension UnregisterBrokerRequest: ClusterAlteration {
+    package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+        input.controller.unregister(self)
     }
 
     package func response(to error: KafkaError, version: Int16) -> UnregisterBrokerResponse {

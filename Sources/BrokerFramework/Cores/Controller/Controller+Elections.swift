@@ -1,6 +1,6 @@
-package import BrokerMetadata
-import BrokerModel
-package import BrokerPluginAPI
+import BrokerMetadata
+package import BrokerModel
+import BrokerPluginAPI
 package import BrokerPrimitives
 package import BrokerWire
 
@@ -120,12 +120,9 @@ extension Controller {
     }
 }
 
-extension ElectLeadersRequest: ControllerRequest {
-    package func actions(in image: MetadataImage) -> [AuthorizableAction] { [.cluster(.alter)] }
-
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        guard input.context.rights.allows(.cluster(.alter)) else { return refused(input.context) }
-        return input.controller.electLeaders(self)
+extension ElectLeadersRequest: ClusterAlteration {
+    package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+        input.controller.electLeaders(self)
     }
 
     package func response(to error: KafkaError, version: Int16) -> ElectLeadersResponse {

@@ -1,5 +1,5 @@
 package import BrokerMetadata
-package import BrokerPluginAPI
+import BrokerPluginAPI
 package import BrokerPrimitives
 package import BrokerWire
 
@@ -117,12 +117,9 @@ extension Controller {
     private static let recordChanges: [Int16] = [30, 23, 17, 15, 14, 13, 11, 8, 7]
 }
 
-extension UpdateFeaturesRequest: ControllerRequest {
-    package func actions(in image: MetadataImage) -> [AuthorizableAction] { [.cluster(.alter)] }
-
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        guard input.context.rights.allows(.cluster(.alter)) else { return refused(input.context) }
-        return input.controller.updateFeatures(
+extension UpdateFeaturesRequest: ClusterAlteration {
+    package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+        input.controller.updateFeatures(
             self, version: input.context.version, supported: BrokerFeatures.supported,
             kraftVersion: input.controller.settings.kraftVersion)
     }

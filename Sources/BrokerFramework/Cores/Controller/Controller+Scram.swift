@@ -1,5 +1,5 @@
 package import BrokerMetadata
-package import BrokerPluginAPI
+import BrokerPluginAPI
 package import BrokerPrimitives
 package import BrokerWire
 internal import NIOCore
@@ -92,16 +92,13 @@ extension Controller {
     }
 }
 
-extension AlterUserScramCredentialsRequest: ControllerRequest {
+extension AlterUserScramCredentialsRequest: ClusterAlteration {
     fileprivate var users: Set<String> { Set(deletions.map(\.name) + upsertions.map(\.name)) }
-
-    package func actions(in image: MetadataImage) -> [AuthorizableAction] { [.cluster(.alter)] }
 
     package func subjects(in image: MetadataImage) -> [String] { users.map { "user \($0.excerpt)" } }
 
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        guard input.context.rights.allows(.cluster(.alter)) else { return refused(input.context) }
-        return input.controller.alterScramCredentials(self)
+    package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+        input.controller.alterScramCredentials(self)
     }
 
     package func response(to error: KafkaError, version: Int16) -> AlterUserScramCredentialsResponse {

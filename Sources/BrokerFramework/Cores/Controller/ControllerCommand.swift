@@ -67,6 +67,21 @@ extension ControllerRequest {
     }
 }
 
+/// A request that is refused as a whole unless the asker may alter the cluster.
+package protocol ClusterAlteration: ControllerRequest {
+    /// Decides it for who may.
+    func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response>
+}
+
+extension ClusterAlteration {
+    package func actions(in image: MetadataImage) -> [AuthorizableAction] { [.cluster(.alter)] }
+
+    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+        guard input.context.rights.allows(.cluster(.alter)) else { return refused(input.context) }
+        return alter(input, using: &random)
+    }
+}
+
 /// What a command is decided by.
 package struct DecisionInput {
     var controller: Controller

@@ -1,5 +1,4 @@
-package import BrokerMetadata
-package import BrokerPluginAPI
+import BrokerPluginAPI
 package import BrokerPrimitives
 package import BrokerWire
 
@@ -47,7 +46,7 @@ package struct QuorumMembers: Sendable {
 package typealias VoterClaim = (id: Int32, directoryID: KafkaUUID, endpoints: [Endpoint])
 
 /// A change of who votes in the metadata quorum (KIP-853). It is a record of the quorum's own, not of the metadata.
-package protocol VoterChange: ControllerRequest {
+package protocol VoterChange: ClusterAlteration {
     /// To be tried before it is believed.
     var claim: VoterClaim? { get }
     /// The voters as they are to be.
@@ -55,11 +54,8 @@ package protocol VoterChange: ControllerRequest {
 }
 
 extension VoterChange {
-    package func actions(in image: MetadataImage) -> [AuthorizableAction] { [.cluster(.alter)] }
-
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        guard input.context.rights.allows(.cluster(.alter)) else { return refused(input.context) }
-        return Decision(reply: response(to: KafkaError(.none, ""), version: input.context.version))
+    package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+        Decision(reply: response(to: KafkaError(.none, ""), version: input.context.version))
     }
 }
 
