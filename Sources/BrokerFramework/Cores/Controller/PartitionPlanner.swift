@@ -107,9 +107,7 @@ struct PartitionPlanner {
                 let others = next.replicasBeforeReassignment.filter { $0 != broker && brokers[$0] != nil }
                 if let other = others.first(where: live.contains) {
                     (next.isr, next.leaderRecoveryState) = ([other], 1)
-                } else if let other = others.first, brokers[broker].map(partition.isOnFormerDisk) == true,
-                    joinedDirectory(of: broker) == nil
-                {
+                } else if let other = others.first, isDiskGone(partition, of: broker) {
                     next.isr = [other]
                 }
             }
@@ -135,8 +133,11 @@ struct PartitionPlanner {
     private func awaitsDisk(_ partition: PartitionImage, of broker: NodeID, leaving log: RecoveredLog?) -> Bool {
         guard usesEligibleLeaders, let log else { return false }
         return !partition.fallenReplicas.isEmpty
-            || log.isDamaged && log.ends == [.none] && brokers[broker].map(partition.isOnFormerDisk) == true
-                && joinedDirectory(of: broker) == nil
+            || log.isDamaged && log.ends == [.none] && isDiskGone(partition, of: broker)
+    }
+
+    private func isDiskGone(_ partition: PartitionImage, of broker: NodeID) -> Bool {
+        brokers[broker].map(partition.isOnFormerDisk) == true && joinedDirectory(of: broker) == nil
     }
 
     /// The one directory that a registering broker has left of several: the others' logs were moved there, and are on no new disk.
@@ -260,10 +261,9 @@ struct PartitionPlanner {
             if suffice(new, partition, topic) { return [] }
             // One of them that has stopped again may be getting its volume.
             guard new.allSatisfy(live.contains) else { return [] }
-            return others.allSatisfy { partition.logEnd(of: $0) ?? .unknown != .unknown }
-                ? partition.longest(of: others) : []
+            return others.allSatisfy(partition.knowsLogEnd) ? partition.longest(of: others) : []
         }
-        let heard = others.filter { live.contains($0) || partition.logEnd(of: $0) ?? .unknown != .unknown }
+        let heard = others.filter { live.contains($0) || partition.knowsLogEnd(of: $0) }
         guard let end = partition.logEnd(of: last), end != .unknown else { return [last] }
         // That there never was a record needs a witness.
         if end == .none, heard.isEmpty, !others.isEmpty { return [] }
@@ -287,8 +287,7 @@ extension PartitionImage {
     /// Whether an election may have to go by where a replica's log ends, which that has not told.
     package func awaitsLogEnd(of replica: NodeID) -> Bool {
         isr.isEmpty && !eligibleLeaderReplicas.contains(replica) && !fallenReplicas.isEmpty
-            && replicas.contains(replica)
-            && logEnd(of: replica) ?? .unknown == .unknown
+            && replicas.contains(replica) && !knowsLogEnd(of: replica)
     }
 
     /// Whether it came back with a log that is not known to be empty.
@@ -296,6 +295,8 @@ extension PartitionImage {
 
     /// Where a replica's log ended when its broker came back; nil if it has not told.
     fileprivate func logEnd(of replica: NodeID) -> LogEnd? { fallenReplicas.first { $0.id == replica }?.logEnd }
+
+    fileprivate func knowsLogEnd(of replica: NodeID) -> Bool { logEnd(of: replica) ?? .unknown != .unknown }
 
     fileprivate func logEnds(of replica: NodeID) -> [LogEnd] {
         fallenReplicas.filter { $0.id == replica }.map(\.logEnd)
@@ -314,7 +315,7 @@ extension PartitionImage {
     /// Those whose logs are known to go furthest. However far behind it is, one that has lost nothing has more than an empty disk.
     fileprivate func longest(of some: [NodeID]) -> [NodeID] {
         let most = some.compactMap(logEnd).max() ?? .none
-        let whole = some.filter { logEnd(of: $0) ?? .unknown == .unknown }
+        let whole = some.filter { !knowsLogEnd(of: $0) }
         return most <= .none && !whole.isEmpty ? whole : some.filter { logEnd(of: $0) == most }
     }
 
