@@ -109,6 +109,18 @@ struct GroupContext: Sendable {
         for (answer, call) in changes.compactMap(\.answer) { reply(call, failure.map(answer.failed) ?? answer) }
     }
 
+    /// Tells whoever has asked for a write what has become of it.
+    mutating func answerCalls(of write: Write, _ failure: ErrorCode?) {
+        switch write {
+        case .commit(_, _, let reply, let call), .transactionalCommit(_, _, let reply, let call),
+            .removal(_, let reply?, let call?):
+            self.reply(call, failure.map { reply.failed($0) } ?? reply)
+        case .end(_, _, let call): reply(call, .ended(failure ?? .none))
+        case .change(_, let changes): answer(changes, failure)
+        case .removal, .assignment, .replacement, .empty: break
+        }
+    }
+
     func isChanging(_ group: String) -> Bool { changing[group] != nil }
 
     /// Each change has all who wait asked anew, so they are not many: the others ask again by themselves.
@@ -154,16 +166,14 @@ struct GroupContext: Sendable {
         }
     }
 
-    /// Gives up all writes; answers them.
-    mutating func abandonWrites() -> [Write] {
+    /// Gives up all writes; their calls are answered with `code`.
+    mutating func abandonWrites(with code: ErrorCode) {
         for waiting in changing.values.joined() { refuse(waiting, .notCoordinator) }
-        defer {
-            writes = [:]
-            commitCounts = [:]
-            deleting = []
-            changing = [:]
-        }
-        return Array(writes.values)
+        for write in writes.values { answerCalls(of: write, code) }
+        writes = [:]
+        commitCounts = [:]
+        deleting = []
+        changing = [:]
     }
 
     /// Whether a group of the older protocol is on its way to the log.

@@ -238,10 +238,10 @@ package struct GroupShard: CoordinatorShard {
 
     package mutating func written(_ token: WriteToken, _ failure: ErrorCode?, at now: CoordinatorTime) {
         context.now = now
-        switch context.finish(token) {
-        case .commit(_, let records, let reply, let call), .removal(let records, let reply?, let call?):
+        guard let write = context.finish(token) else { return }
+        switch write {
+        case .commit(_, let records, _, _), .removal(let records, _, _):
             if failure == nil { for record in records { replay(record) } }
-            context.reply(call, failure.map { reply.failed($0) } ?? reply)
         case .change(let group, let changes):
             if failure == nil {
                 for change in changes where !change.records.isEmpty {
@@ -250,38 +250,24 @@ package struct GroupShard: CoordinatorShard {
             } else {
                 consumerGroups[group]?.checkedVersion = -1
             }
-            context.answer(changes, failure)
-            goOn(with: group, hasFailed: failure != nil)
-        case .transactionalCommit(let producer, let records, let reply, let call):
+        case .transactionalCommit(let producer, let records, _, _):
             if failure == nil { for record in records { replay(record, ofTransactionBy: producer) } }
-            context.reply(call, failure.map { reply.failed($0) } ?? reply)
-        case .end(let producer, let commits, let call):
+        case .end(let producer, let commits, _):
             if failure == nil { replayEnd(ofTransactionBy: producer, commits: commits) }
-            context.reply(call, .ended(failure ?? .none))
-        case .removal(let records, _, _):
-            if failure == nil { for record in records { replay(record) } }
         case .assignment(let group, let generation):
             with(group) { $0.assigned(generation: generation, failure: failure?.ofCoordinator(), &$1) }
         case .replacement(let group, let memberID, let previous, let join):
             with(group) { $0.replaced(memberID, previous: previous, join, failure: failure?.ofCoordinator(), &$1) }
         case .empty(let group, let record):
             if failure == nil { emptied(group, record) }
-        case nil: break
         }
+        context.answerCalls(of: write, failure)
+        if case .change(let group, _) = write { goOn(with: group, hasFailed: failure != nil) }
     }
 
     package mutating func resigned(with code: ErrorCode) {
         for group in groups.values { group.refuseAll(code, &context) }
-        for write in context.abandonWrites() {
-            switch write {
-            case .commit(_, _, let reply, let call), .transactionalCommit(_, _, let reply, let call),
-                .removal(_, let reply?, let call?):
-                context.reply(call, reply.failed(code))
-            case .end(_, _, let call): context.reply(call, .ended(code))
-            case .change(_, let changes): context.answer(changes, code)
-            case .removal, .assignment, .replacement, .empty: break
-            }
-        }
+        context.abandonWrites(with: code)
     }
 
     // MARK: Membership
