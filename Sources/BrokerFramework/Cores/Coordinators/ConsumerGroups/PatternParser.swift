@@ -27,21 +27,15 @@ struct PatternParser {
 
     private var next: Unicode.Scalar? { position < pattern.count ? pattern[position] : nil }
 
-    private mutating func take(_ character: Unicode.Scalar) -> Bool {
-        guard next == character else { return false }
-        position += 1
+    private mutating func take(_ text: String) -> Bool {
+        guard pattern[position...].starts(with: text.unicodeScalars) else { return false }
+        position += text.unicodeScalars.count
         return true
     }
 
     private mutating func endsQuotation() -> Bool {
-        guard isQuoted, takeText("\\E") else { return false }
+        guard isQuoted, take("\\E") else { return false }
         isQuoted = false
-        return true
-    }
-
-    private mutating func takeText(_ text: String) -> Bool {
-        guard pattern[position...].starts(with: text.unicodeScalars) else { return false }
-        position += text.unicodeScalars.count
         return true
     }
 
@@ -71,7 +65,7 @@ struct PatternParser {
     private mutating func sequence() throws(KafkaError) -> [Step] {
         var steps: [Step] = []
         while next != nil {
-            if !isQuoted { isQuoted = takeText("\\Q") }
+            if !isQuoted { isQuoted = take("\\Q") }
             if endsQuotation() { continue }
             guard isQuoted || next != "|" && next != ")" else { break }
             let atom = try atom()
@@ -220,7 +214,7 @@ struct PatternParser {
         var isFirst = true
         while let character = next, character != "]" || isFirst {
             isFirst = false
-            if takeText("[:") {
+            if take("[:") {
                 found.add(try named())
                 continue
             }
@@ -246,7 +240,7 @@ struct PatternParser {
     /// `[:alpha:]` and the like, behind the `[:`.
     private mutating func named() throws(KafkaError) -> CharacterClass {
         let isInverted = take("^")
-        for (name, ranges) in Self.names where takeText(name + ":]") {
+        for (name, ranges) in Self.names where take(name + ":]") {
             return CharacterClass(ranges: ranges, isInverted: isInverted)
         }
         throw problem("a class of characters is not known")
