@@ -35,17 +35,13 @@ extension RaftReplica {
     }
 
     mutating func received(_ request: EndQuorumEpochRequest, _ token: RequestToken) {
-        let error = leave(request)
-        emit(.reply(token, .endQuorumEpoch(header(error))))
-    }
-
-    private mutating func leave(_ request: EndQuorumEpochRequest) -> ErrorCode {
         let error = errorOfLeaderRequest(
             clusterID: request.clusterID, leaderID: request.leaderID, epoch: request.leaderEpoch)
-        guard error == .none else { return error }
-        learn(leaderID: request.leaderID, epoch: request.leaderEpoch, endpoints: request.leaderEndpoints)
-        leaderIsGone(request.leaderID, successors: request.preferredCandidates)
-        return .none
+        if error == .none {
+            learn(leaderID: request.leaderID, epoch: request.leaderEpoch, endpoints: request.leaderEndpoints)
+            leaderIsGone(request.leaderID, successors: request.preferredCandidates)
+        }
+        emit(.reply(token, .endQuorumEpoch(header(error))))
     }
 
     /// There is no waiting for a leader that has ended: others may have this replica's pre-vote, and it asks for theirs soon.

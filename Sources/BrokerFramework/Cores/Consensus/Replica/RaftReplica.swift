@@ -127,9 +127,7 @@ package struct RaftReplica: Sendable {
         backOff(from: node)
         guard isGone else { return }
         switch role {
-        case .resigned(var resigned):
-            resigned.unacknowledged.removeAll { $0 == node }
-            role = .resigned(resigned)
+        case .resigned: resignationAnswered(.none, by: node)
         // Two that split the votes of those who are left need not wait for the others'.
         case .candidate: countVote(of: node, isGranted: false)
         case .follower: leaderIsGone(node)
