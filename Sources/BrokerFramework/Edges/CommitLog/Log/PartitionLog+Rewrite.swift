@@ -67,7 +67,7 @@ extension PartitionLog {
             do throws(LogError) {
                 try removeOldSnapshots(below: rewriting.segment.nextOffset)
             } catch { throw drop(rewriting, .log(error)) }
-            do throws(SegmentFailure) { try rewriting.decide() } catch { throw drop(rewriting, error) }
+            do throws(StorageError) { try rewriting.decide() } catch { throw drop(rewriting, .storage(error)) }
             try install(rewriting.segment, for: old)
             return try exchange(rewriting.segment, for: old)
         }

@@ -34,13 +34,10 @@ struct BatchScanner {
     mutating func next() throws(StorageError) -> Step {
         guard position < limit else { return .end }
         let available = limit - position
+        let wanted = min(RecordBatchHeader.byteCount, available)
+        if held(position, wanted) == nil { try fill(at: position, count: min(pieceSize, available)) }
         let header: RecordBatchHeader
-        do { header = try self.header() } catch {
-            switch error {
-            case .storage(let error): throw error
-            case .batch(let error): return .broken(error, position: position)
-            }
-        }
+        do { header = try self.header(within: wanted) } catch { return .broken(error, position: position) }
         guard header.totalByteCount <= available else {
             return .broken(.truncated(needed: header.totalByteCount, available: available), position: position)
         }
@@ -79,36 +76,28 @@ struct BatchScanner {
     /// Goes to another position.
     mutating func move(to position: Int) { self.position = position }
 
-    private enum Failure: Error {
-        case storage(StorageError)
-        case batch(RecordBatchError)
-    }
-
-    private mutating func header() throws(Failure) -> RecordBatchHeader {
-        let wanted = min(RecordBatchHeader.byteCount, limit - position)
-        if held(position, wanted) == nil {
-            do { try fill(at: position, count: min(pieceSize, limit - position)) } catch { throw .storage(error) }
-        }
+    /// Of the batch at the position, out of what was read.
+    private func header(within wanted: Int) throws(RecordBatchError) -> RecordBatchHeader {
         guard let bytes = held(position, min(wanted, piece.readableBytes)) else {
-            throw .batch(.truncated(needed: RecordBatchHeader.byteCount, available: 0))
+            throw .truncated(needed: RecordBatchHeader.byteCount, available: 0)
         }
-        return try bytes.withUnsafeReadableBytes { raw throws(Failure) in
+        return try bytes.withUnsafeReadableBytes { raw throws(RecordBatchError) in
             if raw.count > RecordBatchHeader.Position.magic {
                 let magic: Int8 = raw.bigEndian(at: RecordBatchHeader.Position.magic)
                 let length: Int32 = raw.bigEndian(at: RecordBatchHeader.Position.batchLength)
                 // Formats 0 and 1 have their magic and length at the same places; zeros are no batch of format 0.
-                if magic != RecordBatchHeader.magic && length > 0 { throw .batch(.unsupportedMagic(magic)) }
-                if magic != RecordBatchHeader.magic { throw .batch(.badLength(length)) }
+                if magic != RecordBatchHeader.magic && length > 0 { throw .unsupportedMagic(magic) }
+                if magic != RecordBatchHeader.magic { throw .badLength(length) }
             }
             guard let header = RecordBatchHeader(raw) else {
-                throw .batch(.truncated(needed: RecordBatchHeader.byteCount, available: raw.count))
+                throw .truncated(needed: RecordBatchHeader.byteCount, available: raw.count)
             }
             guard header.batchLength >= Int32(RecordBatchHeader.byteCount - RecordBatchHeader.overhead) else {
-                throw .batch(.badLength(header.batchLength))
+                throw .badLength(header.batchLength)
             }
             guard header.lastOffsetDelta >= 0, header.baseOffset >= 0,
                 !header.baseOffset.addingReportingOverflow(Offset(header.lastOffsetDelta) + 1).overflow
-            else { throw .batch(.badLastOffsetDelta(header.lastOffsetDelta)) }
+            else { throw .badLastOffsetDelta(header.lastOffsetDelta) }
             return header
         }
     }

@@ -36,14 +36,12 @@ struct SegmentRewriting {
     }
 
     /// From here on a start completes the exchange. Nobody else may have the log's directory meanwhile.
-    mutating func decide() throws(SegmentFailure) {
-        do throws(StorageError) {
-            try files.storage.rename(cleanedPath, to: path + ".swap")
-            do throws(StorageError) { try files.storage.secureDirectory(files.directory) } catch {
-                try revoke()
-                throw error
-            }
-        } catch { throw .storage(error) }
+    mutating func decide() throws(StorageError) {
+        try files.storage.rename(cleanedPath, to: path + ".swap")
+        do throws(StorageError) { try files.storage.secureDirectory(files.directory) } catch {
+            try revoke()
+            throw error
+        }
         segment.file = files.storage.file(path + ".swap")
     }
 
