@@ -85,7 +85,6 @@ extension LogState {
             } else if ProducerSnapshot.isInBatch(header), let batch {
                 snapshots.append(batch)
                 // As its leader has: it outlasts what is before it.
-                try cutTornTail()
                 try roll(now: now)
             }
             if header.baseOffset > nextOffset { producers.holeEnd = header.baseOffset }
@@ -156,8 +155,7 @@ extension LogState {
     private mutating func moveActive(to baseOffset: Offset) {
         // An empty file that holds the log's place stays, as one that cleaning has emptied does.
         if active.file != nil { sealed.append(active) }
-        active = Segment(baseOffset: baseOffset, created: active.created)
-        recent = RecentBatches(offset: baseOffset, position: 0)
+        activate(Segment(baseOffset: baseOffset, created: active.created))
         if let last = sealed.indices.last { sealed[last].nextOffset = baseOffset }
     }
 

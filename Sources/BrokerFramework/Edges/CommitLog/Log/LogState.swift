@@ -106,18 +106,29 @@ struct LogState: ~Copyable, Sendable {
 
     /// Seals the active segment and begins another one at the log's end. Nothing stands behind the segment's end.
     mutating func roll(now: Timestamp) throws(LogError) {
+        try cutTornTail()
         guard active.size > 0 else { return }
         // Or a power cut could leave later batches without these, and their producer would send all of them again.
         if awaitsFlush { do { try activeFile.secure() } catch { throw fail(error) } }
         // What was reserved for it and not used is free again. If that fails, nothing but room is lost.
         if configuration.preallocate { try? active.file?.truncate(to: Int64(active.size)) }
-        let base = logEndOffset
-        active.seal(nextOffset: base)
-        sealed.append(active)
-        active = Segment(baseOffset: base, created: now)
-        recent = RecentBatches(offset: base, position: 0)
+        sealActive(at: now)
         // Each is a copy in memory: where rolls outrun flushes, some segments go without.
-        pendingSnapshots = pendingSnapshots.suffix(1) + [PendingSnapshot(offset: base, producers: producers)]
+        pendingSnapshots = pendingSnapshots.suffix(1) + [PendingSnapshot(offset: logEndOffset, producers: producers)]
+    }
+
+    /// The part of a roll that concerns only the list of segments.
+    mutating func sealActive(at now: Timestamp) {
+        let end = logEndOffset
+        active.seal(nextOffset: end)
+        sealed.append(active)
+        activate(Segment(baseOffset: end, created: now))
+    }
+
+    /// Appends go to the end of this segment from now on.
+    mutating func activate(_ segment: Segment) {
+        active = segment
+        recent = RecentBatches(offset: segment.nextOffset, position: segment.size)
     }
 
     /// Whether an append of so many bytes up to `lastOffset` needs a new segment first.

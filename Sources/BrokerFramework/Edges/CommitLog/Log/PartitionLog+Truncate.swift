@@ -64,7 +64,6 @@ extension PartitionLog {
         try writer.withLock { _ throws(LogError) in
             try state.withLock { state throws(LogError) in
                 try state.checkUsable()
-                try state.cutTornTail()
                 try state.roll(now: now)
             }
         }
@@ -110,8 +109,7 @@ extension PartitionLog {
             state.generation += 1
             state.isCleaningStale? = true
             state.sealed.removeSubrange(index...)
-            state.active = segment
-            state.recent = RecentBatches(offset: end, position: segment.size)
+            state.activate(segment)
             state.producers = producers
             // The batch that held the log's start went as a whole.
             state.logStartOffset = min(state.logStartOffset, end)
@@ -224,9 +222,8 @@ extension PartitionLog {
                 state.generation += 1
                 state.isCleaningStale? = true
                 state.sealed = []
-                state.active = Segment(baseOffset: offset, created: now)
+                state.activate(Segment(baseOffset: offset, created: now))
                 state.active.file = file
-                state.recent = RecentBatches(offset: offset, position: 0)
                 state.logStartOffset = offset
                 state.recoveryPoint = offset
                 state.producers = ProducerStateTable()

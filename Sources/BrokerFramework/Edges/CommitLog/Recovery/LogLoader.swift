@@ -82,9 +82,11 @@ struct LogLoader: ~Copyable {
         }
         guard let last = loaded.popLast() else { return }
         state.sealed = loaded
-        state.active = last
-        if let damage = last.damage.last, damage.positions.upperBound == last.size { sealDamaged() }
-        state.recent = RecentBatches(offset: state.active.nextOffset, position: state.active.size)
+        state.activate(last)
+        // A segment whose end is damaged takes no more records.
+        if let damage = last.damage.last, damage.positions.upperBound == last.size {
+            state.sealActive(at: last.created)
+        }
         for segment in state.segments { report.damage += segment.damage }
         if let damage = report.damage.first { noteGap(at: damage.offsets.lowerBound) }
     }
@@ -292,15 +294,6 @@ struct LogLoader: ~Copyable {
         scan.segment.nextOffset = end
     }
 
-    /// A segment whose end is damaged takes no more records.
-    private mutating func sealDamaged() {
-        let end = state.active.nextOffset
-        let created = state.active.created
-        state.active.seal(nextOffset: end)
-        state.sealed.append(state.active)
-        state.active = Segment(baseOffset: end, created: created)
-    }
-
     func makeScan(_ segment: Segment, verifying: Bool) -> SegmentScan {
         // Producers are restored afterwards, when it is known which snapshot to begin with.
         SegmentScan(configuration: state.configuration, verifiesChecksums: verifying, segment: segment)
@@ -319,8 +312,7 @@ struct LogLoader: ~Copyable {
         }
         let start = facts.logStartOffset
         state.sealed = []
-        state.active = Segment(baseOffset: start, created: state.active.created)
-        state.recent = RecentBatches(offset: start, position: 0)
+        state.activate(Segment(baseOffset: start, created: state.active.created))
         let file = files.storage.file(files.path(start, .log))
         try file.truncate(to: 0)
         try files.storage.secureDirectory(files.directory)
