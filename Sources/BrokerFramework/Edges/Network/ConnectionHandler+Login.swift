@@ -9,12 +9,8 @@ extension ConnectionHandler {
 
     /// Who does not finish saying who it is would hold its connection for nothing.
     func watchArrival() {
-        guard let bound else { return }
-        arrivalCheck = timers.schedule(afterMilliseconds: Self.arrivalMilliseconds) {
-            bound.eventLoop.execute {
-                guard bound.value.peer == nil else { return }
-                bound.value.context?.close(promise: nil)
-            }
+        arrivalCheck = after(milliseconds: Self.arrivalMilliseconds) { connection in
+            if connection.peer == nil { connection.context?.close(promise: nil) }
         }
     }
 

@@ -208,10 +208,13 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     /// Looks after a while whether anything was asked meanwhile: cheaper than a timer that every read moves.
     private func checkIdle(afterMilliseconds delay: Int64) {
-        guard let bound else { return }
-        idleCheck = timers.schedule(afterMilliseconds: delay) {
-            bound.eventLoop.execute { bound.value.closeIfIdle() }
-        }
+        idleCheck = after(milliseconds: delay) { $0.closeIfIdle() }
+    }
+
+    /// Calls `look` on the event loop after a while; nil if the connection is gone.
+    func after(milliseconds: Int64, _ look: @escaping @Sendable (ConnectionHandler) -> Void) -> Timers.Timer? {
+        guard let bound else { return nil }
+        return timers.schedule(afterMilliseconds: milliseconds) { bound.eventLoop.execute { look(bound.value) } }
     }
 
     private func closeIfIdle() {
@@ -394,10 +397,8 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     /// Sees to it that a large frame does not come to a standstill halfway while others want to be read.
     private func watchHalfReadFrame() {
-        guard let bound, !isClosing, halfRead.beginsWatch() else { return }
-        _ = timers.schedule(afterMilliseconds: HalfReadFrame.watchMilliseconds) {
-            bound.eventLoop.execute { bound.value.lookAtHalfReadFrame() }
-        }
+        guard !isClosing, halfRead.beginsWatch() else { return }
+        _ = after(milliseconds: HalfReadFrame.watchMilliseconds) { $0.lookAtHalfReadFrame() }
     }
 
     private func lookAtHalfReadFrame() {
