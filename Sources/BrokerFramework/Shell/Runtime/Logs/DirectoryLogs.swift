@@ -153,7 +153,7 @@ package final class DirectoryLogs: Sendable {
     private func begin(_ partition: TopicPartition, _ topicID: TopicID) throws(LogError) -> Entry {
         do throws(StorageError) {
             try clear(partition)
-            func isOutdated() -> Bool { state.withLock { $0.outdated.contains(partition) } }
+            func isOutdated() -> Bool { isInCheckpoints(former: partition) }
             if isOutdated() {
                 // Those that are being written may do.
                 try checkpointing.withLock { _ throws(StorageError) in if isOutdated() { try writeCheckpoints() } }
@@ -161,6 +161,8 @@ package final class DirectoryLogs: Sendable {
         } catch { throw .noSpace(error) }
         return Entry(topicID: topicID)
     }
+
+    func isInCheckpoints(former name: TopicPartition) -> Bool { state.withLock { $0.outdated.contains(name) } }
 
     /// Runs `body` while nobody else opens the partition's log or lets go of it.
     private func inTurn<Result, Failure: Error>(

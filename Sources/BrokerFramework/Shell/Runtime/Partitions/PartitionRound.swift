@@ -124,7 +124,7 @@ private final class Visit<Answers: PartitionAnswers>: Sendable {
 
     /// - Parameter done: called once, on any thread, unless the visit is given up.
     func run(for gathering: Gathering<Answers>, _ payer: (any Payer)?, _ done: @escaping Done) {
-        state.withLock { $0.asker = (gathering, done) }
+        state.withLock { if $0.work != nil { $0.asker = (gathering, done) } }
         place.run(for: use, of: payer?.owner) { [self] partition in
             guard case (var work?, let gathering?) = state.withLock({ ($0.work.take(), $0.asker?.gathering) }) else {
                 return
@@ -138,19 +138,16 @@ private final class Visit<Answers: PartitionAnswers>: Sendable {
                 }
             }
             if let payer { payer.pay(for: carryOut) } else { carryOut() }
-            end()?(result)
+            end().asker?.done(result)
         }
     }
 
     /// Answers whether it was still under way. What has not begun never will.
     func giveUp() -> Bool {
-        guard end() != nil else { return false }
+        guard case let was = end(), was.work != nil || was.asker != nil else { return false }
         place.gaveUp(on: use)
         return true
     }
 
-    /// Nil if it was over before.
-    private func end() -> Done? {
-        state.withLock { $0.asker == nil ? nil : exchange(&$0, with: State()) }?.asker?.done
-    }
+    private func end() -> State { state.withLock { exchange(&$0, with: State()) } }
 }

@@ -77,6 +77,8 @@ package final class ReplicaManager: Sendable {
     let lastHealth = Mutex<(offset: Offset, check: HealthCheck)?>(nil)
     /// Of the partitions in storages that their topics have chosen.
     private let lanes = UnfairMutex<[TopicID: [PartitionIndex: SideLane]]>([:])
+    /// See `leadingSoon`; in monotonic nanoseconds.
+    private let waitsAreMadeUpAt = Mutex(Int64.min)
     /// Routers work on one at a time.
     let largeBatches: SharedLane
     /// The bytes that routers hold, and their requests to other brokers.
@@ -133,7 +135,7 @@ package final class ReplicaManager: Sendable {
     private func place(
         of topic: TopicImage, _ partition: PartitionIndex, ifGone missing: ErrorCode
     ) throws(PartitionError) -> PartitionPlace {
-        guard let threads = storages.threads(of: topic) else { return .here(try leading(topic, partition)) }
+        guard let threads = storages.threads(of: topic) else { return .here(try leadingSoon(topic, partition)) }
         try check(topic, partition)
         return .elsewhere(
             TopicPartition(topic: topic.name, partition: partition),
@@ -143,6 +145,18 @@ package final class ReplicaManager: Sendable {
                 throw error.code == .unknownTopicId ? PartitionError(missing) : error
             }
         }
+    }
+
+    /// A topic that was just made anew waits for the checkpoints. Requests do that for a second, and then for a quarter of the time.
+    private func leadingSoon(_ topic: TopicImage, _ number: PartitionIndex) throws(PartitionError) -> Partition {
+        let name = TopicPartition(topic: topic.name, partition: number)
+        guard storages.main.isInCheckpoints(former: name) else { return try leading(topic, number) }
+        let begun = timers.now()
+        guard waitsAreMadeUpAt.withLock({ $0 }) < begun + 3_000_000_000 else {
+            throw PartitionError(.notLeaderOrFollower, "The topic was just made anew; try again.")
+        }
+        defer { waitsAreMadeUpAt.withLock { $0 = max($0, begun) + 4 * (timers.now() - begun) } }
+        return try leading(topic, number)
     }
 
     /// The one lane of such a partition, before it is made and after.

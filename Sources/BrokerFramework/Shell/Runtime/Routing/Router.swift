@@ -192,19 +192,21 @@ final class Router: Sendable {
     /// - Parameter room: how much may be decompressed at once.
     private func run(room: Int = quickByteCount) {
         guard !isOver else { return }
-        let missing = state.withLock { $0.missing }
+        let (missing, owner) = state.withLock { ($0.missing, $0.owner) }
         let isInVain = !missing.isEmpty && missing.allSatisfy { partitions?.takesNothing(topic, $0) == true }
-        guard partitions?.routed.hasRoom(for: topic) != false, !isInVain else { return runLater() }
+        // One owner's topics can hold all that there is.
+        let mayGoOn = partitions.map { $0.routed.hasRoom(for: topic) || room < .max && $0.routed.holdsNothing(owner) }
+        guard mayGoOn != false, !isInVain else { return runLater() }
         do throws(PartitionError) {
             guard let work = try next(room) else { return }
             // What its leader alone has may be lost with that, and decided in another way then.
             if intake.isAcknowledged(below: work.end) { return try bring(work) }
             let byteCount = work.records.memoryByteCount
             let (kept, held) = partitions?.routed.mayKeep(byteCount) == true ? (work, byteCount) : (nil, 0)
-            hold(held)
+            let letGo = hold(held)
             intake.whenAcknowledged(below: work.end, by: .all, within: .max) { [self] error in
                 inTurn { [self] in
-                    hold(-held)
+                    letGo()
                     do throws(PartitionError) {
                         if let error { throw error }
                         if let kept { try bring(kept) } else { run() }
@@ -219,7 +221,12 @@ final class Router: Sendable {
 
     private func inTurn(_ work: @escaping @Sendable () -> Void) { lane.inTurn(for: state.withLock { $0.owner }, work) }
 
-    private func hold(_ byteCount: Int) { partitions?.routed.hold(byteCount, for: topic) }
+    /// Answers what lets go of them.
+    private func hold(_ byteCount: Int) -> @Sendable () -> Void {
+        let (routed, owner) = (partitions?.routed, state.withLock { $0.owner })
+        routed?.hold(byteCount, for: topic, of: owner)
+        return { [topic] in routed?.hold(-byteCount, for: topic, of: owner) }
+    }
 
     /// Goes on with what is large when it is decompressed, while no other router does.
     private func runAlone() {
@@ -339,10 +346,10 @@ final class Router: Sendable {
         // All of them, and that all were begun.
         let gathering = Gathering(PartitionError?.none, left: batches.count + 1)
         let held = batches.reduce(0) { $0 + max($1.bytes.readableBytes, Self.leastWeight) }
-        hold(held)
+        let letGo = hold(held)
         let settle: @Sendable (PartitionError?) -> Void = { [self] error in
             guard let problem = gathering.settle({ $0 = error ?? $0 }) else { return }
-            hold(-held)
+            letGo()
             if let problem { return pause(because: problem) }
             carriedOut()
             inTurn { self.run() }

@@ -3,7 +3,7 @@ import BrokerModel
 /// What the routers of all topics have only so much of, and hold while they wait. Safe on any thread.
 final class TopicShares: Sendable {
     private let limit: Int
-    private let held = UnfairMutex<(all: Int, byTopic: [TopicID: Int])>((0, [:]))
+    private let held = UnfairMutex<(all: Int, byTopic: [TopicID: Int], byOwner: [String: Int])>((0, [:], [:]))
 
     init(limit: Int) { self.limit = limit }
 
@@ -13,14 +13,17 @@ final class TopicShares: Sendable {
         held.withLock { $0.all + $0.byTopic[topic, default: -limit] < limit }
     }
 
+    func holdsNothing(_ owner: String) -> Bool { held.withLock { $0.byOwner[owner] == nil } }
+
     /// What could be let go and made again gets a quarter at most.
     func mayKeep(_ count: Int) -> Bool { held.withLock { $0.all + count < limit / 4 } }
 
     /// - Parameter count: negative for what is let go.
-    func hold(_ count: Int, for topic: TopicID) {
+    func hold(_ count: Int, for topic: TopicID, of owner: String = "") {
         held.withLock { held in
-            let own = held.byTopic[topic, default: 0] + count
+            let (own, owned) = (held.byTopic[topic, default: 0] + count, held.byOwner[owner, default: 0] + count)
             held.byTopic[topic] = own == 0 ? nil : own
+            held.byOwner[owner] = owned == 0 ? nil : owned
             held.all += count
         }
     }
