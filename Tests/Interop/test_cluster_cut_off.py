@@ -262,11 +262,13 @@ def test_a_deletion_that_was_given_up_during_a_pause_is_not_made_after_it(execut
     with running(under_one_controller(executable, 2, more=PATIENT)) as (first, second):
         topic = create({1: first, 2: second}, [1], {})
         time.sleep(0.6)  # it knows of the other
-        with second.connect() as wire:
-            second.freeze()
-            wire.send(DELETE_TOPICS, 5, names=[topic])
-        time.sleep(2.5)
-        second.process.send_signal(signal.SIGCONT)
         with second.connect(30) as wire:
+            with second.connect() as leaving:
+                second.freeze()
+                leaving.send(DELETE_TOPICS, 5, names=[topic], timeout=30_000)
+            wire.send(DELETE_TOPICS, 5, names=[topic], timeout=1000)
+            time.sleep(2.5)
+            second.process.send_signal(signal.SIGCONT)
+            assert wire.receive(DELETE_TOPICS, 5)[1].topics[0].error == 7
             time.sleep(0.5)
             assert wire.call(DELETE_TOPICS, 5, names=[topic]).topics[0].error == 0

@@ -16,6 +16,8 @@ final class Standstill: Sendable {
     /// When it was last seen not to be cut off, and until when it may not have heard all since, in nanoseconds.
     private let contact = Mutex((at: Int64.min, missedUntil: Int64.min))
 
+    /// When the loops last went on after they had stood, and for how long they had; in nanoseconds.
+    private let last = Mutex((end: Int64.min, length: Int64(0)))
     /// Whether it has been cut off for so long that others will have given it up, if they can decide anything.
     let isForsaken = Atomic(false)
 
@@ -38,6 +40,11 @@ final class Standstill: Sendable {
 
     /// Whether a loop has stood still until just now.
     func hasStood(at now: Int64) -> Bool { times.withLock { now >= $0.due || now < $0.caughtUp && $0.caughtUp < .max } }
+
+    /// For how many milliseconds a request that was read then may have waited for a loop that stood.
+    func delay(ofReadAt time: Int64) -> Int64 {
+        last.withLock { time - 500_000_000 < $0.end ? $0.length / 1_000_000 : 0 }
+    }
 
     /// For how many of these calls a loop has stood by now. A pause of the whole process counts once, however long.
     func countOverdue(at now: Int64) -> Int64 {
@@ -88,6 +95,7 @@ final class Standstill: Sendable {
         times.withLock { times in
             let now = timers.now()
             if now >= times.due {
+                last.withLock { [due = times.due] in $0 = (now, now - due + AnswerPulse.shortestSilence * 1_000_000) }
                 times.caughtUp = max(times.caughtUp, timers.deadline(afterMilliseconds: Self.catchingUp))
             }
             (times.due, times.overdueCount) = (timers.deadline(afterMilliseconds: milliseconds), 0)

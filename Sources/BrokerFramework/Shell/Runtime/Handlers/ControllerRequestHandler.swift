@@ -41,6 +41,11 @@ struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
         let quota = Request.strictQuotaVersion.flatMap { call.mutationQuota(strictSince: $0) }
         // Clients hear why nothing is decided before they give up.
         let wait = min(25_000, request.timeoutMs > 0 ? Int64(request.timeoutMs) : .max)
+        // librdkafka gives up without leaving.
+        guard standstill?.delay(ofReadAt: call.receivedAt) ?? 0 < wait else {
+            let late = KafkaError(.requestTimedOut, "The broker has stood still for too long; nothing was changed.")
+            return call.respond(request.response(to: late, version: call.version))
+        }
         // What is deleted has no name afterwards.
         let subjects = request.validateOnly ? [] : request.subjects(in: metadata.image)
         var context = ControllerRequestContext(call, quota)
