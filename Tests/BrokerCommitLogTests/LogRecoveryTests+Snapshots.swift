@@ -47,6 +47,14 @@ extension LogRecoveryTests {
         #expect(again.logEndOffset == 10 && again.endOffset(for: 1).endOffset == 1)
     }
 
+    @Test func `what is set aside does not replace what was before`() throws {
+        _ = try written()
+        try put(path(0, .log, ".stray"), ByteBuffer(string: "earlier"))
+        let crashed = storage.reopened()
+        _ = try open(crashed, facts: LogRecoveryFacts(wasClean: false, recoveryPoint: 0, logStartOffset: 30))
+        #expect(try crashed.list(directory).count { $0.name.hasSuffix(".stray") } == 4)
+    }
+
     @Test func `each segment keeps its snapshot, so that none before it has to be read`() throws {
         let log = try open(storage)
         for sequence in 0..<6 as Range<Int32> {

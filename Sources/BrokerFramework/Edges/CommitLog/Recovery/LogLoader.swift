@@ -167,7 +167,7 @@ struct LogLoader: ~Copyable {
             }
             if let sound, isAside {
                 report.rows.insert(.setAside)
-                _ = try rescue(segment, from: sound, file, suffix: ".stray")
+                _ = try rescue(segment, from: sound, file, isStray: true)
                 report.bytesCut += Int64(segment.size - broken.position)
             } else {
                 report.rows.insert(isComplete ? .remains : sound == nil ? .brokenTail : .rescued)
@@ -256,7 +256,7 @@ struct LogLoader: ~Copyable {
     /// Gives what is sound behind a break a segment of its own, complete before the other one is cut.
     private func rescue(
         _ segment: Segment, from sound: SegmentScan.SoundBatch, _ file: any StorageFile,
-        suffix: String = ""
+        isStray: Bool = false
     ) throws(StorageError) -> Segment {
         let path = files.path(sound.header.baseOffset, .log)
         let copy = files.storage.file(path + ".tmp")
@@ -270,11 +270,17 @@ struct LogLoader: ~Copyable {
             position += piece.readableBytes
         }
         try copy.secure()
-        try files.storage.rename(path + ".tmp", to: path + suffix)
+        try files.storage.rename(path + ".tmp", to: isStray ? stray(path) : path)
         try files.storage.secureDirectory(files.directory)
         return .unread(
             baseOffset: sound.header.baseOffset, nextOffset: segment.nextOffset, size: position - sound.position,
             created: segment.created)
+    }
+
+    /// What an earlier start has set aside stays.
+    private func stray(_ path: String, number: Int = 1) -> String {
+        let name = path + (number > 1 ? ".\(number).stray" : ".stray")
+        return entries.contains { name.hasSuffix("/" + $0.name) } ? stray(path, number: number + 1) : name
     }
 
     /// Notes what is lost and goes on behind it.
@@ -306,7 +312,7 @@ struct LogLoader: ~Copyable {
         for segment in state.segments.reversed() {
             if segment.size > 0 {
                 let path = files.path(segment.baseOffset, .log)
-                try files.storage.rename(path, to: path + ".stray")
+                try files.storage.rename(path, to: stray(path))
             }
             try files.removeAll(of: segment.baseOffset)
         }
