@@ -160,7 +160,7 @@ package final class Partition: Sendable {
     func noteEpoch() {
         guard let threads = logs.threads else { return beginEpoch() }
         // A log is held while it is written to.
-        threads.run { [self] in beginEpoch() }
+        threads.run(for: topic.topic) { [self] in beginEpoch() }
     }
 
     private func beginEpoch() {

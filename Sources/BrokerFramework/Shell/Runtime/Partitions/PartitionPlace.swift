@@ -40,7 +40,9 @@ package enum PartitionPlace: Sendable {
     ) {
         switch self {
         case .here(let partition): partition.lane.run(use, for: owner) { body(.success(partition)) }
-        case .elsewhere(_, let lane, let find): lane.run(use, for: owner) { body(Result(catching: find)) }
+        // What is nobody's, such as markers, takes its topic's turns.
+        case .elsewhere(let name, let lane, let find):
+            lane.run(use, for: owner ?? name.topic) { body(Result(catching: find)) }
         }
     }
 

@@ -5,6 +5,7 @@ import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerReplication
 import BrokerWire
+import BrokerWorld
 import Logging
 
 /// The configs and plug-ins of topics, and how they reach partitions and their logs.
@@ -178,12 +179,20 @@ extension ReplicaManager {
                 partition.assigned(assignment)
             }
             partition.reconfigure(settings)
-            guard let threads = partition.logs.threads else {
-                partition.log.reconfigure(configuration)
-                continue
-            }
-            // A log is held while it is written to. What it is told last must be what holds.
-            threads.run { partition.log.reconfigure(self.configuration(partition.settings)) }
+            if partition.logs.threads == nil { partition.log.reconfigure(configuration) }
+        }
+        guard let threads = partitions.first?.logs.threads else { return }
+        // A log is held while it is written to. One that waits finds all changes since.
+        reconfiguring.wait(for: "\(topic.id)", mostWaiting: 1) { [self, id = topic.id] turn in
+            threads.run { withExtendedLifetime(turn) { self.reconfigureLogs(of: id) } }
+        }
+    }
+
+    private func reconfigureLogs(of topic: TopicID) {
+        guard let configuration = state.withLock({ $0.settings[topic] }).map(configuration) else { return }
+        for number in 0..<(metadata.image.topics[topic]?.partitions.count ?? 0) {
+            let key = Key(topic: topic, partition: PartitionIndex(number))
+            state.withLock { $0.partitions[key] ?? $0.followed[key] }?.log.reconfigure(configuration)
         }
     }
 

@@ -79,6 +79,7 @@ package final class ReplicaManager: Sendable {
     private let lanes = UnfairMutex<[TopicID: [PartitionIndex: SideLane]]>([:])
     /// See `leadingSoon`; in monotonic nanoseconds.
     private let waitsAreMadeUpAt = Mutex(Int64.min)
+    let reconfiguring = TurnsByName()
     /// Routers work on one at a time.
     let largeBatches: SharedLane
     /// The bytes that routers hold, and their requests to other brokers.
