@@ -342,7 +342,7 @@ final class FetchOperation: Sendable {
         waiting.withLock {
             $0 = Waiting(waiter: waiter, partitions: partitions.map(\.partition), timer: timer)
         }
-        handler.parked.add(waiter, of: call.peer, width: replica.id < 0 ? partitions.count : 0)
+        handler.parked.add(waiter, of: call.peer, width: answers.count)
         if call.byteCount > FetchHandler.quickByteCount { call.releaseFrame() }
         let isFollower = replica.id >= 0
         for (partition, end) in partitions { partition.add(waiter, thatSaw: end, isFollower: isFollower) }

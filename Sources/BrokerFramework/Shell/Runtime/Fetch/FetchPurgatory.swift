@@ -24,7 +24,7 @@ final class FetchPurgatory: Sendable {
     /// So many partitions may be waited for in all, at some hundred bytes each. Beyond that only narrow fetches wait.
     private static let (maximumWidth, narrowWidth) = (2_000_000, 1000)
 
-    /// - Parameter width: for how many partitions a consumer waits.
+    /// - Parameter width: for how many partitions it waits; not those that sleep in a follower's session.
     func add(_ waiter: DelayedFetch, of peer: Peer, width: Int) {
         let mayWait = state.withLock { state in
             state.width += width - (state.waiters.updateValue((waiter, width), forKey: peer.id)?.width ?? 0)

@@ -304,6 +304,7 @@ final class ReplicaFetcher: Sendable {
                 if makesFiles { fileMakerCount += 1 }
                 if makesFiles, fileMakerCount > Self.awaitedFileMakerCount { appendAside(answer) } else { take(answer) }
             }
+            findStarts(answers.filter { $0.data.errorCode == .offsetOutOfRange && $0.asked.log != .unknown })
             next()
         }
     }
@@ -334,7 +335,7 @@ final class ReplicaFetcher: Sendable {
         case .none: do throws(LogError) { try append(answer) } catch { failed(partition, error) }
         case .offsetOutOfRange where asked.log == .unknown:
             cutAside(partition) { () throws(LogError) in try partition.mendGap(askedAt: asked) }
-        case .offsetOutOfRange: findStart(of: partition, asked)
+        case .offsetOutOfRange: backOff(partition.key, mayLast: true)
         default: backOff(partition.key)
         }
     }
@@ -391,13 +392,16 @@ final class ReplicaFetcher: Sendable {
         surroundings.complaints.log(
             .warning, "a replica cannot take what its leader has",
             ["partition": "\(partition.topic)", "leader": "\(source)", "error": "\(error)"], to: surroundings.logger)
-        backOff(partition.key)
+        backOff(partition.key, mayLast: true)
     }
 
     /// Does not ask for a partition for a while. Not long at first: as a rule its new leader has not heard yet that it leads.
-    private func backOff(_ key: Key) {
+    ///
+    /// - Parameter mayLast: as on a full disk. Then thousands are tried so seldom that the others are still copied.
+    private func backOff(_ key: Key, mayLast: Bool = false) {
         let milliseconds = state.withLock { state in
-            let milliseconds = max(1, min(state.backoffs[key].map { 2 * $0 } ?? 5, surroundings.backoffMilliseconds))
+            let longest = max(surroundings.backoffMilliseconds, mayLast ? Int64(state.backoffs.count / 2) : 0)
+            let milliseconds = max(1, min(state.backoffs[key].map { 2 * $0 } ?? 5, longest))
             state.backoffs[key] = milliseconds
             return milliseconds
         }
@@ -426,21 +430,26 @@ final class ReplicaFetcher: Sendable {
         letRest(awake.filter { isThrottled($0.value) }.keys, for: wait)
     }
 
-    /// This log ends before the leader's begins: what is between was deleted.
-    private func findStart(of partition: Partition, _ asked: Partition.FollowedEnd) {
-        let key = partition.key
-        backOff(key)
+    /// These logs end before the leader's begin: what is between was deleted.
+    private func findStarts(_ answers: [Answer]) {
+        guard !answers.isEmpty else { return }
+        let behind = Dictionary(answers.map { ($0.partition.topic, ($0.partition, $0.asked)) }) { $1 }
         let request = ListOffsetsRequest(
             replicaID: surroundings.nodeID,
-            topics: [
+            topics: behind.keys.byTopic.map { name, numbers in
                 .init(
-                    name: partition.topic.topic,
-                    partitions: [.init(partitionIndex: key.partition, currentLeaderEpoch: -1, timestamp: -2)])
-            ])
+                    name: name,
+                    partitions: numbers.map { .init(partitionIndex: $0, currentLeaderEpoch: -1, timestamp: -2) })
+            })
         state.withLock { $0.connection }?.ask(request) { [self] answer in
-            let start = answer?.topics.first?.partitions.first
-            guard let start, start.errorCode == .none else { return }
-            cutAside(partition) { () throws(LogError) in try partition.restart(at: start.offset, askedAt: asked) }
+            for topic in answer?.topics ?? [] {
+                for start in topic.partitions where start.errorCode == .none {
+                    let name = TopicPartition(topic: topic.name, partition: start.partitionIndex)
+                    guard let (partition, asked) = behind[name] else { continue }
+                    cutAside(partition) { () throws(LogError) in try partition.restart(at: start.offset, askedAt: asked)
+                    }
+                }
+            }
         }
     }
 }
