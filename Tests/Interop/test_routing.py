@@ -15,7 +15,8 @@ from conftest import REPORT, create_topic
 from java_client import kind, producer, record
 from messages import PRODUCE
 from records import ZSTD, Record, batch, compress, varint
-from talk import end_offset, fetch, list_offset, produce, producer_id, values
+from talk import end_offset, fetch, list_offset, produce, producer_id, topic_id, values
+from wire import Api
 
 PARTITIONS, KILLS = 4, 20
 KEYS = ["acme", "globex", "initech", "umbrella", "hooli", "stark", "wayne", "wonka"]
@@ -322,3 +323,15 @@ def test_new_records_do_not_pass_for_repeats_after_a_slip_with_the_directory(sta
     broker.start(), send(), broker.stop()
     broker.start(), send(), broker.kill()
     broker.start(), send()
+
+
+def test_a_router_of_a_former_epoch_brings_nothing(start_broker):
+    place = Api("PlaceRecords", 1004, 0, "topic:uuid partition:i32 records:bytes epoch:i32@0", "error:i16 message:string?")
+    broker = start_broker()
+    topic = create_topic(broker, partitioner_mode="route")
+    broker.kill()
+    broker.start()
+    records = batch(producer_id=1 << 62, epoch=0, sequence=0)
+    with broker.connect() as wire:
+        errors = [wire.call(place, 0, topic=topic_id(wire, topic), records=records, epoch=epoch).error for epoch in (0, 9)]
+        assert errors == [74, 0], "FENCED_LEADER_EPOCH"

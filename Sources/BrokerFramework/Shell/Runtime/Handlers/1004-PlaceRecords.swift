@@ -22,9 +22,14 @@ struct PlaceRecordsHandler: APIHandler {
             try batch.validateChecksum()
             guard RouterProducerID.contains(batch.header.producerID),
                 batch.header.attributes.isDisjoint(with: [.control, .transactional]),
-                partitions.metadata.image.topics.intake(of: request.topicID) != nil
+                let intake = partitions.metadata.image.topics.intake(of: request.topicID)
             else {
                 return call.respond(PlaceRecordsResponse(errorCode: .invalidRecord))
+            }
+            // Its successor has brought them, and they may be deleted by now.
+            let source = intake.partitions.dropFirst(Int(RouterProducerID.source(of: batch.header.producerID))).first
+            if request.intakeEpoch >= 0, request.intakeEpoch < source?.leaderEpoch ?? 0 {
+                return call.respond(PlaceRecordsResponse(errorCode: .fencedLeaderEpoch))
             }
             partitions.take(
                 RoutedBatch(bytes: batch.buffer, partition: request.partitionIndex), of: request.topicID

@@ -113,7 +113,8 @@ extension ReplicaManager {
     ) {
         placing.hold(1, for: topic)
         let request = PlaceRecordsRequest(
-            topicID: topic, partitionIndex: batch.partition, records: .bytes(batch.bytes))
+            topicID: topic, partitionIndex: batch.partition, records: .bytes(batch.bytes),
+            intakeEpoch: batch.intakeEpoch)
         channels.ask(request, of: leader, about: [metadata.image.topics[topic]?.name ?? ""]) { [placing] answer in
             placing.hold(-1, for: topic)
             guard let answer else {

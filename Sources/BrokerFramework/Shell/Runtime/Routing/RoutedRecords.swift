@@ -92,6 +92,8 @@ struct RoutedRecords: Sendable {
 struct RoutedBatch: Sendable {
     var bytes: ByteBuffer
     var partition: PartitionIndex
+    /// In which its router leads the intake now.
+    var intakeEpoch: LeaderEpoch = -1
 }
 
 extension TopicSettings {

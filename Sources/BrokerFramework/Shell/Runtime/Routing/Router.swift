@@ -354,7 +354,8 @@ final class Router: Sendable {
             carriedOut()
             inTurn { self.run() }
         }
-        for batch in batches {
+        for var batch in batches {
+            batch.intakeEpoch = intake.leaderEpoch
             partitions.deliver(batch, of: topic.id) { [self, partition = batch.partition] error in
                 if error == nil { state.withLock { _ = $0.missing.remove(partition) } }
                 settle(error)

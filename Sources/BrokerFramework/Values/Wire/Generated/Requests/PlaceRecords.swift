@@ -9,15 +9,19 @@ public struct PlaceRecordsRequest: WireRequest {
     public var topicID: KafkaUUID
     public var partitionIndex: Int32
     public var records: RecordsPayload
+    /// Tag 0.
+    public var intakeEpoch: Int32
 
     public init(
         topicID: KafkaUUID = .zero,
         partitionIndex: Int32 = 0,
-        records: RecordsPayload = .bytes(ByteBuffer())
+        records: RecordsPayload = .bytes(ByteBuffer()),
+        intakeEpoch: Int32 = -1
     ) {
         self.topicID = topicID
         self.partitionIndex = partitionIndex
         self.records = records
+        self.intakeEpoch = intakeEpoch
     }
 
     public static var messageName: String { "PlaceRecordsRequest" }
@@ -32,14 +36,30 @@ extension PlaceRecordsRequest {
         self.topicID = try reader.uuid("TopicID")
         self.partitionIndex = try reader.int32("PartitionIndex")
         self.records = try reader.records("Records", flexible: true)
-        try reader.skipTags()
+        self.intakeEpoch = -1
+        var tags = try reader.beginTags()
+        while let tag = try reader.nextTag(&tags) {
+            switch tag {
+            case 0:
+                self.intakeEpoch = try reader.int32("IntakeEpoch")
+            default:
+                reader.skipTag()
+            }
+            try reader.endTag(&tags)
+        }
     }
 
     public func encode(to writer: inout WireWriter, version: Int16) throws(WireError) {
         writer.uuid(self.topicID)
         writer.int32(self.partitionIndex)
         try writer.records(self.records, "Records", flexible: true)
-        writer.noTags()
+        var tags = writer.beginTags()
+        if self.intakeEpoch != -1 {
+            let mark = writer.beginTag(0, &tags)
+            writer.int32(self.intakeEpoch)
+            writer.endTag(mark)
+        }
+        try writer.endTags(&tags)
     }
 }
 
