@@ -31,7 +31,7 @@ package final class ReplicaManager: Sendable {
         var followed: [Key: Partition] = [:]
         var settings: [TopicID: TopicSettings] = [:]
         /// Those whose logs could not be opened when that was last tried.
-        var unopenable: Set<Key> = []
+        var unopenable: [Key: LogError] = [:]
         /// Topics that wait for a worker: each change of one partition would have all of them looked at once more.
         var awaitingCopies: Set<TopicID> = []
         var awaitingRouting: Set<TopicID> = []
@@ -259,10 +259,10 @@ package final class ReplicaManager: Sendable {
                 configuration: configuration(settings))
         } catch {
             guard metadata.image.topics[topic.id] != nil else { throw PartitionError(.unknownTopicOrPartition) }
-            _ = state.withLock { $0.unopenable.insert(key) }
+            state.withLock { [error] in $0.unopenable[key] = error }
             throw PartitionError(error)
         }
-        _ = state.withLock { $0.unopenable.remove(key) }
+        state.withLock { $0.unopenable[key] = nil }
         // What waited for a flush in the former role, or the former process, still does.
         let (end, flushed) = (log.logEndOffset, max(log.recoveryPoint, log.highWatermark))
         let mustFlush = end - flushed >= settings.config.flushMessages

@@ -60,7 +60,8 @@ extension ReplicaManager {
                 && (isDiskSilent && $0.flusher.hangs($0, for: Self.longestFlush)
                     || $0.log.hasFailed(within: Self.memoryOfFailures, at: now))
         }
-        let unopenable = state.withLock { $0.unopenable }.filter {
+        // It is no fault of the disk that a deleted topic's log of that name is still there.
+        let unopenable = state.withLock { $0.unopenable }.filter { $0.value != .closed }.keys.filter {
             image.topics[$0.topic].flatMap(storages.threads) == nil
         }
         return (failed.map(\.key) + unopenable).contains { key in
@@ -116,7 +117,7 @@ extension ReplicaManager {
 
     /// Tries again to keep the replicas whose logs could not be opened. May block.
     func retryFollowing() {
-        let keys = state.withLock { exchange(&$0.unopenable, with: []) }
+        let keys = state.withLock { exchange(&$0.unopenable, with: [:]) }.keys
         for topic in Set(keys.map(\.topic)).compactMap({ metadata.image.topics[$0] }) { keepCopies(of: topic) }
     }
 
