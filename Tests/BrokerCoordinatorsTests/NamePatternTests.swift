@@ -77,6 +77,12 @@ import Testing
         #expect(matcher.matches(name + "x") && !matcher.matches(name))
     }
 
+    @Test func `a search ends when it has found more than a group may have`() throws {
+        let matchers = Array(repeating: try TopicMatcher(".*"), count: 30)
+        let found = TopicSearch(matchers, among: (0..<50_000).map { "\($0)" }, version: 7, at: 0).finished()
+        #expect(found.count { !$0.names.isEmpty } == 21)
+    }
+
     @Test func `topics are found in turns`() throws {
         let names = (0..<2_000).map { "\(String(repeating: "a", count: 180))\($0)" } + ["b", "c"]
         var search = TopicSearch(

@@ -69,7 +69,7 @@ extension ConsumerGroup {
     /// Each remembers all of its topics. The members of a group have one, or two while they are exchanged.
     private static let maximumPatternCount = 100
     /// All of them are looked at whenever the partitions are shared out.
-    private static let maximumNameCount = 1_000_000
+    static let maximumNameCount = 1_000_000
 
     /// The records that a member leaves behind; a static one may come back soon and keeps what it has.
     func leave(_ request: ConsumerGroupHeartbeatRequest) throws(KafkaError) -> ConsumerGroupDecision {

@@ -55,6 +55,11 @@ package struct TopicSearch: Sendable {
     private var position = 0
     private var search: NameMatcher?
     private var found: Set<String> = []
+    /// For the patterns that are done.
+    private var foundCount = 0
+
+    /// About how much memory it takes.
+    package var byteCount: Int { 16 * names.count + 48 * (foundCount + found.count) }
 
     /// - Parameter now: on the monotonic clock, in milliseconds.
     package init(_ matchers: [TopicMatcher], among names: [String], version: Int64, at now: Int64) {
@@ -62,10 +67,10 @@ package struct TopicSearch: Sendable {
         isCostly = matchers.contains(where: \.isLarge)
     }
 
-    /// Goes on for some milliseconds at most; answers whether everything is found.
+    /// Goes on for some milliseconds at most; answers whether everything is found, or more than a group may have.
     package mutating func advance() -> Bool {
         var budget = exchange(&turn, with: 100_000)
-        while matcher < matchers.count {
+        while matcher < matchers.count, foundCount <= ConsumerGroup.maximumNameCount {
             var search = search ?? NameMatcher(matchers[matcher].compiled)
             let (begun, first) = (search.cost, position)
             while position < names.count, search.cost - begun < budget {
@@ -79,6 +84,7 @@ package struct TopicSearch: Sendable {
                 return false
             }
             matchers[matcher].take(found, version: version, at: now)
+            foundCount += found.count
             (self.search, found, position) = (nil, [], 0)
             matcher += 1
         }

@@ -88,7 +88,10 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
                     let new = shard.hasPattern(asked, in: group) ? "" : asked
                     return (shard.outdatedPatterns(of: group, .init(metadata.image), at: now), new, now.monotonic)
                 }
-                guard !outdated.isEmpty || !pattern.isEmpty else { return submit(heartbeat, call) }
+                // Who leaves is never refused, so nothing would bound what is found for it.
+                guard heartbeat.request.memberEpoch >= 0, !outdated.isEmpty || !pattern.isEmpty else {
+                    return submit(heartbeat, call)
+                }
                 guard let turn else {
                     if refreshing.wait(for: group, mostWaiting: 1_000, { findTopics(for: heartbeat, call, in: $0) }) {
                         return
@@ -101,9 +104,6 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
                     let image = metadata.image
                     let matchers = outdated + [try? Self.matcher(for: pattern)].compactMap(\.self)
                     let names = candidates(for: matchers, image).filter { !TopicName.isInternal($0) }
-                    // Each search keeps its names until it ends.
-                    let waitingCount = searches.usual.count(of: call.owner) + searches.costly.count(of: call.owner)
-                    guard waitingCount * names.count < 8_000_000 else { return call.respond(.failure(Self.busy)) }
                     let rights = call.rights { names.map { .topic(.describe, $0) } }
                     let visible = names.filter { rights.allows(.topic(.describe, $0)) }
                     let search = TopicSearch(matchers, among: visible, version: image.offset, at: now)
@@ -141,6 +141,8 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
         with search: TopicSearch, for call: Call<ConsumerGroupHeartbeatRequest>, isKept: Bool,
         then: @escaping @Sendable ([TopicMatcher]) -> Void
     ) {
+        let waitingCount = searches.usual.count(of: call.owner) + searches.costly.count(of: call.owner)
+        guard waitingCount * search.byteCount < 256 << 20 else { return call.respond(.failure(Self.busy)) }
         inTurn(of: search.isCostly ? searches.costly : searches.usual, for: call, isKept: isKept) {
             var search = search
             if search.advance() {
