@@ -272,3 +272,19 @@ def test_a_deletion_that_was_given_up_during_a_pause_is_not_made_after_it(execut
             assert wire.receive(DELETE_TOPICS, 5)[1].topics[0].error == 7
             time.sleep(0.5)
             assert wire.call(DELETE_TOPICS, 5, names=[topic]).topics[0].error == 0
+
+
+def test_a_compacted_copy_with_damage_is_made_anew_from_its_beginning(executable):
+    with running(under_one_controller(executable, 2, more="log.flush.offset.checkpoint.interval.ms=100\n")) as (first, second):
+        topic = create({1: first, 2: second}, [1, 2], {"cleanup.policy": "compact", "flush.messages": 1})
+        for value in b"first", b"second", b"third":
+            put(first, topic, value, b"key")
+        points = second.data / "recovery-point-offset-checkpoint"
+        until(lambda: points.exists() and f"{topic} 0 3" in points.read_text())
+        second.kill()
+        own, leaders = (node.data / f"{topic}-0" / f"{0:020}.log" for node in (second, first))
+        # Only a copy from the beginning brings this batch back: no checksum covers its epoch.
+        harmed = own.read_bytes().replace(b"second", b"SECOND")
+        own.write_bytes(harmed[:12] + b"\xff" * 4 + harmed[16:])
+        second.start()
+        until(lambda: own.exists() and own.read_bytes() == leaders.read_bytes(), 15)

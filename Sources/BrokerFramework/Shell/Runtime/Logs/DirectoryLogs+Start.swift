@@ -105,7 +105,7 @@ extension DirectoryLogs {
                 let ends = log.ends(upTo: min(isCleaned ? .max : log.recovery.firstGap ?? .max, log.logEndOffset))
                 if partition.replicas.count > 1 { cutDamagedEnd(of: log) } else { sealGap(of: log) }
                 let isDamaged = isShort(name, endingAt: ends[0].offset)
-                // Nobody kept tombstones and markers for a copy that was never in sync, or for a backup; and what a power cut has
+                // Nobody kept tombstones and markers for a copy that was never in sync, or for a backup or damage; and what a power cut has
                 // left without its topic's id may be another topic's of that name. It is copied anew when a leader answers, so no
                 // election must count on its records.
                 let isReplaceable = (!wasInOrder || isDamaged) && isLedByOther
@@ -113,7 +113,9 @@ extension DirectoryLogs {
                     !wasInOrder && !eligible.isEmpty
                     && !partition.countedOn.contains(broker)
                 // One that was joined from several has another id, but its broker's last epoch.
-                let isBackup = log.recovery.wasOutdated || (hasStop || wasReplaced) && (isDamaged || isFormer)
+                let isBackup =
+                    log.recovery.wasOutdated || !log.recovery.damage.isEmpty
+                    || (hasStop || wasReplaced) && (isDamaged || isFormer)
                 if (isNewCopy || isReplaceable && isBackup) && isCompacted(topic)
                     || log.isNameless && (isReplaceable || isLeftOut)
                 {
