@@ -48,11 +48,11 @@ extension LogRecoveryTests {
     }
 
     @Test func `what is set aside does not replace what was before`() throws {
-        _ = try written()
-        try put(path(0, .log, ".stray"), ByteBuffer(string: "earlier"))
+        try open(storage).append(batch())
+        try storage.replaceWhole(path(0, .log, ".stray"), with: ByteBuffer(string: "earlier"))
         let crashed = storage.reopened()
         _ = try open(crashed, facts: LogRecoveryFacts(wasClean: false, recoveryPoint: 0, logStartOffset: 30))
-        #expect(try crashed.list(directory).count { $0.name.hasSuffix(".stray") } == 4)
+        #expect(try crashed.list(directory).count { $0.name.hasSuffix(".stray") } == 2)
     }
 
     @Test func `each segment keeps its snapshot, so that none before it has to be read`() throws {
