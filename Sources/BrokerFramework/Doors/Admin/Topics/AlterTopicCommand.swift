@@ -48,7 +48,7 @@ struct AlterTopicCommand: AsyncParsableCommand {
             for setting in config { changes[setting.key] = .set(setting.value) }
             for key in reset { changes[key] = .delete }
             try await admin.checkSpelling(of: reset, .topic(name))
-            // Or a count that is refused would leave the configs changed.
+            // Or a count that is refused would leave the configs changed, and be tried on a thousand keys.
             if let partitions {
                 try await admin.createPartitions(topic: name, total: partitions, validateOnly: true)
             }

@@ -44,7 +44,7 @@ extension PartitionLog {
     /// last snapshot of them, which the next flush writes. May block.
     ///
     /// - Parameter makesRoom: whether they go without a snapshot that finds no room. Not where their records live on elsewhere: a
-    ///   producer that is forgotten has its repeats stored again.
+    ///   producer that is forgotten has its repeats stored again. Nor, on a disk with a reserve, where routers have written.
     /// - Returns: the files, for `unlink(_:)` after the delay for readers that still use them.
     package func deleteSegments(below offset: Offset, makesRoom: Bool = true) throws(LogError) -> DeletedFiles {
         var (all, makesRoom) = (DeletedFiles(), makesRoom)

@@ -10,7 +10,7 @@ import NIOCore
 /// wants to look at.
 struct SearchRecordsHandler: APIHandler {
     let partitions: ReplicaManager
-    /// One step of one search at a time: however many people look, they take one core, and the memory of one.
+    /// One step of one search at a time in each storage: however many people look, they take one core, and the memory of one.
     let lane: SharedLane
 
     /// So much is looked through, and for so long, before the asker may say whether to go on.
