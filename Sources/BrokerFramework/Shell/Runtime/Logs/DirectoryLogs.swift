@@ -57,6 +57,8 @@ package final class DirectoryLogs: Sendable {
         /// Whether the checkpoints tell what a start must not believe: that policies have judged what they are to judge anew, or that a
         /// log begins where it no longer does.
         var needsCheckpoint = false
+        /// Called when the next checkpoints are on the disk.
+        var checkpointWaiters: [@Sendable () -> Void] = []
         /// As the checkpoints that were written last have them.
         var recoveryPoints: [TopicPartition: Offset] = [:]
         /// Of those that were last noted alone: it shows without a copy of them whether any has moved.
@@ -87,7 +89,7 @@ package final class DirectoryLogs: Sendable {
     let intakeRoom = Atomic(Int64.max)
     let state = UnfairMutex(State())
     /// Held while checkpoints are gathered and written: an older one must not come last. It knows when the last were begun.
-    private let checkpointing = Mutex(Int64.min)
+    let checkpointing = Mutex(Int64.min)
 
     package init(
         opened: LogDirectory.Opened, storage: String? = nil, threads: StorageThreads? = nil, world: World,
@@ -165,7 +167,7 @@ package final class DirectoryLogs: Sendable {
     func isInCheckpoints(former name: TopicPartition) -> Bool { state.withLock { $0.outdated.contains(name) } }
 
     /// Runs `body` while nobody else opens the partition's log or lets go of it.
-    private func inTurn<Result, Failure: Error>(
+    func inTurn<Result, Failure: Error>(
         _ partition: TopicPartition, _ body: () throws(Failure) -> Result
     ) throws(Failure) -> Result {
         let turn = state.withLock { state in
@@ -270,7 +272,7 @@ package final class DirectoryLogs: Sendable {
     }
 
     /// Makes room for another log of the same name, if this one is to go. The caller has the partition's turn.
-    private func clear(_ partition: TopicPartition) throws(StorageError) {
+    func clear(_ partition: TopicPartition) throws(StorageError) {
         guard let entry = state.withLock({ $0.entries[partition] }), let suffix = entry.leaves else { return }
         var generator = world.generator
         let name = PartitionDirectoryName(partition, suffix: suffix, unique: KafkaUUID.random(using: &generator))
@@ -360,136 +362,5 @@ package final class DirectoryLogs: Sendable {
     /// Unlinks files that were taken out of a log, after the delay for readers that still use them.
     package func unlinkLater(_ files: DeletedFiles, of log: PartitionLog) {
         pendingDeletes.add(after: log.configuration.fileDeleteDelayMilliseconds) { try log.unlink(files) }
-    }
-
-    // MARK: Checkpoints and stopping
-
-    package var all: [PartitionLog] { state.withLock { $0.entries.values.compactMap(\.log) } }
-
-    /// Has the checkpoints tell of the cluster's metadata log, too.
-    package func watch(metadataLog: PartitionLog) { state.withLock { $0.metadataLog = metadataLog } }
-
-    /// Notes how far each log is flushed and where it starts. May block.
-    ///
-    /// - Parameter time: in monotonic nanoseconds; checkpoints that were begun later will do, so that those who wait share one.
-    package func checkpoint(after time: Int64 = .max) throws(StorageError) {
-        try checkpointing.withLock { lastBegun throws(StorageError) in
-            guard lastBegun <= time else { return }
-            let begun = world.monotonicNanoseconds()
-            try writeCheckpoints()
-            lastBegun = begun
-        }
-    }
-
-    /// Writes the checkpoints if they would mislead a start, once for all who ask meanwhile. May block.
-    package func checkpointIfNeeded() throws(StorageError) {
-        try checkpointing.withLock { _ throws(StorageError) in
-            guard state.withLock({ $0.needsCheckpoint }) else { return }
-            try writeCheckpoints()
-        }
-    }
-
-    /// Notes the high watermarks alone, if any has moved. May block.
-    func checkpointHighWatermarks() throws(StorageError) {
-        try checkpointing.withLock { _ throws(StorageError) in
-            let (entries, noted, flushed) = state.withLock { ($0.entries, $0.highWatermarkSum, $0.recoveryPoints) }
-            let sum = entries.values.reduce(0) { $0 &+ ($1.committed ?? 0) }
-            guard sum != noted else { return }
-            let ends = entries.compactMapValues(\.committed)
-            // A start takes the high watermark of a log without a recovery point for that.
-            if ends.keys.allSatisfy({ flushed[$0] != nil }) {
-                try directory.write(.highWatermark, ends)
-            } else {
-                try writeCheckpoints()
-            }
-            state.withLock { $0.highWatermarkSum = sum }
-        }
-    }
-
-    func needCheckpoint() { state.withLock { $0.needsCheckpoint = true } }
-
-    private func writeCheckpoints() throws(StorageError) {
-        let (entries, outdated, metadataLog, policies, wasNeeded) = state.withLock { state in
-            let wasNeeded = exchange(&state.needsCheckpoint, with: false)
-            return (state.entries, state.outdated, state.metadataLog, state.checkpointedPolicies, wasNeeded)
-        }
-        // What was needed stays so when this fails, whoever asked.
-        var isWritten = false
-        defer { if wasNeeded, !isWritten { needCheckpoint() } }
-        var recovery: [TopicPartition: Offset] = [:]
-        var (starts, ends) = (recovery, recovery)
-        var cleaned = Dictionary(uniqueKeysWithValues: policies.map { ($0, recovery) })
-        // What is not committed may be cut by the next leader, and is not missed by the next start then.
-        recovery[MetadataLog.partition] =
-            metadataLog.map { min($0.recoveryPoint, $0.highWatermark) } ?? opened.recoveryPoints[MetadataLog.partition]
-        for (partition, entry) in entries where entry.leaves == nil {
-            // Logs that were not opened keep what was noted of them before.
-            let start = entry.log?.logStartOffset ?? entry.facts.logStartOffset
-            recovery[partition] = entry.recoveryPoint
-            starts[partition] = start > 0 ? start : nil
-            ends[partition] = entry.committed
-            for (policy, offset) in entry.cleaned where offset > 0 {
-                cleaned[policy, default: [:]][partition] = offset
-            }
-        }
-        try directory.write(.recoveryPoint, recovery)
-        try directory.write(.logStart, starts)
-        try directory.write(.highWatermark, ends)
-        for (policy, offsets) in cleaned { try directory.write(.cleaner(policy), offsets) }
-        isWritten = true
-        state.withLock { state in
-            state.outdated.subtract(outdated)
-            state.recoveryPoints = recovery
-            state.checkpointedPolicies = Set(cleaned.filter { !$0.value.isEmpty }.keys)
-        }
-    }
-
-    /// So many logs are brought to the disk together, where the storage can do that.
-    private static let manyLogs = 100
-
-    /// Flushes and closes every log; leaves the directory in order if all succeeded, and if each was in order before or has
-    /// been recovered.
-    ///
-    /// - Parameter brokerEpoch: nil if the broker has never served. The directory stays as it was found then: the controller may
-    ///   not have heard of the crash before, and the next start has to tell it.
-    package func close(brokerEpoch: Int64?, threads: any WorkThreads) async {
-        let (logs, busy) = state.withLock { state in
-            state.isClosed = true
-            let deleted = state.entries.filter { $0.value.leaves == .delete }.keys.sorted()
-            return (state.entries.values.compactMap(\.log), state.turns.keys + deleted)
-        }
-        // What is being opened right now is waited for. What is deleted the next start would keep as a stray.
-        await threads.forEach(busy) { [self] partition in inTurn(partition) { _ = try? clear(partition) } }
-        let isTogether = brokerEpoch != nil && logs.count >= Self.manyLogs && directory.storage.canSynchronizeAll
-        await threads.forEach(busy.isEmpty ? logs : all) { [self] log in close(log, durably: !isTogether) }
-        await threads.perform { [self] in leave(brokerEpoch, isSecured: !isTogether) }
-    }
-
-    private func close(_ log: PartitionLog, durably: Bool) {
-        do { try log.close(now: world.wallTime(), durably: durably) } catch {
-            logger.error(
-                "a log could not be closed in order",
-                metadata: ["partition": "\(log.partition)", "error": "\(error)"])
-        }
-    }
-
-    /// - Parameter isSecured: whether what was written is on the disk.
-    private func leave(_ brokerEpoch: Int64?, isSecured: Bool) {
-        do {
-            guard let brokerEpoch else {
-                return opened.wasClean
-                    ? try directory.closeCleanly(brokerEpoch: opened.stoppedEpoch ?? -1) : directory.abandon()
-            }
-            if !isSecured {
-                try directory.storage.synchronizeAll()
-                for log in all where log.isClosed { log.wasSecured() }
-            }
-            try checkpoint()
-            guard state.withLock({ $0.entries.values.allSatisfy(\.isInOrder) }) else { return directory.abandon() }
-            try directory.closeCleanly(brokerEpoch: brokerEpoch)
-        } catch {
-            logger.error("the log directory could not be closed in order", metadata: ["error": "\(error)"])
-            directory.abandon()
-        }
     }
 }

@@ -168,11 +168,8 @@ extension Partition {
         let former = log.logStartOffset
         guard (try? log.advanceLogStart(to: offset)) != nil else { return }
         state.withLock { $0.formerStarts.append(former) }
-        logs.needCheckpoint()
-        flusher.threads(of: self).run { [self, moved = world.monotonicNanoseconds()] in
-            // What fails is tried again each second, and told then.
-            try? logs.checkpoint(after: moved)
-            _ = state.withLock { $0.formerStarts.removeFirst() }
+        logs.checkpoint(on: flusher.threads(of: self)) { [weak self] in
+            _ = self?.state.withLock { $0.formerStarts.removeFirst() }
         }
     }
 
