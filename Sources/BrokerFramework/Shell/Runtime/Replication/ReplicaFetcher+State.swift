@@ -10,6 +10,8 @@ extension ReplicaFetcher {
         var allStirredAt: Int64 = 0
         /// Those that are not to be asked for now, and until when, in the timers' nanoseconds.
         var resting: [Key: Int64] = [:]
+        /// The same by those times, each of which has a timer: a request does not look at who rests.
+        var restEnds: [Int64: [Key]] = [:]
         /// Those whose logs are being cut, or begun or flushed with many others, and that are not asked for meanwhile.
         var aside: Set<Key> = []
         /// Of the records that wait for such cuts.
@@ -37,15 +39,21 @@ extension ReplicaFetcher {
         var isStopped = false
         var session = Session()
 
+        func isLeftOut(_ key: Key) -> Bool { resting[key] != nil || aside.contains(key) }
+
+        mutating func set(_ keys: [Key], aside isAside: Bool) {
+            if isAside { aside.formUnion(keys) } else { aside.subtract(keys) }
+            stirred.formUnion(keys)
+        }
+
         /// From where a request asks for a partition; nil if it does not. Notes whether the next one has to look again.
         mutating func end(of key: Key, maxWait: inout Int32) -> Partition.FollowedEnd? {
-            guard let partition = partitions[key] else { return nil }
-            let isLeftOut = resting[key] != nil || aside.contains(key)
+            guard let partition = partitions[key], !isLeftOut(key) else { return nil }
             // It was added just now, and is flushed before the next request.
-            let isEarly = !isLeftOut && unflushed.contains(key) && partition.unflushedEnd != nil
+            let isEarly = unflushed.contains(key) && partition.unflushedEnd != nil
             if isEarly { maxWait = 0 }
-            if isLeftOut || isEarly || partition.isUnsettled { stirred.insert(key) }
-            if isLeftOut || isEarly { return nil }
+            if isEarly || partition.isUnsettled { stirred.insert(key) }
+            if isEarly { return nil }
             let end = partition.followedEnd
             if end == nil { partitions[key] = nil }
             return end

@@ -93,11 +93,7 @@ final class ReplicaFetcher: Sendable {
     /// Brings to the disk what has to be there, and asks then: by asking it says that its records are safe.
     private func next() {
         let due = state.withLock { state -> [(Key, Partition, Offset)] in
-            if !state.resting.isEmpty {
-                let now = surroundings.timers.now()
-                state.resting = state.resting.filter { $0.value > now }
-            }
-            let keys = state.unflushed.filter { state.resting[$0] == nil && !state.aside.contains($0) }
+            let keys = state.unflushed.filter { !state.isLeftOut($0) }
             state.unflushed.subtract(keys)
             return keys.compactMap { key in
                 state.partitions[key].flatMap { partition in partition.unflushedEnd.map { (key, partition, $0) } }
@@ -113,7 +109,7 @@ final class ReplicaFetcher: Sendable {
 
     private func flush(_ due: [(Key, Partition, Offset)], isAside: Bool) {
         guard !due.isEmpty else { return }
-        if isAside { state.withLock { $0.aside.formUnion(due.map(\.0)) } }
+        if isAside { state.withLock { $0.set(due.map(\.0), aside: true) } }
         let gathering = Gathering((), left: due.count)
         for (key, partition, end) in due {
             partition.whenAcknowledged(below: end, by: .leader, within: .max) { [self] error in
@@ -123,7 +119,7 @@ final class ReplicaFetcher: Sendable {
                 }
                 guard gathering.settle({ _ in }) != nil else { return }
                 guard isAside else { return next() }
-                state.withLock { $0.aside.subtract(due.map(\.0)) }
+                state.withLock { $0.set(due.map(\.0), aside: false) }
                 begin()
             }
             partition.flusher.flush(partition, upTo: end)
@@ -136,10 +132,9 @@ final class ReplicaFetcher: Sendable {
     private func ask() {
         throttle()
         let (connection, isNeeded) = state.withLock { state in
-            let now = surroundings.timers.now()
-            let isNeeded = state.partitions.keys.contains {
-                state.resting[$0] ?? now <= now && !state.aside.contains($0)
-            }
+            let isNeeded =
+                state.partitions.count > state.resting.count + state.aside.count
+                || !state.partitions.keys.allSatisfy(state.isLeftOut)
             if !isNeeded { state.isBusy = false }
             if state.connection?.isOpen != true {
                 state.connection = state.spare.take()
@@ -215,7 +210,7 @@ final class ReplicaFetcher: Sendable {
                 state.stirred.formUnion(state.partitions.keys)
                 state.allStirredAt = now
             }
-            let stirred = exchange(&state.stirred, with: []).union(state.resting.keys).union(state.aside)
+            let stirred = exchange(&state.stirred, with: [])
             if state.unanswered == nil || !state.aside.isEmpty
                 || stirred.contains(where: { state.partitions[$0]?.isAwaited == true })
             {
@@ -225,7 +220,7 @@ final class ReplicaFetcher: Sendable {
                 (request.maxWaitMs, request.minBytes) = (limits.quietWaitMilliseconds, 1)
             }
             // Producers may be waiting for one that rests.
-            if let end = state.resting.values.min() {
+            if let end = state.restEnds.keys.min() {
                 request.maxWaitMs = min(request.maxWaitMs, Int32(clamping: max(0, end - now) / 1_000_000 + 1))
             }
             var wanted: [Int: [TopicID: [FetchRequest.FetchPartition]]] = [:]
@@ -374,14 +369,19 @@ final class ReplicaFetcher: Sendable {
     private func cutAside(
         _ partition: Partition, holding byteCount: Int = 0, _ cut: @escaping @Sendable () throws(LogError) -> Void
     ) {
-        guard state.withLock({ $0.aside.insert(partition.key).inserted }) else { return }
-        state.withLock { $0.cuttingByteCount += byteCount }
+        let isFree = state.withLock { state in
+            guard !state.aside.contains(partition.key) else { return false }
+            state.set([partition.key], aside: true)
+            state.cuttingByteCount += byteCount
+            return true
+        }
+        guard isFree else { return }
         surroundings.threads.runLong { [self] in
             do throws(LogError) { if !state.withLock({ $0.isStopped }) { try cut() } } catch {
                 failed(partition, error)
             }
             state.withLock { state in
-                state.aside.remove(partition.key)
+                state.set([partition.key], aside: false)
                 state.cuttingByteCount -= byteCount
             }
             begin()
@@ -400,8 +400,8 @@ final class ReplicaFetcher: Sendable {
     /// - Parameter mayLast: as on a full disk. Then thousands are tried so seldom that the others are still copied.
     private func backOff(_ key: Key, mayLast: Bool = false) {
         let milliseconds = state.withLock { state in
-            let longest = max(surroundings.backoffMilliseconds, mayLast ? Int64(state.backoffs.count / 2) : 0)
-            let milliseconds = max(1, min(state.backoffs[key].map { 2 * $0 } ?? 5, longest))
+            let doubled = min(state.backoffs[key].map { 2 * $0 } ?? 5, surroundings.backoffMilliseconds)
+            let milliseconds = max(1, doubled, mayLast ? Int64(state.backoffs.count / 2) : 0)
             state.backoffs[key] = milliseconds
             return milliseconds
         }
@@ -410,9 +410,24 @@ final class ReplicaFetcher: Sendable {
 
     private func letRest(_ keys: some Collection<Key>, for milliseconds: Int64) {
         guard !keys.isEmpty else { return }
-        let end = surroundings.timers.deadline(afterMilliseconds: milliseconds)
-        state.withLock { for key in keys { $0.resting[key] = end } }
-        later(milliseconds + 1) { $0.begin() }
+        let (now, grain) = (surroundings.timers.now(), Int64(milliseconds > 500 ? 100_000_000 : 1_000_000))
+        let end = surroundings.timers.deadline(afterMilliseconds: milliseconds) / grain * grain
+        let isFirst = state.withLock { state in
+            for key in keys { state.resting[key] = end }
+            state.stirred.formUnion(keys)
+            defer { state.restEnds[end, default: []] += keys }
+            return state.restEnds[end] == nil
+        }
+        guard isFirst else { return }
+        later((end - now) / 1_000_000 + 1) { fetcher in
+            fetcher.state.withLock { state in
+                for key in state.restEnds.removeValue(forKey: end) ?? [] where state.resting[key] == end {
+                    state.resting[key] = nil
+                    state.stirred.insert(key)
+                }
+            }
+            fetcher.begin()
+        }
     }
 
     private func isThrottled(_ partition: Partition) -> Bool {
