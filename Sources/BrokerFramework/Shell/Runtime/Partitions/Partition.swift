@@ -37,6 +37,8 @@ package final class Partition: Sendable {
         var doubted: FollowedEnd?
         /// Whether it is a copy that began from nothing, and was not in sync since.
         var isNewCopy = false
+        /// Whether it is a new copy with records from an earlier leader epoch or process.
+        var isResumed = true
         /// Below this a start may trust sealed segments though a follower has cut them: it flushes each answer before the next.
         var trustedEnd: Offset = 0
         var isGone = false

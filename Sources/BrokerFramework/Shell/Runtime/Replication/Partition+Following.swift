@@ -25,15 +25,19 @@ extension Partition {
     func follow(_ image: PartitionImage) {
         following.withLock { _ in
             let (id, isNew) = state.withLock { ($0.replica.id, $0.isNewCopy) }
+            let isLater = log.beginsFollowing(in: image.leaderEpoch)
+            let isCopied = image.hasNewCopy(on: id) || isNew && !image.countedOn.contains(id)
             // Before it asks in that epoch: no leader may have counted on a log that gets a gap.
-            if log.beginsFollowing(in: image.leaderEpoch), settings.plugins.rewritesRecords,
-                image.hasNewCopy(on: id) || isNew && !image.countedOn.contains(id)
-            {
+            if isLater, isCopied, settings.plugins.rewritesRecords {
                 log.openGap(at: log.logStartOffset)
             }
             tell { $0.assigned(image, at: world.monotonicMilliseconds) }
             let isEmpty = log.gap ?? log.logEndOffset <= log.logStartOffset
-            state.withLock { $0.isNewCopy = (isNew || isEmpty) && !$0.replica.partition.countedOn.contains(id) }
+            state.withLock { state in
+                let isCountedOn = state.replica.partition.countedOn.contains(id)
+                state.isNewCopy = (isNew || isEmpty) && !isCountedOn
+                state.isResumed = isCopied && !isCountedOn && !isEmpty && (isLater || state.isResumed)
+            }
         }
     }
 
@@ -154,9 +158,17 @@ extension Partition {
     /// Whether records are to be asked for once more. They go out straight from the leader's file, which it may cut and fill anew
     /// meanwhile as another's follower: that one's epoch would vouch for all before it. Who answers twice still leads, and its log
     /// is like that.
+    ///
+    /// Offsets that are left out show a log that was compacted, whatever its policy is now: see ``follow(_:)``.
     private func doubts(_ records: ByteBuffer, askedAt asked: FollowedEnd) -> Bool {
         var batches = RecordBatchSequence(records)
+        var end = asked.log.offset
         while let batch = try? batches.next() {
+            let skips = batch.header.baseOffset > exchange(&end, with: batch.header.nextOffset)
+            if skips, state.withLock({ exchange(&$0.isResumed, with: false) }) {
+                log.openGap(at: log.logStartOffset)
+                return true
+            }
             guard batch.header.partitionLeaderEpoch > asked.leaderEpoch else { continue }
             return state.withLock { exchange(&$0.doubted, with: asked) != asked }
         }
