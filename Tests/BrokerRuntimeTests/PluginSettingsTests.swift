@@ -336,7 +336,6 @@ private struct Unjudged: ControllerCommand {
     static let apiKey = APIKey.unregisterBroker
     static let messageName = "Unjudged"
     static let validVersions: ClosedRange<Int16> = 0...0
-    static let firstFlexibleVersion: Int16? = nil
 
     let record: MetadataRecord
 

@@ -14,13 +14,13 @@ import Testing
 
     /// Puts the deferred payloads where they belong.
     private func flattened(_ encoded: EncodedBytes, _ payloads: [ByteBuffer]) -> ByteBuffer {
-        var result = ByteBuffer()
+        var (result, payloads) = (ByteBuffer(), payloads)
         for piece in encoded.pieces() {
             switch piece {
             case .bytes(let bytes): result.writeImmutableBuffer(bytes)
-            case .deferred(let index, let byteCount):
-                #expect(payloads[index].readableBytes == byteCount)
-                result.writeImmutableBuffer(payloads[index])
+            case .deferred(let byteCount):
+                #expect(payloads[0].readableBytes == byteCount)
+                result.writeImmutableBuffer(payloads.removeFirst())
             }
         }
         return result

@@ -75,8 +75,6 @@ struct MessageCode {
     private func statics(to code: inout CodeWriter) {
         code.line("public static var messageName: String { \"\(message.name)\" }")
         code.line("public static var validVersions: ClosedRange<Int16> { \(versions.first)...\(versions.last) }")
-        code.line(
-            "public static var firstFlexibleVersion: Int16? { \(message.firstFlexible.map(String.init) ?? "nil") }")
         switch (message.role, schema.kind) {
         case (.request, .api):
             code.line("public typealias Response = \(schema.name)Response")

@@ -51,17 +51,11 @@ public struct KafkaUUID: Hashable, Sendable, Comparable, CustomStringConvertible
 
     /// The 36 characters of RFC 9562, as in the ids of group members.
     public var hyphenated: String {
-        var characters: [UInt8] = []
-        characters.reserveCapacity(36)
-        for position in 0..<32 {
-            if [8, 12, 16, 20].contains(position) { characters.append(UInt8(ascii: "-")) }
-            let half = position < 16 ? high : low
-            characters.append(Self.hexDigits[Int(half >> UInt64(60 - position % 16 * 4) & 0xF)])
-        }
-        return String(decoding: characters, as: UTF8.self)
+        let digits = String(UInt128(high) << 64 | UInt128(low), radix: 16)
+        var characters = [Character](repeating: "0", count: 32 - digits.count) + Array(digits)
+        for position in [20, 16, 12, 8] { characters.insert("-", at: position) }
+        return String(characters)
     }
-
-    private static let hexDigits = Array("0123456789abcdef".utf8)
 
     public static func < (left: KafkaUUID, right: KafkaUUID) -> Bool {
         (left.high, left.low) < (right.high, right.low)

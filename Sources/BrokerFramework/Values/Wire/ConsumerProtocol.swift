@@ -30,13 +30,8 @@ public enum ConsumerProtocol {
         _ type: Message.Type, _ buffer: ByteBuffer
     ) throws(WireError) -> Message {
         var body = buffer
-        guard let version: Int16 = body.readInteger() else {
-            throw WireError(
-                .truncated(needed: 2, available: buffer.readableBytes), message: Message.messageName, field: "version")
-        }
-        guard version >= Message.validVersions.lowerBound else {
-            throw WireError(.unsupportedVersion, message: Message.messageName, version: version)
-        }
+        let version = try CoordinatorRecordFrame.prefix(of: buffer, Message.messageName)
+        body.moveReaderIndex(forwardBy: 2)
         return try Message.decode(
             consuming: &body, version: min(version, Message.validVersions.upperBound), isUntrusted: true)
     }

@@ -9,10 +9,7 @@ public enum ControlRecordBody {
         _ type: Message.Type, _ buffer: ByteBuffer
     ) throws(WireError) -> Message {
         var rest = buffer
-        guard let written: Int16 = rest.getInteger(at: rest.readerIndex) else {
-            throw WireError(
-                .truncated(needed: 2, available: rest.readableBytes), message: Message.messageName, field: "Version")
-        }
+        let written = try CoordinatorRecordFrame.prefix(of: buffer, Message.messageName)
         return try Message.decode(consuming: &rest, version: min(written, Message.validVersions.upperBound))
     }
 }

@@ -65,12 +65,10 @@ public enum CoordinatorRecordFrame {
 
     // MARK: The parts
 
-    private static func prefix(of buffer: ByteBuffer, _ name: String) throws(WireError) -> Int16 {
-        do {
-            return try WireReader.read(buffer) { reader throws(WireError) in try reader.int16("prefix") }
-        } catch {
-            throw error.inMessage(name, version: -1)
-        }
+    /// The type or version that `buffer` begins with.
+    static func prefix(of buffer: ByteBuffer, _ name: String) throws(WireError) -> Int16 {
+        if let prefix: Int16 = buffer.peekInteger() { return prefix }
+        throw WireError(.truncated(needed: 2, available: buffer.readableBytes), message: name, field: "prefix")
     }
 
     private static func decode<Message: WireMessage>(

@@ -30,33 +30,13 @@ public struct EncodedBytes: Equatable, Sendable {
     /// How many bytes go onto the connection.
     public var byteCount: Int { splices.reduce(bytes.readableBytes) { $0 + $1.payload.byteCount } }
 
-    /// One run of bytes to send.
-    public enum Piece: Equatable, Sendable {
-        case bytes(ByteBuffer)
-        /// Deferred payload number `index`, counting from 0 in the order they were encoded.
-        case deferred(index: Int, byteCount: Int)
-    }
-
     /// What to send, in order. Empty runs are left out; deferred ones are not.
-    public func pieces() -> [Piece] {
-        var pieces: [Piece] = []
-        pieces.reserveCapacity(splices.count * 2 + 1)
-        var rest = bytes
-        var sent = 0
-        var deferredCount = 0
+    public func pieces() -> [RecordsPayload] {
+        var (pieces, rest, sent) = ([RecordsPayload](), bytes, 0)
         for splice in splices {
-            if splice.offset > sent, let head = rest.readSlice(length: splice.offset - sent) {
-                pieces.append(.bytes(head))
-                sent = splice.offset
-            }
-            switch splice.payload {
-            case .bytes(let buffer): if buffer.readableBytes > 0 { pieces.append(.bytes(buffer)) }
-            case .deferred(let byteCount):
-                pieces.append(.deferred(index: deferredCount, byteCount: byteCount))
-                deferredCount += 1
-            }
+            let head = rest.readSlice(length: splice.offset - exchange(&sent, with: splice.offset))
+            pieces += [.bytes(head ?? ByteBuffer()), splice.payload]
         }
-        if rest.readableBytes > 0 { pieces.append(.bytes(rest)) }
-        return pieces
+        return (pieces + [.bytes(rest)]).filter { $0.buffer?.readableBytes != 0 }
     }
 }

@@ -15,9 +15,6 @@ extension APIKey {
     /// The versions that are advertised without being asked for.
     public var stableVersions: ClosedRange<Int16> { firstVersion...lastStableVersion }
 
-    /// Whether the newest version is still subject to change.
-    public var isLatestVersionUnstable: Bool { lastStableVersion < lastVersion }
-
     public func isFlexible(_ version: Int16) -> Bool {
         guard let first = firstFlexibleVersion else { return false }
         return version >= first

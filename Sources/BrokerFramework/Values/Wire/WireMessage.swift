@@ -6,8 +6,6 @@ public protocol WireMessage: Sendable {
     /// Kafka's name.
     static var messageName: String { get }
     static var validVersions: ClosedRange<Int16> { get }
-    /// The first version with compact lengths and tagged fields, or nil.
-    static var firstFlexibleVersion: Int16? { get }
 
     /// Reads the message's fields; `version` must be valid. Use `decode` from outside.
     init(from reader: inout WireReader, version: Int16) throws(WireError)
@@ -42,10 +40,6 @@ public protocol TopLevelErrorResponse: WireResponse {
 }
 
 extension WireMessage {
-    public static func isFlexible(_ version: Int16) -> Bool {
-        guard let first = firstFlexibleVersion else { return false }
-        return version >= first
-    }
 
     /// Reads a message that fills `buffer` to its end. Byte fields are slices of `buffer`.
     public static func decode(_ buffer: ByteBuffer, version: Int16) throws(WireError) -> Self {

@@ -179,7 +179,7 @@ final class OutboundLink: Sendable {
         do throws(WireError) {
             let encoded = try FrameEncoder.request(
                 request, version: version, correlationID: correlationID, clientID: configuration.clientID)
-            return encoded.pieces().compactMap { if case .bytes(let buffer) = $0 { buffer } else { nil } }
+            return encoded.pieces().compactMap(\.buffer)
         } catch {
             throw OutboundError(.invalidRequest, "the request cannot be written: \(error)", underlying: error)
         }

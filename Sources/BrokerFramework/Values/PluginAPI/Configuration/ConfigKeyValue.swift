@@ -34,13 +34,7 @@ extension Bool: ConfigKeyValue {
     public static var configType: ConfigType { .boolean }
     public static var expectation: String { "true or false" }
     public static var configTexts: [String] { ["true", "false"] }
-    public init?(configText: String) {
-        switch configText.lowercased() {
-        case "true": self = true
-        case "false": self = false
-        default: return nil
-        }
-    }
+    public init?(configText: String) { self.init(configText.lowercased()) }
     public var configText: String { self ? "true" : "false" }
 }
 

@@ -49,8 +49,8 @@ package struct JSONParser {
     private mutating func value() throws(JSONError) -> JSONValue {
         skipBlanks()
         switch next {
-        case UInt8(ascii: "{"): return try object()
-        case UInt8(ascii: "["): return try array()
+        case UInt8(ascii: "{"): return .object(try list(until: "}") { parser throws(JSONError) in try parser.member() })
+        case UInt8(ascii: "["): return .array(try list(until: "]") { parser throws(JSONError) in try parser.value() })
         case UInt8(ascii: "\""): return .string(try string())
         case UInt8(ascii: "t"): return try word("true", .bool(true))
         case UInt8(ascii: "f"): return try word("false", .bool(false))
@@ -70,43 +70,30 @@ package struct JSONParser {
         return value
     }
 
-    private mutating func enter() throws(JSONError) {
+    private mutating func list<Item>(until end: Unicode.Scalar, _ item: (inout Self) throws(JSONError) -> Item)
+        throws(JSONError) -> [Item]
+    {
         depth += 1
+        defer { depth -= 1 }
         guard depth <= Self.depthLimit else { throw error("it is nested too deeply") }
         position += 1
+        var items: [Item] = []
+        skipBlanks()
+        while !take(end) {
+            guard items.isEmpty || take(",") else { throw error("',' or '\(end)' is expected") }
+            items.append(try item(&self))
+            skipBlanks()
+        }
+        return items
     }
 
-    private mutating func object() throws(JSONError) -> JSONValue {
-        try enter()
-        defer { depth -= 1 }
-        var members: [JSONValue.Member] = []
+    private mutating func member() throws(JSONError) -> JSONValue.Member {
         skipBlanks()
-        if take("}") { return .object([]) }
-        while true {
-            skipBlanks()
-            guard next == UInt8(ascii: "\"") else { throw error("a member's name is expected") }
-            let name = try string()
-            skipBlanks()
-            guard take(":") else { throw error("':' is expected") }
-            members.append(JSONValue.Member(name: name, value: try value()))
-            skipBlanks()
-            if take("}") { return .object(members) }
-            guard take(",") else { throw error("',' or '}' is expected") }
-        }
-    }
-
-    private mutating func array() throws(JSONError) -> JSONValue {
-        try enter()
-        defer { depth -= 1 }
-        var values: [JSONValue] = []
+        guard next == UInt8(ascii: "\"") else { throw error("a member's name is expected") }
+        let name = try string()
         skipBlanks()
-        if take("]") { return .array([]) }
-        while true {
-            values.append(try value())
-            skipBlanks()
-            if take("]") { return .array(values) }
-            guard take(",") else { throw error("',' or ']' is expected") }
-        }
+        guard take(":") else { throw error("':' is expected") }
+        return JSONValue.Member(name: name, value: try value())
     }
 
     private mutating func number() throws(JSONError) -> JSONValue {

@@ -25,7 +25,6 @@ public struct ConsumerGroupCurrentMemberAssignmentKey: WireCoordinatorKey, Equat
 
     public static var messageName: String { "ConsumerGroupCurrentMemberAssignmentKey" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { nil }
     public static var recordType: Int16 { 8 }
     public typealias Value = ConsumerGroupCurrentMemberAssignmentValue
 }
@@ -105,7 +104,6 @@ public struct ConsumerGroupCurrentMemberAssignmentValue: WireMessage, Equatable 
 
     public static var messageName: String { "ConsumerGroupCurrentMemberAssignmentValue" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
 }
 
 extension ConsumerGroupCurrentMemberAssignmentValue {

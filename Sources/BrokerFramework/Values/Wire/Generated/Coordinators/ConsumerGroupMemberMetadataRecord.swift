@@ -25,7 +25,6 @@ public struct ConsumerGroupMemberMetadataKey: WireCoordinatorKey, Equatable {
 
     public static var messageName: String { "ConsumerGroupMemberMetadataKey" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { nil }
     public static var recordType: Int16 { 5 }
     public typealias Value = ConsumerGroupMemberMetadataValue
 }
@@ -147,7 +146,6 @@ public struct ConsumerGroupMemberMetadataValue: WireMessage, Equatable {
 
     public static var messageName: String { "ConsumerGroupMemberMetadataValue" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
 }
 
 extension ConsumerGroupMemberMetadataValue {

@@ -19,7 +19,6 @@ public struct ConsumerGroupMetadataKey: WireCoordinatorKey, Equatable {
 
     public static var messageName: String { "ConsumerGroupMetadataKey" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { nil }
     public static var recordType: Int16 { 3 }
     public typealias Value = ConsumerGroupMetadataValue
 }
@@ -61,7 +60,6 @@ public struct ConsumerGroupMetadataValue: WireMessage, Equatable {
 
     public static var messageName: String { "ConsumerGroupMetadataValue" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
 }
 
 extension ConsumerGroupMetadataValue {

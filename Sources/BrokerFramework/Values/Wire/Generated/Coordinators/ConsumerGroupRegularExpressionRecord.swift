@@ -23,7 +23,6 @@ public struct ConsumerGroupRegularExpressionKey: WireCoordinatorKey, Equatable {
 
     public static var messageName: String { "ConsumerGroupRegularExpressionKey" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { nil }
     public static var recordType: Int16 { 16 }
     public typealias Value = ConsumerGroupRegularExpressionValue
 }
@@ -70,7 +69,6 @@ public struct ConsumerGroupRegularExpressionValue: WireMessage, Equatable {
 
     public static var messageName: String { "ConsumerGroupRegularExpressionValue" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
 }
 
 extension ConsumerGroupRegularExpressionValue {

@@ -25,7 +25,6 @@ public struct ConsumerGroupTargetAssignmentMemberKey: WireCoordinatorKey, Equata
 
     public static var messageName: String { "ConsumerGroupTargetAssignmentMemberKey" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { nil }
     public static var recordType: Int16 { 7 }
     public typealias Value = ConsumerGroupTargetAssignmentMemberValue
 }
@@ -89,7 +88,6 @@ public struct ConsumerGroupTargetAssignmentMemberValue: WireMessage, Equatable {
 
     public static var messageName: String { "ConsumerGroupTargetAssignmentMemberValue" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
 }
 
 extension ConsumerGroupTargetAssignmentMemberValue {

@@ -19,7 +19,6 @@ public struct ConsumerGroupTargetAssignmentMetadataKey: WireCoordinatorKey, Equa
 
     public static var messageName: String { "ConsumerGroupTargetAssignmentMetadataKey" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { nil }
     public static var recordType: Int16 { 6 }
     public typealias Value = ConsumerGroupTargetAssignmentMetadataValue
 }
@@ -56,7 +55,6 @@ public struct ConsumerGroupTargetAssignmentMetadataValue: WireMessage, Equatable
 
     public static var messageName: String { "ConsumerGroupTargetAssignmentMetadataValue" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
 }
 
 extension ConsumerGroupTargetAssignmentMetadataValue {

@@ -21,7 +21,6 @@ public struct GroupMetadataKey: WireCoordinatorKey, Equatable {
 
     public static var messageName: String { "GroupMetadataKey" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { nil }
     public static var recordType: Int16 { 2 }
     public typealias Value = GroupMetadataValue
 }
@@ -130,7 +129,6 @@ public struct GroupMetadataValue: WireMessage, Equatable {
 
     public static var messageName: String { "GroupMetadataValue" }
     public static var validVersions: ClosedRange<Int16> { 0...4 }
-    public static var firstFlexibleVersion: Int16? { 4 }
 }
 
 extension GroupMetadataValue {

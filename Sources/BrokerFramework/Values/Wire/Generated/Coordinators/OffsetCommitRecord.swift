@@ -29,7 +29,6 @@ public struct OffsetCommitKey: WireCoordinatorKey, Equatable {
 
     public static var messageName: String { "OffsetCommitKey" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { nil }
     public static var recordType: Int16 { 1 }
     public typealias Value = OffsetCommitValue
 }
@@ -93,7 +92,6 @@ public struct OffsetCommitValue: WireMessage, Equatable {
 
     public static var messageName: String { "OffsetCommitValue" }
     public static var validVersions: ClosedRange<Int16> { 0...4 }
-    public static var firstFlexibleVersion: Int16? { 4 }
 }
 
 extension OffsetCommitValue {

@@ -19,7 +19,6 @@ public struct TransactionLogKey: WireCoordinatorKey, Equatable {
 
     public static var messageName: String { "TransactionLogKey" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { nil }
     public static var recordType: Int16 { 0 }
     public typealias Value = TransactionLogValue
 }
@@ -120,7 +119,6 @@ public struct TransactionLogValue: WireMessage, Equatable {
 
     public static var messageName: String { "TransactionLogValue" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 1 }
 }
 
 extension TransactionLogValue {

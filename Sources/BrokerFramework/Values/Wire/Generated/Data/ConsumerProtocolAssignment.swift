@@ -46,7 +46,6 @@ public struct ConsumerProtocolAssignment: WireMessage, Equatable {
 
     public static var messageName: String { "ConsumerProtocolAssignment" }
     public static var validVersions: ClosedRange<Int16> { 0...3 }
-    public static var firstFlexibleVersion: Int16? { nil }
 }
 
 extension ConsumerProtocolAssignment {

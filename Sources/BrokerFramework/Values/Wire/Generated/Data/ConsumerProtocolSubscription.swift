@@ -61,7 +61,6 @@ public struct ConsumerProtocolSubscription: WireMessage, Equatable {
 
     public static var messageName: String { "ConsumerProtocolSubscription" }
     public static var validVersions: ClosedRange<Int16> { 0...3 }
-    public static var firstFlexibleVersion: Int16? { nil }
 }
 
 extension ConsumerProtocolSubscription {

@@ -19,7 +19,6 @@ public struct ControlRecordKey: WireMessage, Equatable {
 
     public static var messageName: String { "ControlRecordKey" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { nil }
 }
 
 extension ControlRecordKey {

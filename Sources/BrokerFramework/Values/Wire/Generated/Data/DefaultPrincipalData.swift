@@ -31,7 +31,6 @@ public struct DefaultPrincipalData: WireMessage, Equatable {
 
     public static var messageName: String { "DefaultPrincipalData" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
 }
 
 extension DefaultPrincipalData {

@@ -27,7 +27,6 @@ public struct KRaftVersionRecord: WireMessage, Equatable {
 
     public static var messageName: String { "KRaftVersionRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
 }
 
 extension KRaftVersionRecord {

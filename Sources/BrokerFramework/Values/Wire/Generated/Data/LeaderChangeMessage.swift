@@ -63,7 +63,6 @@ public struct LeaderChangeMessage: WireMessage, Equatable {
 
     public static var messageName: String { "LeaderChangeMessage" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 0 }
 }
 
 extension LeaderChangeMessage {

@@ -35,7 +35,6 @@ public struct RequestHeader: WireMessage, Equatable {
 
     public static var messageName: String { "RequestHeader" }
     public static var validVersions: ClosedRange<Int16> { 1...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
 }
 
 extension RequestHeader {

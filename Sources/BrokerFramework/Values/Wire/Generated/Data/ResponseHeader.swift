@@ -23,7 +23,6 @@ public struct ResponseHeader: WireMessage, Equatable {
 
     public static var messageName: String { "ResponseHeader" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 1 }
 }
 
 extension ResponseHeader {

@@ -23,7 +23,6 @@ public struct SnapshotFooterRecord: WireMessage, Equatable {
 
     public static var messageName: String { "SnapshotFooterRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
 }
 
 extension SnapshotFooterRecord {

@@ -27,7 +27,6 @@ public struct SnapshotHeaderRecord: WireMessage, Equatable {
 
     public static var messageName: String { "SnapshotHeaderRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
 }
 
 extension SnapshotHeaderRecord {

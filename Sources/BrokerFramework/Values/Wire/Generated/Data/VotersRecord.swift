@@ -116,7 +116,6 @@ public struct VotersRecord: WireMessage, Equatable {
 
     public static var messageName: String { "VotersRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
 }
 
 extension VotersRecord {

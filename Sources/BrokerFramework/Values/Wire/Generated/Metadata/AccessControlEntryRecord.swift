@@ -53,7 +53,6 @@ public struct AccessControlEntryRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "AccessControlEntryRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 18 }
 }
 

@@ -24,7 +24,6 @@ public struct BeginTransactionRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "BeginTransactionRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 23 }
 }
 

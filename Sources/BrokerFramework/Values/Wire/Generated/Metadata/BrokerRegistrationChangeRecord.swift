@@ -49,7 +49,6 @@ public struct BrokerRegistrationChangeRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "BrokerRegistrationChangeRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...3 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 17 }
 }
 

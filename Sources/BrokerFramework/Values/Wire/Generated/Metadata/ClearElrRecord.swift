@@ -23,7 +23,6 @@ public struct ClearElrRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "ClearElrRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 28 }
 }
 

@@ -60,7 +60,6 @@ public struct ClientQuotaRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "ClientQuotaRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 14 }
 }
 

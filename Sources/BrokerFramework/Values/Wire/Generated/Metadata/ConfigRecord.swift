@@ -35,7 +35,6 @@ public struct ConfigRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "ConfigRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 4 }
 }
 

@@ -47,7 +47,6 @@ public struct DelegationTokenRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "DelegationTokenRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 10 }
 }
 

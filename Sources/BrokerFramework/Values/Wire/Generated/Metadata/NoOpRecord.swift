@@ -19,7 +19,6 @@ public struct NoOpRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "NoOpRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 20 }
 }
 

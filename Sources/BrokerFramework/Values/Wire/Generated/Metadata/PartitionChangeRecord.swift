@@ -108,7 +108,6 @@ public struct PartitionChangeRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "PartitionChangeRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 5 }
 }
 

@@ -111,7 +111,6 @@ public struct PartitionRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "PartitionRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 3 }
 }
 

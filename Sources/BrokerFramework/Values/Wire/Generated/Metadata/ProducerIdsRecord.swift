@@ -31,7 +31,6 @@ public struct ProducerIdsRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "ProducerIdsRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 15 }
 }
 

@@ -131,7 +131,6 @@ public struct RegisterBrokerRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "RegisterBrokerRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...4 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 0 }
 }
 

@@ -103,7 +103,6 @@ public struct RegisterControllerRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "RegisterControllerRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 27 }
 }
 

@@ -25,7 +25,6 @@ public struct RemoveAccessControlEntryRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "RemoveAccessControlEntryRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 19 }
 }
 

@@ -25,7 +25,6 @@ public struct RemoveTopicRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "RemoveTopicRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 9 }
 }
 

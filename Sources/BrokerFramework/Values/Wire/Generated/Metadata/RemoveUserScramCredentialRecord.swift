@@ -27,7 +27,6 @@ public struct RemoveUserScramCredentialRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "RemoveUserScramCredentialRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 22 }
 }
 

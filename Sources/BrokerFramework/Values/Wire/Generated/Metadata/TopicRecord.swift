@@ -29,7 +29,6 @@ public struct TopicRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "TopicRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 2 }
 }
 

@@ -45,7 +45,6 @@ public struct UserScramCredentialRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "UserScramCredentialRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 11 }
 }
 

@@ -23,7 +23,6 @@ public struct ZkMigrationStateRecord: WireMetadataRecord, Equatable {
 
     public static var messageName: String { "ZkMigrationStateRecord" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var recordType: UInt32 { 21 }
 }
 

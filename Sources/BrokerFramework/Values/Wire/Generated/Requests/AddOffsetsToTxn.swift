@@ -24,7 +24,6 @@ public struct AddOffsetsToTxnRequest: WireRequest {
 
     public static var messageName: String { "AddOffsetsToTxnRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...4 }
-    public static var firstFlexibleVersion: Int16? { 3 }
     public typealias Response = AddOffsetsToTxnResponse
     public static var apiKey: APIKey { .addOffsetsToTxn }
 }
@@ -68,7 +67,6 @@ public struct AddOffsetsToTxnResponse: WireResponse {
 
     public static var messageName: String { "AddOffsetsToTxnResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...4 }
-    public static var firstFlexibleVersion: Int16? { 3 }
     public static var apiKey: APIKey { .addOffsetsToTxn }
 }
 

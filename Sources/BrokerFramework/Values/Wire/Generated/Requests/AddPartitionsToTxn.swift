@@ -69,7 +69,6 @@ public struct AddPartitionsToTxnRequest: WireRequest {
 
     public static var messageName: String { "AddPartitionsToTxnRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...5 }
-    public static var firstFlexibleVersion: Int16? { 3 }
     public typealias Response = AddPartitionsToTxnResponse
     public static var apiKey: APIKey { .addPartitionsToTxn }
 }
@@ -236,7 +235,6 @@ public struct AddPartitionsToTxnResponse: WireResponse {
 
     public static var messageName: String { "AddPartitionsToTxnResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...5 }
-    public static var firstFlexibleVersion: Int16? { 3 }
     public static var apiKey: APIKey { .addPartitionsToTxn }
 }
 

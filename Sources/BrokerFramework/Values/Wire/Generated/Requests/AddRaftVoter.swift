@@ -48,7 +48,6 @@ public struct AddRaftVoterRequest: WireRequest {
 
     public static var messageName: String { "AddRaftVoterRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = AddRaftVoterResponse
     public static var apiKey: APIKey { .addRaftVoter }
 }
@@ -117,7 +116,6 @@ public struct AddRaftVoterResponse: WireResponse {
 
     public static var messageName: String { "AddRaftVoterResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .addRaftVoter }
 }
 

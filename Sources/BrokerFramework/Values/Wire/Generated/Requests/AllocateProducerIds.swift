@@ -18,7 +18,6 @@ public struct AllocateProducerIdsRequest: WireRequest {
 
     public static var messageName: String { "AllocateProducerIdsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = AllocateProducerIdsResponse
     public static var apiKey: APIKey { .allocateProducerIDs }
 }
@@ -58,7 +57,6 @@ public struct AllocateProducerIdsResponse: WireResponse {
 
     public static var messageName: String { "AllocateProducerIdsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .allocateProducerIDs }
 }
 

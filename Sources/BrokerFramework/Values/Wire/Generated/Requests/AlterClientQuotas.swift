@@ -63,7 +63,6 @@ public struct AlterClientQuotasRequest: WireRequest {
 
     public static var messageName: String { "AlterClientQuotasRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 1 }
     public typealias Response = AlterClientQuotasResponse
     public static var apiKey: APIKey { .alterClientQuotas }
 }
@@ -202,7 +201,6 @@ public struct AlterClientQuotasResponse: WireResponse {
 
     public static var messageName: String { "AlterClientQuotasResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 1 }
     public static var apiKey: APIKey { .alterClientQuotas }
 }
 

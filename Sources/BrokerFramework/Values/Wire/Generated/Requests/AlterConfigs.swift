@@ -49,7 +49,6 @@ public struct AlterConfigsRequest: WireRequest {
 
     public static var messageName: String { "AlterConfigsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = AlterConfigsResponse
     public static var apiKey: APIKey { .alterConfigs }
 }
@@ -155,7 +154,6 @@ public struct AlterConfigsResponse: WireResponse {
 
     public static var messageName: String { "AlterConfigsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .alterConfigs }
 }
 

@@ -77,7 +77,6 @@ public struct AlterPartitionRequest: WireRequest {
 
     public static var messageName: String { "AlterPartitionRequest" }
     public static var validVersions: ClosedRange<Int16> { 2...3 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = AlterPartitionResponse
     public static var apiKey: APIKey { .alterPartition }
 }
@@ -229,7 +228,6 @@ public struct AlterPartitionResponse: WireResponse {
 
     public static var messageName: String { "AlterPartitionResponse" }
     public static var validVersions: ClosedRange<Int16> { 2...3 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .alterPartition }
 }
 

@@ -50,7 +50,6 @@ public struct AlterPartitionReassignmentsRequest: WireRequest {
 
     public static var messageName: String { "AlterPartitionReassignmentsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = AlterPartitionReassignmentsResponse
     public static var apiKey: APIKey { .alterPartitionReassignments }
 }
@@ -167,7 +166,6 @@ public struct AlterPartitionReassignmentsResponse: WireResponse {
 
     public static var messageName: String { "AlterPartitionReassignmentsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .alterPartitionReassignments }
 }
 

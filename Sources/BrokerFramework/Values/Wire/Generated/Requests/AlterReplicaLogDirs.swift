@@ -43,7 +43,6 @@ public struct AlterReplicaLogDirsRequest: WireRequest {
 
     public static var messageName: String { "AlterReplicaLogDirsRequest" }
     public static var validVersions: ClosedRange<Int16> { 1...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = AlterReplicaLogDirsResponse
     public static var apiKey: APIKey { .alterReplicaLogDirs }
 }
@@ -153,7 +152,6 @@ public struct AlterReplicaLogDirsResponse: WireResponse {
 
     public static var messageName: String { "AlterReplicaLogDirsResponse" }
     public static var validVersions: ClosedRange<Int16> { 1...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .alterReplicaLogDirs }
 }
 

@@ -56,7 +56,6 @@ public struct AlterUserScramCredentialsRequest: WireRequest {
 
     public static var messageName: String { "AlterUserScramCredentialsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = AlterUserScramCredentialsResponse
     public static var apiKey: APIKey { .alterUserScramCredentials }
 }
@@ -149,7 +148,6 @@ public struct AlterUserScramCredentialsResponse: WireResponse {
 
     public static var messageName: String { "AlterUserScramCredentialsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .alterUserScramCredentials }
 }
 

@@ -20,7 +20,6 @@ public struct ApiVersionsRequest: WireRequest {
 
     public static var messageName: String { "ApiVersionsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...4 }
-    public static var firstFlexibleVersion: Int16? { 3 }
     public typealias Response = ApiVersionsResponse
     public static var apiKey: APIKey { .apiVersions }
 }
@@ -135,7 +134,6 @@ public struct ApiVersionsResponse: WireResponse {
 
     public static var messageName: String { "ApiVersionsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...4 }
-    public static var firstFlexibleVersion: Int16? { 3 }
     public static var apiKey: APIKey { .apiVersions }
 }
 

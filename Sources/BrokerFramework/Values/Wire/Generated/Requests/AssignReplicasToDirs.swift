@@ -60,7 +60,6 @@ public struct AssignReplicasToDirsRequest: WireRequest {
 
     public static var messageName: String { "AssignReplicasToDirsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = AssignReplicasToDirsResponse
     public static var apiKey: APIKey { .assignReplicasToDirs }
 }
@@ -193,7 +192,6 @@ public struct AssignReplicasToDirsResponse: WireResponse {
 
     public static var messageName: String { "AssignReplicasToDirsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .assignReplicasToDirs }
 }
 

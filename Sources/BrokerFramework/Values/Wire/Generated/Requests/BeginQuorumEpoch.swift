@@ -78,7 +78,6 @@ public struct BeginQuorumEpochRequest: WireRequest {
 
     public static var messageName: String { "BeginQuorumEpochRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 1 }
     public typealias Response = BeginQuorumEpochResponse
     public static var apiKey: APIKey { .beginQuorumEpoch }
 }
@@ -255,7 +254,6 @@ public struct BeginQuorumEpochResponse: WireResponse {
 
     public static var messageName: String { "BeginQuorumEpochResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 1 }
     public static var apiKey: APIKey { .beginQuorumEpoch }
 }
 

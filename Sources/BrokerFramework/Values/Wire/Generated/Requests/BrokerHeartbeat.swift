@@ -35,7 +35,6 @@ public struct BrokerHeartbeatRequest: WireRequest {
 
     public static var messageName: String { "BrokerHeartbeatRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = BrokerHeartbeatResponse
     public static var apiKey: APIKey { .brokerHeartbeat }
 }
@@ -114,7 +113,6 @@ public struct BrokerHeartbeatResponse: WireResponse {
 
     public static var messageName: String { "BrokerHeartbeatResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .brokerHeartbeat }
 }
 

@@ -118,7 +118,6 @@ public struct BrokerRegistrationRequest: WireRequest {
 
     public static var messageName: String { "BrokerRegistrationRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...4 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = BrokerRegistrationResponse
     public static var apiKey: APIKey { .brokerRegistration }
 }
@@ -289,7 +288,6 @@ public struct BrokerRegistrationResponse: WireResponse {
 
     public static var messageName: String { "BrokerRegistrationResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...4 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .brokerRegistration }
 }
 

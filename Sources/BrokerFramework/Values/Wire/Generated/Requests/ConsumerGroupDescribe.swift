@@ -18,7 +18,6 @@ public struct ConsumerGroupDescribeRequest: WireRequest {
 
     public static var messageName: String { "ConsumerGroupDescribeRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = ConsumerGroupDescribeResponse
     public static var apiKey: APIKey { .consumerGroupDescribe }
 }
@@ -157,7 +156,6 @@ public struct ConsumerGroupDescribeResponse: WireResponse {
 
     public static var messageName: String { "ConsumerGroupDescribeResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .consumerGroupDescribe }
 }
 

@@ -57,7 +57,6 @@ public struct ConsumerGroupHeartbeatRequest: WireRequest {
 
     public static var messageName: String { "ConsumerGroupHeartbeatRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = ConsumerGroupHeartbeatResponse
     public static var apiKey: APIKey { .consumerGroupHeartbeat }
 }
@@ -169,7 +168,6 @@ public struct ConsumerGroupHeartbeatResponse: WireResponse {
 
     public static var messageName: String { "ConsumerGroupHeartbeatResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .consumerGroupHeartbeat }
 }
 

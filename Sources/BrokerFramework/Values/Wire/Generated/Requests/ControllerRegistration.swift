@@ -64,7 +64,6 @@ public struct ControllerRegistrationRequest: WireRequest {
 
     public static var messageName: String { "ControllerRegistrationRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = ControllerRegistrationResponse
     public static var apiKey: APIKey { .controllerRegistration }
 }
@@ -149,7 +148,6 @@ public struct ControllerRegistrationResponse: WireResponse {
 
     public static var messageName: String { "ControllerRegistrationResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .controllerRegistration }
 }
 

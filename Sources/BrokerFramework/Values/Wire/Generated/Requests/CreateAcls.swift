@@ -44,7 +44,6 @@ public struct CreateAclsRequest: WireRequest {
 
     public static var messageName: String { "CreateAclsRequest" }
     public static var validVersions: ClosedRange<Int16> { 1...3 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = CreateAclsResponse
     public static var apiKey: APIKey { .createAcls }
 }
@@ -128,7 +127,6 @@ public struct CreateAclsResponse: WireResponse {
 
     public static var messageName: String { "CreateAclsResponse" }
     public static var validVersions: ClosedRange<Int16> { 1...3 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .createAcls }
 }
 

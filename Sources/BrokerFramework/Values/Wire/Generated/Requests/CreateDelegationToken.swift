@@ -41,7 +41,6 @@ public struct CreateDelegationTokenRequest: WireRequest {
 
     public static var messageName: String { "CreateDelegationTokenRequest" }
     public static var validVersions: ClosedRange<Int16> { 1...3 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = CreateDelegationTokenResponse
     public static var apiKey: APIKey { .createDelegationToken }
 }
@@ -144,7 +143,6 @@ public struct CreateDelegationTokenResponse: WireResponse {
 
     public static var messageName: String { "CreateDelegationTokenResponse" }
     public static var validVersions: ClosedRange<Int16> { 1...3 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .createDelegationToken }
 }
 

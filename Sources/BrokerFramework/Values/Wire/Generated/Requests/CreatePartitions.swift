@@ -49,7 +49,6 @@ public struct CreatePartitionsRequest: WireRequest {
 
     public static var messageName: String { "CreatePartitionsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...3 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = CreatePartitionsResponse
     public static var apiKey: APIKey { .createPartitions }
 }
@@ -152,7 +151,6 @@ public struct CreatePartitionsResponse: WireResponse {
 
     public static var messageName: String { "CreatePartitionsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...3 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .createPartitions }
 }
 

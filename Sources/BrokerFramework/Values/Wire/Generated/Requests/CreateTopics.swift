@@ -72,7 +72,6 @@ public struct CreateTopicsRequest: WireRequest {
 
     public static var messageName: String { "CreateTopicsRequest" }
     public static var validVersions: ClosedRange<Int16> { 2...7 }
-    public static var firstFlexibleVersion: Int16? { 5 }
     public typealias Response = CreateTopicsResponse
     public static var apiKey: APIKey { .createTopics }
 }
@@ -246,7 +245,6 @@ public struct CreateTopicsResponse: WireResponse {
 
     public static var messageName: String { "CreateTopicsResponse" }
     public static var validVersions: ClosedRange<Int16> { 2...7 }
-    public static var firstFlexibleVersion: Int16? { 5 }
     public static var apiKey: APIKey { .createTopics }
 }
 

@@ -44,7 +44,6 @@ public struct DeleteAclsRequest: WireRequest {
 
     public static var messageName: String { "DeleteAclsRequest" }
     public static var validVersions: ClosedRange<Int16> { 1...3 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = DeleteAclsResponse
     public static var apiKey: APIKey { .deleteAcls }
 }
@@ -166,7 +165,6 @@ public struct DeleteAclsResponse: WireResponse {
 
     public static var messageName: String { "DeleteAclsResponse" }
     public static var validVersions: ClosedRange<Int16> { 1...3 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .deleteAcls }
 }
 

@@ -15,7 +15,6 @@ public struct DeleteGroupsRequest: WireRequest {
 
     public static var messageName: String { "DeleteGroupsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = DeleteGroupsResponse
     public static var apiKey: APIKey { .deleteGroups }
 }
@@ -67,7 +66,6 @@ public struct DeleteGroupsResponse: WireResponse {
 
     public static var messageName: String { "DeleteGroupsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .deleteGroups }
 }
 

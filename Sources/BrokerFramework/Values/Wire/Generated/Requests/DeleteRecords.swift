@@ -46,7 +46,6 @@ public struct DeleteRecordsRequest: WireRequest {
 
     public static var messageName: String { "DeleteRecordsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = DeleteRecordsResponse
     public static var apiKey: APIKey { .deleteRecords }
 }
@@ -161,7 +160,6 @@ public struct DeleteRecordsResponse: WireResponse {
 
     public static var messageName: String { "DeleteRecordsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .deleteRecords }
 }
 

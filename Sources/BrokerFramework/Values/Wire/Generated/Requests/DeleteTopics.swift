@@ -37,7 +37,6 @@ public struct DeleteTopicsRequest: WireRequest {
 
     public static var messageName: String { "DeleteTopicsRequest" }
     public static var validVersions: ClosedRange<Int16> { 1...6 }
-    public static var firstFlexibleVersion: Int16? { 4 }
     public typealias Response = DeleteTopicsResponse
     public static var apiKey: APIKey { .deleteTopics }
 }
@@ -130,7 +129,6 @@ public struct DeleteTopicsResponse: WireResponse {
 
     public static var messageName: String { "DeleteTopicsResponse" }
     public static var validVersions: ClosedRange<Int16> { 1...6 }
-    public static var firstFlexibleVersion: Int16? { 4 }
     public static var apiKey: APIKey { .deleteTopics }
 }
 

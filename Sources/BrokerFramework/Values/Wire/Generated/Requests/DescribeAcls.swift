@@ -33,7 +33,6 @@ public struct DescribeAclsRequest: WireRequest {
 
     public static var messageName: String { "DescribeAclsRequest" }
     public static var validVersions: ClosedRange<Int16> { 1...3 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = DescribeAclsResponse
     public static var apiKey: APIKey { .describeAcls }
 }
@@ -129,7 +128,6 @@ public struct DescribeAclsResponse: WireResponse {
 
     public static var messageName: String { "DescribeAclsResponse" }
     public static var validVersions: ClosedRange<Int16> { 1...3 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .describeAcls }
 }
 

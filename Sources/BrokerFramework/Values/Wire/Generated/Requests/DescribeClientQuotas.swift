@@ -35,7 +35,6 @@ public struct DescribeClientQuotasRequest: WireRequest {
 
     public static var messageName: String { "DescribeClientQuotasRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 1 }
     public typealias Response = DescribeClientQuotasResponse
     public static var apiKey: APIKey { .describeClientQuotas }
 }
@@ -147,7 +146,6 @@ public struct DescribeClientQuotasResponse: WireResponse {
 
     public static var messageName: String { "DescribeClientQuotasResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 1 }
     public static var apiKey: APIKey { .describeClientQuotas }
 }
 

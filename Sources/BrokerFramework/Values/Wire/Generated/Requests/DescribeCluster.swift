@@ -23,7 +23,6 @@ public struct DescribeClusterRequest: WireRequest {
 
     public static var messageName: String { "DescribeClusterRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = DescribeClusterResponse
     public static var apiKey: APIKey { .describeCluster }
 }
@@ -110,7 +109,6 @@ public struct DescribeClusterResponse: WireResponse {
 
     public static var messageName: String { "DescribeClusterResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .describeCluster }
 }
 

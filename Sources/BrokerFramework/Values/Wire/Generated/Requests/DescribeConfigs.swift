@@ -39,7 +39,6 @@ public struct DescribeConfigsRequest: WireRequest {
 
     public static var messageName: String { "DescribeConfigsRequest" }
     public static var validVersions: ClosedRange<Int16> { 1...4 }
-    public static var firstFlexibleVersion: Int16? { 4 }
     public typealias Response = DescribeConfigsResponse
     public static var apiKey: APIKey { .describeConfigs }
 }
@@ -183,7 +182,6 @@ public struct DescribeConfigsResponse: WireResponse {
 
     public static var messageName: String { "DescribeConfigsResponse" }
     public static var validVersions: ClosedRange<Int16> { 1...4 }
-    public static var firstFlexibleVersion: Int16? { 4 }
     public static var apiKey: APIKey { .describeConfigs }
 }
 

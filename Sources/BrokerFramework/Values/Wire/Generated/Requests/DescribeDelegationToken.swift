@@ -30,7 +30,6 @@ public struct DescribeDelegationTokenRequest: WireRequest {
 
     public static var messageName: String { "DescribeDelegationTokenRequest" }
     public static var validVersions: ClosedRange<Int16> { 1...3 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = DescribeDelegationTokenResponse
     public static var apiKey: APIKey { .describeDelegationToken }
 }
@@ -147,7 +146,6 @@ public struct DescribeDelegationTokenResponse: WireResponse {
 
     public static var messageName: String { "DescribeDelegationTokenResponse" }
     public static var validVersions: ClosedRange<Int16> { 1...3 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .describeDelegationToken }
 }
 

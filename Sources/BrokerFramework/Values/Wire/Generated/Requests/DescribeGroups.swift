@@ -20,7 +20,6 @@ public struct DescribeGroupsRequest: WireRequest {
 
     public static var messageName: String { "DescribeGroupsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...6 }
-    public static var firstFlexibleVersion: Int16? { 5 }
     public typealias Response = DescribeGroupsResponse
     public static var apiKey: APIKey { .describeGroups }
 }
@@ -126,7 +125,6 @@ public struct DescribeGroupsResponse: WireResponse {
 
     public static var messageName: String { "DescribeGroupsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...6 }
-    public static var firstFlexibleVersion: Int16? { 5 }
     public static var apiKey: APIKey { .describeGroups }
 }
 

@@ -29,7 +29,6 @@ public struct DescribeLogDirsRequest: WireRequest {
 
     public static var messageName: String { "DescribeLogDirsRequest" }
     public static var validVersions: ClosedRange<Int16> { 1...5 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = DescribeLogDirsResponse
     public static var apiKey: APIKey { .describeLogDirs }
 }
@@ -156,7 +155,6 @@ public struct DescribeLogDirsResponse: WireResponse {
 
     public static var messageName: String { "DescribeLogDirsResponse" }
     public static var validVersions: ClosedRange<Int16> { 1...5 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .describeLogDirs }
 }
 

@@ -29,7 +29,6 @@ public struct DescribeProducersRequest: WireRequest {
 
     public static var messageName: String { "DescribeProducersRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = DescribeProducersResponse
     public static var apiKey: APIKey { .describeProducers }
 }
@@ -139,7 +138,6 @@ public struct DescribeProducersResponse: WireResponse {
 
     public static var messageName: String { "DescribeProducersResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .describeProducers }
 }
 

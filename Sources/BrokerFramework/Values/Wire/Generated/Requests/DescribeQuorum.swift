@@ -40,7 +40,6 @@ public struct DescribeQuorumRequest: WireRequest {
 
     public static var messageName: String { "DescribeQuorumRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = DescribeQuorumResponse
     public static var apiKey: APIKey { .describeQuorum }
 }
@@ -218,7 +217,6 @@ public struct DescribeQuorumResponse: WireResponse {
 
     public static var messageName: String { "DescribeQuorumResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .describeQuorum }
 }
 

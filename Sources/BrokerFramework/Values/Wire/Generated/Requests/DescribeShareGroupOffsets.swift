@@ -43,7 +43,6 @@ public struct DescribeShareGroupOffsetsRequest: WireRequest {
 
     public static var messageName: String { "DescribeShareGroupOffsetsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = DescribeShareGroupOffsetsResponse
     public static var apiKey: APIKey { .describeShareGroupOffsets }
 }
@@ -175,7 +174,6 @@ public struct DescribeShareGroupOffsetsResponse: WireResponse {
 
     public static var messageName: String { "DescribeShareGroupOffsetsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .describeShareGroupOffsets }
 }
 

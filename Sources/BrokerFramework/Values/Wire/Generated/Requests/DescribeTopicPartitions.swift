@@ -46,7 +46,6 @@ public struct DescribeTopicPartitionsRequest: WireRequest {
 
     public static var messageName: String { "DescribeTopicPartitionsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = DescribeTopicPartitionsResponse
     public static var apiKey: APIKey { .describeTopicPartitions }
 }
@@ -194,7 +193,6 @@ public struct DescribeTopicPartitionsResponse: WireResponse {
 
     public static var messageName: String { "DescribeTopicPartitionsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .describeTopicPartitions }
 }
 

@@ -15,7 +15,6 @@ public struct DescribeTransactionsRequest: WireRequest {
 
     public static var messageName: String { "DescribeTransactionsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = DescribeTransactionsResponse
     public static var apiKey: APIKey { .describeTransactions }
 }
@@ -93,7 +92,6 @@ public struct DescribeTransactionsResponse: WireResponse {
 
     public static var messageName: String { "DescribeTransactionsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .describeTransactions }
 }
 

@@ -26,7 +26,6 @@ public struct DescribeUserScramCredentialsRequest: WireRequest {
 
     public static var messageName: String { "DescribeUserScramCredentialsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = DescribeUserScramCredentialsResponse
     public static var apiKey: APIKey { .describeUserScramCredentials }
 }
@@ -114,7 +113,6 @@ public struct DescribeUserScramCredentialsResponse: WireResponse {
 
     public static var messageName: String { "DescribeUserScramCredentialsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .describeUserScramCredentials }
 }
 

@@ -36,7 +36,6 @@ public struct ElectLeadersRequest: WireRequest {
 
     public static var messageName: String { "ElectLeadersRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = ElectLeadersResponse
     public static var apiKey: APIKey { .electLeaders }
 }
@@ -139,7 +138,6 @@ public struct ElectLeadersResponse: WireResponse {
 
     public static var messageName: String { "ElectLeadersResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .electLeaders }
 }
 

@@ -92,7 +92,6 @@ public struct EndQuorumEpochRequest: WireRequest {
 
     public static var messageName: String { "EndQuorumEpochRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 1 }
     public typealias Response = EndQuorumEpochResponse
     public static var apiKey: APIKey { .endQuorumEpoch }
 }
@@ -291,7 +290,6 @@ public struct EndQuorumEpochResponse: WireResponse {
 
     public static var messageName: String { "EndQuorumEpochResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 1 }
     public static var apiKey: APIKey { .endQuorumEpoch }
 }
 

@@ -24,7 +24,6 @@ public struct EndTxnRequest: WireRequest {
 
     public static var messageName: String { "EndTxnRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...5 }
-    public static var firstFlexibleVersion: Int16? { 3 }
     public typealias Response = EndTxnResponse
     public static var apiKey: APIKey { .endTxn }
 }
@@ -76,7 +75,6 @@ public struct EndTxnResponse: WireResponse {
 
     public static var messageName: String { "EndTxnResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...5 }
-    public static var firstFlexibleVersion: Int16? { 3 }
     public static var apiKey: APIKey { .endTxn }
 }
 

@@ -22,7 +22,6 @@ public struct EnvelopeRequest: WireRequest {
 
     public static var messageName: String { "EnvelopeRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = EnvelopeResponse
     public static var apiKey: APIKey { .envelope }
 }
@@ -58,7 +57,6 @@ public struct EnvelopeResponse: WireResponse {
 
     public static var messageName: String { "EnvelopeResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .envelope }
 }
 

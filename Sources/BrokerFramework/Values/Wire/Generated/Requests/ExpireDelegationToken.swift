@@ -19,7 +19,6 @@ public struct ExpireDelegationTokenRequest: WireRequest {
 
     public static var messageName: String { "ExpireDelegationTokenRequest" }
     public static var validVersions: ClosedRange<Int16> { 1...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = ExpireDelegationTokenResponse
     public static var apiKey: APIKey { .expireDelegationToken }
 }
@@ -62,7 +61,6 @@ public struct ExpireDelegationTokenResponse: WireResponse {
 
     public static var messageName: String { "ExpireDelegationTokenResponse" }
     public static var validVersions: ClosedRange<Int16> { 1...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .expireDelegationToken }
 }
 

@@ -38,7 +38,6 @@ public struct ExplainCleanupRequest: WireRequest {
 
     public static var messageName: String { "ExplainCleanupRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = ExplainCleanupResponse
     public static var apiKey: APIKey { .explainCleanup }
 }
@@ -129,7 +128,6 @@ public struct ExplainCleanupResponse: WireResponse {
 
     public static var messageName: String { "ExplainCleanupResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .explainCleanup }
 }
 

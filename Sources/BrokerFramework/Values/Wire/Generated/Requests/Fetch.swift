@@ -151,7 +151,6 @@ public struct FetchRequest: WireRequest {
 
     public static var messageName: String { "FetchRequest" }
     public static var validVersions: ClosedRange<Int16> { 4...18 }
-    public static var firstFlexibleVersion: Int16? { 12 }
     public typealias Response = FetchResponse
     public static var apiKey: APIKey { .fetch }
 }
@@ -562,7 +561,6 @@ public struct FetchResponse: WireResponse {
 
     public static var messageName: String { "FetchResponse" }
     public static var validVersions: ClosedRange<Int16> { 4...18 }
-    public static var firstFlexibleVersion: Int16? { 12 }
     public static var apiKey: APIKey { .fetch }
 }
 

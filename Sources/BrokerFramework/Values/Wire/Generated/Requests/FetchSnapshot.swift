@@ -78,7 +78,6 @@ public struct FetchSnapshotRequest: WireRequest {
 
     public static var messageName: String { "FetchSnapshotRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = FetchSnapshotResponse
     public static var apiKey: APIKey { .fetchSnapshot }
 }
@@ -307,7 +306,6 @@ public struct FetchSnapshotResponse: WireResponse {
 
     public static var messageName: String { "FetchSnapshotResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .fetchSnapshot }
 }
 

@@ -24,7 +24,6 @@ public struct FindCoordinatorRequest: WireRequest {
 
     public static var messageName: String { "FindCoordinatorRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...6 }
-    public static var firstFlexibleVersion: Int16? { 3 }
     public typealias Response = FindCoordinatorResponse
     public static var apiKey: APIKey { .findCoordinator }
 }
@@ -126,7 +125,6 @@ public struct FindCoordinatorResponse: WireResponse {
 
     public static var messageName: String { "FindCoordinatorResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...6 }
-    public static var firstFlexibleVersion: Int16? { 3 }
     public static var apiKey: APIKey { .findCoordinator }
 }
 

@@ -25,7 +25,6 @@ public struct HeartbeatRequest: WireRequest {
 
     public static var messageName: String { "HeartbeatRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...4 }
-    public static var firstFlexibleVersion: Int16? { 4 }
     public typealias Response = HeartbeatResponse
     public static var apiKey: APIKey { .heartbeat }
 }
@@ -74,7 +73,6 @@ public struct HeartbeatResponse: WireResponse {
 
     public static var messageName: String { "HeartbeatResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...4 }
-    public static var firstFlexibleVersion: Int16? { 4 }
     public static var apiKey: APIKey { .heartbeat }
 }
 

@@ -52,7 +52,6 @@ public struct IncrementalAlterConfigsRequest: WireRequest {
 
     public static var messageName: String { "IncrementalAlterConfigsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 1 }
     public typealias Response = IncrementalAlterConfigsResponse
     public static var apiKey: APIKey { .incrementalAlterConfigs }
 }
@@ -160,7 +159,6 @@ public struct IncrementalAlterConfigsResponse: WireResponse {
 
     public static var messageName: String { "IncrementalAlterConfigsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 1 }
     public static var apiKey: APIKey { .incrementalAlterConfigs }
 }
 

@@ -34,7 +34,6 @@ public struct InitProducerIdRequest: WireRequest {
 
     public static var messageName: String { "InitProducerIdRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...6 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = InitProducerIdResponse
     public static var apiKey: APIKey { .initProducerID }
 }
@@ -112,7 +111,6 @@ public struct InitProducerIdResponse: WireResponse {
 
     public static var messageName: String { "InitProducerIdResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...6 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .initProducerID }
 }
 

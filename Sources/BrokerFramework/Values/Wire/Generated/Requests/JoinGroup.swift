@@ -54,7 +54,6 @@ public struct JoinGroupRequest: WireRequest {
 
     public static var messageName: String { "JoinGroupRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...9 }
-    public static var firstFlexibleVersion: Int16? { 6 }
     public typealias Response = JoinGroupResponse
     public static var apiKey: APIKey { .joinGroup }
 }
@@ -179,7 +178,6 @@ public struct JoinGroupResponse: WireResponse {
 
     public static var messageName: String { "JoinGroupResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...9 }
-    public static var firstFlexibleVersion: Int16? { 6 }
     public static var apiKey: APIKey { .joinGroup }
 }
 

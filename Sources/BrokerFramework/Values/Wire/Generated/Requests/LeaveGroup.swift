@@ -41,7 +41,6 @@ public struct LeaveGroupRequest: WireRequest {
 
     public static var messageName: String { "LeaveGroupRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...5 }
-    public static var firstFlexibleVersion: Int16? { 4 }
     public typealias Response = LeaveGroupResponse
     public static var apiKey: APIKey { .leaveGroup }
 }
@@ -139,7 +138,6 @@ public struct LeaveGroupResponse: WireResponse {
 
     public static var messageName: String { "LeaveGroupResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...5 }
-    public static var firstFlexibleVersion: Int16? { 4 }
     public static var apiKey: APIKey { .leaveGroup }
 }
 

@@ -16,7 +16,6 @@ public struct ListConfigResourcesRequest: WireRequest {
 
     public static var messageName: String { "ListConfigResourcesRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = ListConfigResourcesResponse
     public static var apiKey: APIKey { .listConfigResources }
 }
@@ -70,7 +69,6 @@ public struct ListConfigResourcesResponse: WireResponse {
 
     public static var messageName: String { "ListConfigResourcesResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .listConfigResources }
 }
 

@@ -20,7 +20,6 @@ public struct ListGroupsRequest: WireRequest {
 
     public static var messageName: String { "ListGroupsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...5 }
-    public static var firstFlexibleVersion: Int16? { 3 }
     public typealias Response = ListGroupsResponse
     public static var apiKey: APIKey { .listGroups }
 }
@@ -94,7 +93,6 @@ public struct ListGroupsResponse: WireResponse {
 
     public static var messageName: String { "ListGroupsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...5 }
-    public static var firstFlexibleVersion: Int16? { 3 }
     public static var apiKey: APIKey { .listGroups }
 }
 

@@ -58,7 +58,6 @@ public struct ListOffsetsRequest: WireRequest {
 
     public static var messageName: String { "ListOffsetsRequest" }
     public static var validVersions: ClosedRange<Int16> { 1...11 }
-    public static var firstFlexibleVersion: Int16? { 6 }
     public typealias Response = ListOffsetsResponse
     public static var apiKey: APIKey { .listOffsets }
 }
@@ -195,7 +194,6 @@ public struct ListOffsetsResponse: WireResponse {
 
     public static var messageName: String { "ListOffsetsResponse" }
     public static var validVersions: ClosedRange<Int16> { 1...11 }
-    public static var firstFlexibleVersion: Int16? { 6 }
     public static var apiKey: APIKey { .listOffsets }
 }
 

@@ -32,7 +32,6 @@ public struct ListPartitionReassignmentsRequest: WireRequest {
 
     public static var messageName: String { "ListPartitionReassignmentsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = ListPartitionReassignmentsResponse
     public static var apiKey: APIKey { .listPartitionReassignments }
 }
@@ -124,7 +123,6 @@ public struct ListPartitionReassignmentsResponse: WireResponse {
 
     public static var messageName: String { "ListPartitionReassignmentsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .listPartitionReassignments }
 }
 

@@ -26,7 +26,6 @@ public struct ListTransactionsRequest: WireRequest {
 
     public static var messageName: String { "ListTransactionsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = ListTransactionsResponse
     public static var apiKey: APIKey { .listTransactions }
 }
@@ -95,7 +94,6 @@ public struct ListTransactionsResponse: WireResponse {
 
     public static var messageName: String { "ListTransactionsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .listTransactions }
 }
 

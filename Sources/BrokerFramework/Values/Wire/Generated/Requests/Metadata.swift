@@ -44,7 +44,6 @@ public struct MetadataRequest: WireRequest {
 
     public static var messageName: String { "MetadataRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...13 }
-    public static var firstFlexibleVersion: Int16? { 9 }
     public typealias Response = MetadataResponse
     public static var apiKey: APIKey { .metadata }
 }
@@ -234,7 +233,6 @@ public struct MetadataResponse: WireResponse {
 
     public static var messageName: String { "MetadataResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...13 }
-    public static var firstFlexibleVersion: Int16? { 9 }
     public static var apiKey: APIKey { .metadata }
 }
 

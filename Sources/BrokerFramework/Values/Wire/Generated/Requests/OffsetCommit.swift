@@ -72,7 +72,6 @@ public struct OffsetCommitRequest: WireRequest {
 
     public static var messageName: String { "OffsetCommitRequest" }
     public static var validVersions: ClosedRange<Int16> { 2...10 }
-    public static var firstFlexibleVersion: Int16? { 8 }
     public typealias Response = OffsetCommitResponse
     public static var apiKey: APIKey { .offsetCommit }
 }
@@ -216,7 +215,6 @@ public struct OffsetCommitResponse: WireResponse {
 
     public static var messageName: String { "OffsetCommitResponse" }
     public static var validVersions: ClosedRange<Int16> { 2...10 }
-    public static var firstFlexibleVersion: Int16? { 8 }
     public static var apiKey: APIKey { .offsetCommit }
 }
 

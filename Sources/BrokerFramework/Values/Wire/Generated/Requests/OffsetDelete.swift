@@ -43,7 +43,6 @@ public struct OffsetDeleteRequest: WireRequest {
 
     public static var messageName: String { "OffsetDeleteRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { nil }
     public typealias Response = OffsetDeleteResponse
     public static var apiKey: APIKey { .offsetDelete }
 }
@@ -136,7 +135,6 @@ public struct OffsetDeleteResponse: WireResponse {
 
     public static var messageName: String { "OffsetDeleteResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { nil }
     public static var apiKey: APIKey { .offsetDelete }
 }
 

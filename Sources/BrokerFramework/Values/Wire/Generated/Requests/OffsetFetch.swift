@@ -83,7 +83,6 @@ public struct OffsetFetchRequest: WireRequest {
 
     public static var messageName: String { "OffsetFetchRequest" }
     public static var validVersions: ClosedRange<Int16> { 1...10 }
-    public static var firstFlexibleVersion: Int16? { 6 }
     public typealias Response = OffsetFetchResponse
     public static var apiKey: APIKey { .offsetFetch }
 }
@@ -334,7 +333,6 @@ public struct OffsetFetchResponse: WireResponse {
 
     public static var messageName: String { "OffsetFetchResponse" }
     public static var validVersions: ClosedRange<Int16> { 1...10 }
-    public static var firstFlexibleVersion: Int16? { 6 }
     public static var apiKey: APIKey { .offsetFetch }
 }
 

@@ -50,7 +50,6 @@ public struct OffsetForLeaderEpochRequest: WireRequest {
 
     public static var messageName: String { "OffsetForLeaderEpochRequest" }
     public static var validVersions: ClosedRange<Int16> { 2...4 }
-    public static var firstFlexibleVersion: Int16? { 4 }
     public typealias Response = OffsetForLeaderEpochResponse
     public static var apiKey: APIKey { .offsetForLeaderEpoch }
 }
@@ -172,7 +171,6 @@ public struct OffsetForLeaderEpochResponse: WireResponse {
 
     public static var messageName: String { "OffsetForLeaderEpochResponse" }
     public static var validVersions: ClosedRange<Int16> { 2...4 }
-    public static var firstFlexibleVersion: Int16? { 4 }
     public static var apiKey: APIKey { .offsetForLeaderEpoch }
 }
 

@@ -26,7 +26,6 @@ public struct PlaceRecordsRequest: WireRequest {
 
     public static var messageName: String { "PlaceRecordsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = PlaceRecordsResponse
     public static var apiKey: APIKey { .placeRecords }
 }
@@ -78,7 +77,6 @@ public struct PlaceRecordsResponse: WireResponse {
 
     public static var messageName: String { "PlaceRecordsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .placeRecords }
 }
 

@@ -35,7 +35,6 @@ public struct PlanCleanupRequest: WireRequest {
 
     public static var messageName: String { "PlanCleanupRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = PlanCleanupResponse
     public static var apiKey: APIKey { .planCleanup }
 }
@@ -141,7 +140,6 @@ public struct PlanCleanupResponse: WireResponse {
 
     public static var messageName: String { "PlanCleanupResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .planCleanup }
 }
 

@@ -57,7 +57,6 @@ public struct ProduceRequest: WireRequest {
 
     public static var messageName: String { "ProduceRequest" }
     public static var validVersions: ClosedRange<Int16> { 3...13 }
-    public static var firstFlexibleVersion: Int16? { 9 }
     public typealias Response = ProduceResponse
     public static var apiKey: APIKey { .produce }
 }
@@ -265,7 +264,6 @@ public struct ProduceResponse: WireResponse {
 
     public static var messageName: String { "ProduceResponse" }
     public static var validVersions: ClosedRange<Int16> { 3...13 }
-    public static var firstFlexibleVersion: Int16? { 9 }
     public static var apiKey: APIKey { .produce }
 }
 

@@ -21,7 +21,6 @@ public struct RemoveRaftVoterRequest: WireRequest {
 
     public static var messageName: String { "RemoveRaftVoterRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = RemoveRaftVoterResponse
     public static var apiKey: APIKey { .removeRaftVoter }
 }
@@ -60,7 +59,6 @@ public struct RemoveRaftVoterResponse: WireResponse {
 
     public static var messageName: String { "RemoveRaftVoterResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .removeRaftVoter }
 }
 

@@ -19,7 +19,6 @@ public struct RenewDelegationTokenRequest: WireRequest {
 
     public static var messageName: String { "RenewDelegationTokenRequest" }
     public static var validVersions: ClosedRange<Int16> { 1...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = RenewDelegationTokenResponse
     public static var apiKey: APIKey { .renewDelegationToken }
 }
@@ -62,7 +61,6 @@ public struct RenewDelegationTokenResponse: WireResponse {
 
     public static var messageName: String { "RenewDelegationTokenResponse" }
     public static var validVersions: ClosedRange<Int16> { 1...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .renewDelegationToken }
 }
 

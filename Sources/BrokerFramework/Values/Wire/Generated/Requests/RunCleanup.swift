@@ -18,7 +18,6 @@ public struct RunCleanupRequest: WireRequest {
 
     public static var messageName: String { "RunCleanupRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = RunCleanupResponse
     public static var apiKey: APIKey { .runCleanup }
 }
@@ -61,7 +60,6 @@ public struct RunCleanupResponse: WireResponse {
 
     public static var messageName: String { "RunCleanupResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .runCleanup }
 }
 

@@ -16,7 +16,6 @@ public struct SaslAuthenticateRequest: WireRequest {
 
     public static var messageName: String { "SaslAuthenticateRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public typealias Response = SaslAuthenticateResponse
     public static var apiKey: APIKey { .saslAuthenticate }
 }
@@ -61,7 +60,6 @@ public struct SaslAuthenticateResponse: WireResponse {
 
     public static var messageName: String { "SaslAuthenticateResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 2 }
     public static var apiKey: APIKey { .saslAuthenticate }
 }
 

@@ -15,7 +15,6 @@ public struct SaslHandshakeRequest: WireRequest {
 
     public static var messageName: String { "SaslHandshakeRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { nil }
     public typealias Response = SaslHandshakeResponse
     public static var apiKey: APIKey { .saslHandshake }
 }
@@ -45,7 +44,6 @@ public struct SaslHandshakeResponse: WireResponse {
 
     public static var messageName: String { "SaslHandshakeResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...1 }
-    public static var firstFlexibleVersion: Int16? { nil }
     public static var apiKey: APIKey { .saslHandshake }
 }
 

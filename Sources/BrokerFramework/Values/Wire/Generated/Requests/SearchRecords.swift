@@ -37,7 +37,6 @@ public struct SearchRecordsRequest: WireRequest {
 
     public static var messageName: String { "SearchRecordsRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = SearchRecordsResponse
     public static var apiKey: APIKey { .searchRecords }
 }
@@ -141,7 +140,6 @@ public struct SearchRecordsResponse: WireResponse {
 
     public static var messageName: String { "SearchRecordsResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .searchRecords }
 }
 

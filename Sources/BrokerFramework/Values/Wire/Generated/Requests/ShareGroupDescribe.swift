@@ -18,7 +18,6 @@ public struct ShareGroupDescribeRequest: WireRequest {
 
     public static var messageName: String { "ShareGroupDescribeRequest" }
     public static var validVersions: ClosedRange<Int16> { 1...1 }
-    public static var firstFlexibleVersion: Int16? { 1 }
     public typealias Response = ShareGroupDescribeResponse
     public static var apiKey: APIKey { .shareGroupDescribe }
 }
@@ -144,7 +143,6 @@ public struct ShareGroupDescribeResponse: WireResponse {
 
     public static var messageName: String { "ShareGroupDescribeResponse" }
     public static var validVersions: ClosedRange<Int16> { 1...1 }
-    public static var firstFlexibleVersion: Int16? { 1 }
     public static var apiKey: APIKey { .shareGroupDescribe }
 }
 

@@ -18,7 +18,6 @@ public struct StreamsGroupDescribeRequest: WireRequest {
 
     public static var messageName: String { "StreamsGroupDescribeRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = StreamsGroupDescribeResponse
     public static var apiKey: APIKey { .streamsGroupDescribe }
 }
@@ -273,7 +272,6 @@ public struct StreamsGroupDescribeResponse: WireResponse {
 
     public static var messageName: String { "StreamsGroupDescribeResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .streamsGroupDescribe }
 }
 

@@ -51,7 +51,6 @@ public struct SyncGroupRequest: WireRequest {
 
     public static var messageName: String { "SyncGroupRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...5 }
-    public static var firstFlexibleVersion: Int16? { 4 }
     public typealias Response = SyncGroupResponse
     public static var apiKey: APIKey { .syncGroup }
 }
@@ -143,7 +142,6 @@ public struct SyncGroupResponse: WireResponse {
 
     public static var messageName: String { "SyncGroupResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...5 }
-    public static var firstFlexibleVersion: Int16? { 4 }
     public static var apiKey: APIKey { .syncGroup }
 }
 

@@ -74,7 +74,6 @@ public struct TxnOffsetCommitRequest: WireRequest {
 
     public static var messageName: String { "TxnOffsetCommitRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...5 }
-    public static var firstFlexibleVersion: Int16? { 3 }
     public typealias Response = TxnOffsetCommitResponse
     public static var apiKey: APIKey { .txnOffsetCommit }
 }
@@ -216,7 +215,6 @@ public struct TxnOffsetCommitResponse: WireResponse {
 
     public static var messageName: String { "TxnOffsetCommitResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...5 }
-    public static var firstFlexibleVersion: Int16? { 3 }
     public static var apiKey: APIKey { .txnOffsetCommit }
 }
 

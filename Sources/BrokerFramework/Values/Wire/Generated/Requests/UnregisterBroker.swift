@@ -15,7 +15,6 @@ public struct UnregisterBrokerRequest: WireRequest {
 
     public static var messageName: String { "UnregisterBrokerRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = UnregisterBrokerResponse
     public static var apiKey: APIKey { .unregisterBroker }
 }
@@ -50,7 +49,6 @@ public struct UnregisterBrokerResponse: WireResponse {
 
     public static var messageName: String { "UnregisterBrokerResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .unregisterBroker }
 }
 

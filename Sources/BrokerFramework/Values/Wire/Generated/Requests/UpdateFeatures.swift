@@ -44,7 +44,6 @@ public struct UpdateFeaturesRequest: WireRequest {
 
     public static var messageName: String { "UpdateFeaturesRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = UpdateFeaturesResponse
     public static var apiKey: APIKey { .updateFeatures }
 }
@@ -138,7 +137,6 @@ public struct UpdateFeaturesResponse: WireResponse {
 
     public static var messageName: String { "UpdateFeaturesResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .updateFeatures }
 }
 

@@ -61,7 +61,6 @@ public struct UpdateRaftVoterRequest: WireRequest {
 
     public static var messageName: String { "UpdateRaftVoterRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = UpdateRaftVoterResponse
     public static var apiKey: APIKey { .updateRaftVoter }
 }
@@ -174,7 +173,6 @@ public struct UpdateRaftVoterResponse: WireResponse {
 
     public static var messageName: String { "UpdateRaftVoterResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...0 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .updateRaftVoter }
 }
 

@@ -71,7 +71,6 @@ public struct VoteRequest: WireRequest {
 
     public static var messageName: String { "VoteRequest" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public typealias Response = VoteResponse
     public static var apiKey: APIKey { .vote }
 }
@@ -223,7 +222,6 @@ public struct VoteResponse: WireResponse {
 
     public static var messageName: String { "VoteResponse" }
     public static var validVersions: ClosedRange<Int16> { 0...2 }
-    public static var firstFlexibleVersion: Int16? { 0 }
     public static var apiKey: APIKey { .vote }
 }
 

@@ -56,7 +56,6 @@ public struct WriteTxnMarkersRequest: WireRequest {
 
     public static var messageName: String { "WriteTxnMarkersRequest" }
     public static var validVersions: ClosedRange<Int16> { 1...2 }
-    public static var firstFlexibleVersion: Int16? { 1 }
     public typealias Response = WriteTxnMarkersResponse
     public static var apiKey: APIKey { .writeTxnMarkers }
 }
@@ -173,7 +172,6 @@ public struct WriteTxnMarkersResponse: WireResponse {
 
     public static var messageName: String { "WriteTxnMarkersResponse" }
     public static var validVersions: ClosedRange<Int16> { 1...2 }
-    public static var firstFlexibleVersion: Int16? { 1 }
     public static var apiKey: APIKey { .writeTxnMarkers }
 }
 
