@@ -970,3 +970,36 @@ def test_routed_records_that_a_later_router_has_brought_do_not_come_again(cluste
     cluster[1].restart()
     time.sleep(2)  # the next router goes on
     assert end(cluster, topic, {3}) == count
+
+
+def test_an_old_directory_of_a_log_that_was_compacted_once_is_copied_anew(cluster):
+    topic = create(cluster, [1, 2], {"cleanup.policy": "compact", "min.insync.replicas": 1})
+    line, segment = CommandLine(cluster[1].executable, cluster[1]), cluster[2].data / f"{topic}-0" / f"{0:020}.log"
+    put(cluster[1], topic, b"stale", b"key")
+    cluster[2].stop()
+    lead(cluster, topic, [1])
+    for _ in range(3):
+        put(cluster[1], topic, b"value", b"key")
+    line.ask("configs", "set", "--topic", topic, "max.compaction.lag.ms=1")
+    with cluster[1].connect() as wire:
+        until(lambda: line.rows("cleanup", "run", "--topic", topic, "--wait") and values(fetch(wire, topic, 0)) == [b"value"], what="compaction")
+    line.ask("configs", "set", "--topic", topic, "cleanup.policy=delete")
+    lead(cluster, topic, [1, 2])
+    cluster[2].start()
+    assert end(cluster, topic, {1, 2}) == 4
+    assert b"stale" not in segment.read_bytes()
+
+
+def test_a_deletion_waits_for_a_follower_that_cannot_write_its_checkpoint(cluster):
+    topic = create(cluster, [1, 2], {})
+    put(cluster[1], topic, b"deleted")
+    (obstacle := cluster[2].data / "log-start-offset-checkpoint.tmp" / "obstacle").mkdir(parents=True)
+    with cluster[1].connect() as wire:
+        def delete(timeout):
+            topics = [{"name": topic, "partitions": [{"index": 0, "offset": 1}]}]
+            return wire.call(DELETE_RECORDS, 1, topics=topics, timeout=timeout).topics[0].partitions[0].error
+
+        assert delete(2000) == 7
+        shutil.rmtree(obstacle.parent)
+        assert delete(9000) == 0
+    assert f"{topic} 0 1" in (cluster[2].data / "log-start-offset-checkpoint").read_text()
