@@ -276,6 +276,15 @@ def test_the_quotas_of_clients_do_not_hold_for_followers(cluster):
             assert produce(wire, topic, batch([Record(bytes(500_000))]), timeout=5000).error == 0
 
 
+def test_no_quota_holds_for_what_nodes_ask_as_clients_do(cluster):
+    with cluster[1].connect() as wire:
+        wire.call(ALTER_CLIENT_QUOTAS, 1, entries=[{
+            "entity": [{"type": "client-id", "name": None}], "ops": [{"key": "request_percentage", "value": 1e-6, "remove": False}]}])
+        until(lambda: wire.call(METADATA, 9).throttle > 0, what="the quota")
+        wire.client_id = "broker-2"
+        assert [wire.call(METADATA, 9).throttle for _ in range(3)] == [0] * 3
+
+
 def test_a_gap_that_a_power_cut_has_left_is_not_forgotten_by_an_orderly_restart(cluster):
     topic = create(cluster, [1, 2], {"min.insync.replicas": 1})
     for _ in range(10):

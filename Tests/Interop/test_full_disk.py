@@ -13,7 +13,7 @@ import pytest
 from broker import Broker, free_port, until
 from bystander import MIB
 from conftest import create_topic
-from messages import CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, DESCRIBE_CLUSTER
+from messages import CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, DESCRIBE_CLUSTER, DESCRIBE_QUORUM
 from records import Record, batch
 from test_admin_operations import alter
 from test_cluster import PROPERTIES, Everyone, Node, assert_is_there, nodes_of, start_together, until_known
@@ -376,3 +376,21 @@ def test_routed_records_that_expire_on_a_full_disk_make_room_and_do_not_come_aga
     with broker.connect() as wire:
         assert produce(wire, name).error == 0
         assert end_offset(wire, name) == 2
+
+
+def test_controllers_that_are_all_full_do_not_hand_over_at_every_refusal(executable, small_disk):
+    nodes = nodes_of(executable)
+    try:
+        for number, node in nodes.items():
+            node.data.symlink_to(shutil.move(node.data, pathlib.Path(small_disk, str(number))))
+        start_together(nodes.values())
+        until(lambda: all((node.data / "room-for-a-start").exists() for node in nodes.values()))
+        fill(os.path.join(small_disk, "ballast"))
+        with nodes[1].connect(60) as wire:
+            for _ in range(40):
+                assert wire.call(CREATE_TOPICS, 5, topics=[{"name": "t"}]).topics[0].error != 0
+            quorum = wire.call(DESCRIBE_QUORUM, 1, topics=[{"name": "__cluster_metadata", "partitions": [{"index": 0}]}])
+        assert quorum.topics[0].partitions[0].leader_epoch < 25
+    finally:
+        for node in nodes.values():
+            node.discard()

@@ -7,7 +7,7 @@ from broker import until
 from conftest import create_topic
 from groups import (GROUP_ID_NOT_FOUND, REBALANCE_IN_PROGRESS, SHORT, Member, all_committed, commit, committed, delete,
                     delete_offset, describe, fresh, gather, listed, serving, settle, state, subscription)
-from messages import DESCRIBE_CONFIGS, FIND_COORDINATOR, METADATA, OFFSET_FETCH
+from messages import ALTER_CONFIGS, DESCRIBE_CONFIGS, FIND_COORDINATOR, METADATA, OFFSET_FETCH
 from offsets_topic import entries, partition_of
 from talk import INVALID_TOPIC_EXCEPTION, produce
 
@@ -28,6 +28,13 @@ def test_the_offsets_topic_is_internal_compacted_and_of_50_partitions(connection
     configs = {config.name: config.value for config in answer.configs}
     assert configs["cleanup.policy"] == "compact" and configs["segment.bytes"] == "104857600"
     assert configs["compression.type"] == "producer"
+
+
+def test_it_stays_compacted_when_its_configs_are_replaced(connection, group):
+    resource, configs = {"type": 2, "name": TOPIC}, [{"name": "unclean.leader.election.enable", "value": "false"}]
+    assert connection.call(ALTER_CONFIGS, 1, resources=[resource | {"configs": configs}]).responses[0].error == 0
+    answer = connection.call(DESCRIBE_CONFIGS, 4, resources=[resource]).results[0]
+    assert {config.name: config.value for config in answer.configs}["cleanup.policy"] == "compact"
 
 
 def test_clients_do_not_write_to_it(connection, group):

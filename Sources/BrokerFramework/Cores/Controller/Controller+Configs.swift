@@ -120,11 +120,10 @@ extension Controller {
                     .invalidConfig, "Only a list can grow or shrink, and '\(change.name)' is none: set it instead.")
             }
             let named = ConfigDefinition.items(of: change.value ?? "")
-            var seen = Set(named)
+            let seen = Set(named)
             var items = ConfigDefinition.items(of: base[change.name] ?? fallback(definition, of: resource) ?? "")
                 .filter { !seen.contains($0) }
-            // What is appended twice stands where it was named last.
-            if operation == .append { items += named.reversed().filter { seen.remove($0) != nil }.reversed() }
+            if operation == .append { items += named }
             next[change.name] = items.joined(separator: ",")
         }
         return next
@@ -176,8 +175,9 @@ extension Controller {
     private func fixed(of resource: ConfigResource) -> [String: String] {
         if resource == Self.allBrokers { return image.config(of: resource).filter { $0.key == Self.minInSyncReplicas } }
         guard resource.kind == .topic else { return [:] }
-        let schema = schema(of: .topic)
-        return image.config(of: resource).filter { schema[$0.key]?.isReadOnly == true }
+        // The coordinators' topics would lose their compaction, and then offsets and transactions.
+        let (schema, isInternal) = (schema(of: .topic), TopicName.isInternal(resource.name))
+        return image.config(of: resource).filter { isInternal || schema[$0.key]?.isReadOnly == true }
     }
 
     /// What was chosen when a topic was created stays.

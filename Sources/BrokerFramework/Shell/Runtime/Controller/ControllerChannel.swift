@@ -72,8 +72,22 @@ package final class ControllerChannel: Sendable {
     func ask<Request: WireRequest>(
         _ request: Request, of leader: KnownLeader?, then: @escaping @Sendable (Request.Response?) -> Void
     ) {
-        connect(.clients, to: leader) { connection in
-            if let connection { connection.ask(request, then: then) } else { then(nil) }
+        connect(.clients, to: leader) { [self] connection in
+            guard let connection else { return then(nil) }
+            ask(request, over: connection, inTurnOf: "\(Request.apiKey.rawValue)", then: then)
+        }
+    }
+
+    private func ask<Request: WireRequest>(
+        _ request: Request, over connection: OutboundConnection, inTurnOf name: String,
+        unless isAbandoned: @escaping @Sendable () -> Bool = { false },
+        then: @escaping @Sendable (Request.Response?) -> Void
+    ) {
+        turns.wait(for: "\(connection.address) \(name)") { [configuration] turn in
+            configuration.group.next().execute {
+                if isAbandoned() { return then(nil) }
+                connection.ask(request) { answer in withExtendedLifetime(turn) { then(answer) } }
+            }
         }
     }
 
@@ -127,7 +141,8 @@ package final class ControllerChannel: Sendable {
         guard let envelope = try? EnvelopeRequest(command, version: context.version, client: client) else {
             return then(nil)
         }
-        let tell: @Sendable (EnvelopeResponse?) -> Void = { answer in
+        let turn = "\(context.isLarge ? -1 : Command.apiKey.rawValue) \(client.owner)"
+        ask(envelope, over: connection, inTurnOf: turn, unless: context.isAbandoned) { answer in
             guard let envelope = answer, envelope.errorCode != .notController else { return then(nil) }
             // It may have been decided, and would be again and again.
             let failure = KafkaError(
@@ -135,13 +150,6 @@ package final class ControllerChannel: Sendable {
             then(
                 (try? envelope.response(to: Command.self, version: context.version))
                     ?? command.response(to: failure, version: context.version))
-        }
-        let name = "\(connection.address) \(context.isLarge ? -1 : Command.apiKey.rawValue) \(client.owner)"
-        turns.wait(for: name) { [configuration] turn in
-            configuration.group.next().execute {
-                if context.isAbandoned() { return then(nil) }
-                connection.ask(envelope) { answer in withExtendedLifetime(turn) { tell(answer) } }
-            }
         }
     }
 }

@@ -413,7 +413,7 @@ final class QuorumController {
         }
         for remark in decision.remarks { remarks.log(.warning, "\(remark)", to: logger) }
         do {
-            try carryOut(decision.records)
+            try carryOut(decision.records, for: context)
             if let change = command as? any VoterChange, context.rights.allows(.cluster(.alter)) {
                 try carryOut(change)
             }
@@ -432,15 +432,17 @@ final class QuorumController {
         tell { _ in }
     }
 
-    private func carryOut(_ records: [MetadataRecord]) throws {
+    private func carryOut(_ records: [MetadataRecord], for context: ControllerRequestContext = .broker) throws {
         guard var next = active, !records.isEmpty else { return }
         // First, so that nothing is written that does not fit.
         let end = quorum.endOffset + Offset(records.count)
         try next.decided(records, endingAt: end)
+        try active?.controller.checkRoom(for: records, leadingTo: next.controller.image)
         var generator = world.generator
         let intakes = try next.controller.intakes(after: records, using: &generator)
         if !intakes.isEmpty { try next.decided(intakes, endingAt: end + Offset(intakes.count)) }
         try active?.controller.checkRoom(for: records, leadingTo: next.controller.image)
+        try quorum.checkReserve(for: records + intakes, isOperators: context.rights.allows(.cluster(.alterConfigs)))
         _ = try quorum.append(
             records + intakes,
             metadataVersion: next.controller.image.features["metadata.version"] ?? Controller.latestMetadataVersion)

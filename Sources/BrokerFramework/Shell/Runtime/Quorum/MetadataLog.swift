@@ -18,7 +18,7 @@ package final class MetadataLog {
 
     package private(set) var log: PartitionLog
     package let snapshots: MetadataSnapshots
-    private let reserve: DiskReserve?
+    let reserve: DiskReserve?
 
     /// - Parameters:
     ///   - reserve: the room that `storage` keeps for this log, if it does.
@@ -89,16 +89,6 @@ package final class MetadataLog {
     package func append(
         _ records: [MetadataRecord], epoch: LeaderEpoch, metadataVersion: Int16, now: Timestamp
     ) throws -> Offset {
-        // The reserve is for what gets a cluster going again. New partitions would soon use it up, and so would tokens, which need no right.
-        let canWait = records.contains {
-            switch $0 {
-            case .partition, .delegationToken: true
-            default: false
-            }
-        }
-        if canWait, reserve?.isFull == true {
-            throw LogError.noSpace(StorageError(.noSpace, "the disk is too full for new partitions or tokens"))
-        }
         var builder = RecordBatchBuilder()
         var byteCount = 0
         for record in records {

@@ -2,6 +2,7 @@ package import BrokerCommitLog
 package import BrokerConsensus
 internal import BrokerMetadata
 package import BrokerModel
+internal import BrokerPluginAPI
 internal import BrokerPrimitives
 package import BrokerWire
 package import BrokerWorld
@@ -55,6 +56,7 @@ package final class QuorumDriver {
     private var gone: Set<Int32> = []
     /// Whether the log was written with other voters, which only a configuration named.
     let hadConfiguredOthers: Bool
+    private var handsOverFrom = Int64.min
     private var lastToken: UInt64 = 0
     /// Is told of each node that fetches or answers.
     var whenHeard: (NodeID) -> Void = { _ in }
@@ -162,6 +164,25 @@ package final class QuorumDriver {
         snapshotter.appended(log.byteCount - byteCount)
         do { try step(.appended(epoch: epoch, recordCounts: counts)) } catch { fault = error }
         return end
+    }
+
+    /// Throws if a change has to wait until the disk has room: the reserve is for what gets a cluster going again. New partitions would
+    /// soon use it up, and so would tokens, which need no right, and users' configs.
+    func checkReserve(for records: [MetadataRecord], isOperators: @autoclosure () -> Bool) throws {
+        let canWait = records.contains {
+            switch $0 {
+            case .partition, .delegationToken: true
+            case .config: metadataLog.reserve?.isRunningOut == true && !isOperators()
+            default: false
+            }
+        }
+        guard canWait, metadataLog.reserve?.isFull == true else { return }
+        // Another node may have room. If none has, elections would use the reserves up.
+        if let epoch = leaderEpoch, voters.count > 1, world.monotonicMilliseconds >= handsOverFrom {
+            handsOverFrom = world.monotonicMilliseconds + 60_000
+            do { try step(.resignationRequested(epoch: epoch)) } catch { fault = error }
+        }
+        throw LogError.noSpace(StorageError(.noSpace, "the disk is too full for new partitions, tokens or configs"))
     }
 
     /// Makes these the voters; answers the offset after the record that says so. They count from now on.

@@ -294,6 +294,7 @@ package final class Dispatcher: FrameHandler {
         let isCharged =
             quotas.isActive && !arrival.peer.isGuest
             && !(handler.isFromNode(request) && rights.allows(.cluster(.clusterAction)))
+            && !(OutboundConfiguration.isOfNode(arrival.context.clientID) && mayBeNode(arrival))
         let call = Call<Handler.Request>(
             arrival, rights: rights, isCharged: isCharged, dispatcher: self, metrics: metrics)
         if let interceptor {

@@ -136,4 +136,9 @@ extension OutboundConfiguration {
         connectTimeoutMilliseconds = min(requestTimeout, Self.longestGreeting)
         requestTimeoutMilliseconds = requestTimeout
     }
+
+    /// Nodes ask what clients ask, too; and any client can use up the quota of their client ids.
+    static func isOfNode(_ id: String?) -> Bool {
+        id.map { $0.utf8.starts(with: "broker-".utf8) && Int32($0.dropFirst(7)) != nil } ?? false
+    }
 }
