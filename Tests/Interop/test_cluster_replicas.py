@@ -1002,13 +1002,14 @@ def test_an_old_directory_of_a_log_that_was_compacted_once_is_copied_anew(cluste
 def test_a_deletion_waits_for_a_follower_that_cannot_write_its_checkpoint(cluster):
     topic = create(cluster, [1, 2], {})
     put(cluster[1], topic, b"deleted")
-    (obstacle := cluster[2].data / "log-start-offset-checkpoint.tmp" / "obstacle").mkdir(parents=True)
+    (checkpoint := cluster[2].data / "log-start-offset-checkpoint").unlink(missing_ok=True)
+    (checkpoint / "obstacle").mkdir(parents=True)
     with cluster[1].connect() as wire:
         def delete(timeout):
             topics = [{"name": topic, "partitions": [{"index": 0, "offset": 1}]}]
             return wire.call(DELETE_RECORDS, 1, topics=topics, timeout=timeout).topics[0].partitions[0].error
 
         assert delete(2000) == 7
-        shutil.rmtree(obstacle.parent)
+        shutil.rmtree(checkpoint)
         assert delete(9000) == 0
-    assert f"{topic} 0 1" in (cluster[2].data / "log-start-offset-checkpoint").read_text()
+    assert f"{topic} 0 1" in checkpoint.read_text()

@@ -13,7 +13,7 @@ import pytest
 from broker import Broker, free_port, until
 from bystander import MIB
 from conftest import create_topic
-from messages import CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, DESCRIBE_CLUSTER, DESCRIBE_QUORUM
+from messages import CREATE_ACLS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, DESCRIBE_CLUSTER, DESCRIBE_QUORUM
 from records import Record, batch
 from test_admin_operations import alter
 from test_cluster import PROPERTIES, Everyone, Node, assert_is_there, nodes_of, start_together, until_known
@@ -394,3 +394,17 @@ def test_controllers_that_are_all_full_do_not_hand_over_at_every_refusal(executa
     finally:
         for node in nodes.values():
             node.discard()
+
+
+def test_a_user_s_configs_leave_room_to_delete_a_topic_and_to_start(small_disk, start_broker):
+    broker = start_broker({"authorizer": "acl", "allow.everyone.if.no.acl.found": "true"}, directory=os.path.join(small_disk, "data"))
+    name, reserve = create_topic(broker), pathlib.Path(small_disk, "data", "room-for-a-start")
+    until(lambda: reserve.exists() and reserve.stat().st_size > 2 * MIB)
+    with broker.connect() as wire:
+        wire.call(CREATE_ACLS, 2, creations=[
+            {"type": 4, "name": "kafka-cluster", "principal": "User:operator", "host": "*", "operation": 2, "permission": 3}])
+        fill(os.path.join(small_disk, "ballast"))
+        assert {alter(wire, TOPIC, name, "retention.ms", f"{10**8 + number:030000}") for number in range(100)} == {0, 56}
+        assert reserve.stat().st_size > MIB
+        assert wire.call(DELETE_TOPICS, 4, names=[name]).topics[0].error == 0
+    broker.restart()

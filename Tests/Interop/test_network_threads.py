@@ -135,3 +135,14 @@ def test_a_mere_controller_with_threads_that_wait_gives_nobody_else_up(apart):
             time.sleep(3)
         create(nodes, [1], {"min.insync.replicas": 1})
     assert "counts as gone" not in controller.log(1000)
+
+
+def test_a_follower_copies_on_while_one_log_takes_long_to_flush(cluster):
+    slow, other = create(cluster, [1, 2], {"flush.messages": 1}), create(cluster, [1, 2], {})
+    put(cluster[1], slow, b"first")
+    segment = cluster[2].data / f"{slow}-0" / f"{0:020}.log"
+    with traced([cluster[2]], "-o", "/dev/null", "-P", segment, "-e", "inject=fsync,fdatasync:delay_enter=8s"):
+        put(cluster[1], slow, b"second", acks=1)
+        until(lambda: b"second" in segment.read_bytes(), what="the copy")
+        with cluster[1].connect() as wire:
+            assert produce(wire, other, timeout=4000).error == 0

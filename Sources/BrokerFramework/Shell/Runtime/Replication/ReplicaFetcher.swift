@@ -109,18 +109,18 @@ final class ReplicaFetcher: Sendable {
 
     private func flush(_ due: [(Key, Partition, Offset)], isAside: Bool) {
         guard !due.isEmpty else { return }
-        if isAside { state.withLock { $0.set(due.map(\.0), aside: true) } }
-        let gathering = Gathering((), left: due.count)
+        state.withLock { $0.set(due.map(\.0), aside: true) }
+        let (gathering, goingOn) = (Gathering((), left: due.count), Once())
+        // One log may have a thousand segments to flush.
+        if !isAside { later(250) { if goingOn.claim() { $0.next() } } }
         for (key, partition, end) in due {
             partition.whenAcknowledged(below: end, by: .leader, within: .max) { [self] error in
                 if error != nil {
                     backOff(key)
                     _ = state.withLock { $0.unflushed.insert(key) }
                 }
-                guard gathering.settle({ _ in }) != nil else { return }
-                guard isAside else { return next() }
-                state.withLock { $0.set(due.map(\.0), aside: false) }
-                begin()
+                state.withLock { $0.set([key], aside: false) }
+                if !isAside, gathering.settle({ _ in }) != nil, goingOn.claim() { next() } else { begin() }
             }
             partition.flusher.flush(partition, upTo: end)
         }
