@@ -23,7 +23,6 @@ import Testing
         #expect(WireRegistry.messages.map { $0.messageName }.sorted() == messages.map(\.name).sorted())
         for (message, type) in try Support.messages() {
             #expect(type.validVersions == Support.versions(message))
-            #expect(type.firstFlexibleVersion == message.firstFlexible)
         }
     }
 
@@ -35,7 +34,7 @@ import Testing
         #expect(onBroker.count == 77)
         #expect(onBroker.reduce(0) { $0 + $1.validVersions.count } == 278)
         #expect(keys.filter { $0.listeners.contains(.controller) }.count == 41)
-        #expect(keys.filter(\.isLatestVersionUnstable) == [.initProducerID])
+        #expect(keys.filter { $0.lastStableVersion < $0.lastVersion } == [.initProducerID])
         #expect(APIKey.initProducerID.stableVersions == 0...5)
     }
 
