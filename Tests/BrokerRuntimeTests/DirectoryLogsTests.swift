@@ -9,6 +9,7 @@ import BrokerWire
 import BrokerWorld
 import Dispatch
 import Logging
+import MemoryStorage
 import NIOCore
 import Synchronization
 import Testing
@@ -108,6 +109,25 @@ struct DirectoryLogsTests {
         #expect(try log(logs, 1, 2).append(&batch, leaderEpoch: 0, origin: .client, now: 0).baseOffset == 0)
         if stops { await logs.close(brokerEpoch: 1, threads: workers) } else { logs.removeDeleted() }
         #expect(try left() == ["t-1"])
+    }
+
+    @Test func `a topic's delay keeps what is deleted only while there is room`() throws {
+        let disk = MemoryStorageBackend(capacity: 10 << 20)
+        let minutes = Mutex<Int64>(0)
+        var (world, configuration) = (TestWorld().world, LogConfiguration())
+        world.monotonicNanoseconds = { minutes.withLock { $0 } * 60_000_000_000 }
+        configuration.fileDeleteDelayMilliseconds = .max
+        let logs = try open(disk, Self.topic, world: world)
+        try logs.log(of: name(0), topicID: id(1), configuration: configuration).makeDirectory()
+        logs.delete([Self.topic])
+        func isKept() throws -> Bool {
+            minutes.withLock { $0 += 2 }
+            logs.removeDeleted()
+            return try disk.list("").contains { $0.name.hasSuffix("-delete") }
+        }
+        #expect(try isKept())
+        try disk.file("ballast").write(ByteBuffer(repeating: 0, count: 10_100_000), at: 0)
+        #expect(try !isKept())
     }
 
     @Test func `what the metadata quorum has not committed is not missed by the next start`() throws {

@@ -303,7 +303,8 @@ package final class DirectoryLogs: Sendable {
     ///
     /// - Parameter goesOn: asked before each file or directory.
     package func removeDeleted(while goesOn: () -> Bool = { true }) {
-        pendingDeletes.removeDue(while: goesOn) { [logger] error in
+        func lacksRoom() -> Bool { (try? space()).map { $0.usable < $0.total / 20 } ?? false }
+        pendingDeletes.removeDue(while: goesOn, lacksRoom: lacksRoom) { [logger] error in
             logger.error("something deleted cannot be removed yet", metadata: ["error": "\(error)"])
         }
     }

@@ -1,4 +1,3 @@
-import BrokerPrimitives
 import BrokerWorld
 
 /// What was deleted and stays on the disk for a while, for readers that still use it.
@@ -6,7 +5,8 @@ import BrokerWorld
 /// Safe on any thread.
 final class PendingDeletes: Sendable {
     private struct Delete: Sendable {
-        var due: Int64
+        var since: Int64
+        var delay: Int64
         var remove: @Sendable () throws -> Void
     }
 
@@ -15,23 +15,24 @@ final class PendingDeletes: Sendable {
 
     init(_ world: World) { self.world = world }
 
-    /// Has something removed by the first ``removeDue(while:_:)`` after so many milliseconds.
+    /// Has something removed by the first ``removeDue(while:lacksRoom:_:)`` after so many milliseconds.
     func add(after milliseconds: Int64, _ remove: @escaping @Sendable () throws -> Void) {
-        let due = world.monotonicMilliseconds.later(by: milliseconds)
-        all.withLock { $0.append(Delete(due: due, remove: remove)) }
+        all.withLock { $0.append(Delete(since: world.monotonicMilliseconds, delay: milliseconds, remove: remove)) }
     }
 
     /// Removes what is due. May block, for long.
     ///
     /// - Parameters:
     ///   - goesOn: asked before each; what is left then stays due.
+    ///   - lacksRoom: if so nothing waits for more than a minute, whatever its topic's owner has chosen.
     ///   - failed: told of what cannot be removed now, which is tried again a minute later.
-    func removeDue(while goesOn: () -> Bool, _ failed: (any Error) -> Void) {
+    func removeDue(while goesOn: () -> Bool, lacksRoom: () -> Bool, _ failed: (any Error) -> Void) {
         let now = world.monotonicMilliseconds
+        let longest: Int64 = all.withLock({ $0.contains { $0.delay > 60_000 } }) && lacksRoom() ? 60_000 : .max
+        func isDue(_ delete: Delete) -> Bool { now - delete.since >= min(delete.delay, longest) }
         let due = all.withLock { all in
-            let due = all.filter { $0.due <= now }
-            all.removeAll { $0.due <= now }
-            return due
+            defer { all.removeAll(where: isDue) }
+            return all.filter(isDue)
         }
         for (index, delete) in due.enumerated() {
             guard goesOn() else { return all.withLock { $0 += due[index...] } }
