@@ -110,6 +110,9 @@ package final class PartitionLog: Sendable {
     package var hasUnflushedSegments: Bool {
         state.withLock { $0.recoveryPoint < $0.active.baseOffset || !$0.pendingSnapshots.isEmpty }
     }
+    package var unflushedSegmentCount: Int {
+        state.withLock { $0.sealed.count - $0.segmentIndex(for: $0.recoveryPoint) }
+    }
     /// The bytes of all segments.
     package var byteCount: Int64 {
         state.withLock { state in state.sealed.reduce(Int64(state.active.size)) { $0 + Int64($1.size) } }

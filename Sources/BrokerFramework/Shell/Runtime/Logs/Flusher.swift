@@ -10,7 +10,7 @@ package final class Flusher: Sendable {
     /// By partition: how far its next flush must go, 0 for no other, and since when one is under way, in milliseconds.
     private let pending = UnfairMutex<[ObjectIdentifier: (end: Offset, since: Int64)]>([:])
     private let turns = TurnsByName()
-    /// For flushes that nobody waits for, and the partitions that stand in them.
+    /// For flushes that nobody waits for or that take long, and the partitions that stand in them.
     private let lanes: [SideLane]
     private let inLanes = Mutex<Set<ObjectIdentifier>>([])
 
@@ -37,7 +37,14 @@ package final class Flusher: Sendable {
 
     /// Topics take turns: followers wait for their flushes, and must not wait for the thousands of a wide topic.
     private func runInTurn(_ partition: Partition, _ key: ObjectIdentifier) {
-        turns.hand({ [self] in run(partition, key) }, of: partition.topic.topic, to: threads(of: partition).run)
+        turns.hand({ [self] in begin(partition, key) }, of: partition.topic.topic, to: threads(of: partition).run)
+    }
+
+    /// Each segment takes several fsyncs, and clients can make many: such flushes leave most workers to others.
+    private func begin(_ partition: Partition, _ key: ObjectIdentifier) {
+        guard partition.logs.threads == nil, partition.log.unflushedSegmentCount > 2 else { return run(partition, key) }
+        pending.withLock { $0[key]?.since = .max }
+        lanes.min { $0.load < $1.load }?.inTurn { [self] in run(partition, key) }
     }
 
     /// The same where nobody waits, and the caller asks again: thousands may be due together, and leave most workers to others.
@@ -57,7 +64,7 @@ package final class Flusher: Sendable {
     /// Whether records wait for a flush that has been under way for so many milliseconds.
     func hangs(_ partition: Partition, for milliseconds: Int64) -> Bool {
         guard let since = pending.withLock({ $0[ObjectIdentifier(partition)]?.since }) else { return false }
-        return world.monotonicMilliseconds - since > milliseconds && partition.unflushedEnd != nil
+        return world.monotonicMilliseconds - milliseconds > since && partition.unflushedEnd != nil
     }
 
     private func run(_ partition: Partition, _ key: ObjectIdentifier) {
