@@ -30,11 +30,14 @@ def test_the_offsets_topic_is_internal_compacted_and_of_50_partitions(connection
     assert configs["compression.type"] == "producer"
 
 
-def test_it_stays_compacted_when_its_configs_are_replaced(connection, group):
-    resource, configs = {"type": 2, "name": TOPIC}, [{"name": "unclean.leader.election.enable", "value": "false"}]
-    assert connection.call(ALTER_CONFIGS, 1, resources=[resource | {"configs": configs}]).responses[0].error == 0
-    answer = connection.call(DESCRIBE_CONFIGS, 4, resources=[resource]).results[0]
-    assert {config.name: config.value for config in answer.configs}["cleanup.policy"] == "compact"
+def test_it_stays_compacted_when_its_configs_are_replaced(start_broker):
+    connection = start_broker().connect()
+    until(lambda: connection.call(FIND_COORDINATOR, 3, key="g", type=0).error == 0)
+    resource, configs = {"type": 2, "name": TOPIC}, [{"name": "unclean.leader.election.enable", "value": "true"}]
+    for configs in (configs, []):
+        assert connection.call(ALTER_CONFIGS, 1, resources=[resource | {"configs": configs}]).responses[0].error == 0
+    told = {config.name: config.value for config in connection.call(DESCRIBE_CONFIGS, 4, resources=[resource]).results[0].configs}
+    assert (told["cleanup.policy"], told["unclean.leader.election.enable"]) == ("compact", "false")
 
 
 def test_clients_do_not_write_to_it(connection, group):

@@ -176,8 +176,9 @@ extension Controller {
         if resource == Self.allBrokers { return image.config(of: resource).filter { $0.key == Self.minInSyncReplicas } }
         guard resource.kind == .topic else { return [:] }
         // The coordinators' topics would lose their compaction, and then offsets and transactions.
-        let (schema, isInternal) = (schema(of: .topic), TopicName.isInternal(resource.name))
-        return image.config(of: resource).filter { isInternal || schema[$0.key]?.isReadOnly == true }
+        let kept = TopicName.isInternal(resource.name) ? ["cleanup.policy", Self.minInSyncReplicas] : []
+        let schema = schema(of: .topic)
+        return image.config(of: resource).filter { kept.contains($0.key) || schema[$0.key]?.isReadOnly == true }
     }
 
     /// What was chosen when a topic was created stays.
