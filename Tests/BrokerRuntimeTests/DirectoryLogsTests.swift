@@ -130,6 +130,15 @@ struct DirectoryLogsTests {
         #expect(try !isKept())
     }
 
+    @Test func `what a start takes for flushed without recovery points is on the disk`() throws {
+        let disk = CrashStorage()
+        try LogDirectory.open(disk).directory.write(.highWatermark, [name(0): 1])
+        let killed = disk.reopened()
+        try killed.file("t-0/records").write(ByteBuffer(string: "cached"), at: 0)
+        #expect(try LogDirectory.open(killed).facts(for: name(0)).recoveryPoint == 1)
+        for seed: UInt64 in 0..<20 { #expect(try killed.crash(seed: seed).file("t-0/records").size() == 6) }
+    }
+
     @Test func `what the metadata quorum has not committed is not missed by the next start`() throws {
         let logs = try open()
         let metadata = try log(logs, 0)

@@ -116,11 +116,14 @@ package final class LogDirectory: Sendable {
             guard case .cleaner(let policy)? = Checkpoint(fileName: entry.name) else { continue }
             cleanerOffsets[policy] = try directory.read(.cleaner(policy))
         }
+        let (recoveryPoints, highWatermarks) = (try directory.read(.recoveryPoint), try directory.read(.highWatermark))
+        // Those will be taken for flushed.
+        if recoveryPoints.isEmpty, !highWatermarks.isEmpty, storage.canSynchronizeAll { try storage.synchronizeAll() }
         return Opened(
             directory: directory,
             meta: try storage.readWhole(MetaProperties.fileName, limit: 1 << 16).flatMap { MetaProperties($0) },
             wasClean: found != nil && isOurs, stoppedEpoch: mark.map { isOurs ? $0.brokerEpoch : -1 },
-            recoveryPoints: try directory.read(.recoveryPoint), highWatermarks: try directory.read(.highWatermark),
+            recoveryPoints: recoveryPoints, highWatermarks: highWatermarks,
             logStartOffsets: try directory.read(.logStart), cleanerOffsets: cleanerOffsets,
             partitions: partitions, owned: Set(partitions.filter { $0.suffix == nil }.map(\.partition)))
     }
