@@ -13,7 +13,8 @@ import pytest
 from broker import Broker, free_port, until
 from bystander import MIB
 from conftest import create_topic
-from messages import CREATE_ACLS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, DESCRIBE_CLUSTER, DESCRIBE_QUORUM
+from messages import (CREATE_ACLS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, DESCRIBE_CLUSTER, DESCRIBE_QUORUM,
+                      INCREMENTAL_ALTER_CONFIGS)
 from records import Record, batch
 from test_admin_operations import alter
 from test_cluster import PROPERTIES, Everyone, Node, assert_is_there, nodes_of, start_together, until_known
@@ -404,7 +405,10 @@ def test_a_user_s_configs_leave_room_to_delete_a_topic_and_to_start(small_disk, 
         wire.call(CREATE_ACLS, 2, creations=[
             {"type": 4, "name": "kafka-cluster", "principal": "User:operator", "host": "*", "operation": 2, "permission": 3}])
         fill(os.path.join(small_disk, "ballast"))
+        configs = [{"name": "consumer.session.timeout.ms", "value": f"{50000:030000}"}]
+        groups = [{"type": 32, "name": f"g{number}", "configs": configs} for number in range(70)]
+        assert wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=groups).responses[0].error == 56
         assert {alter(wire, TOPIC, name, "retention.ms", f"{10**8 + number:030000}") for number in range(100)} == {0, 56}
-        assert reserve.stat().st_size > MIB
+        assert reserve.stat().st_size > MIB // 2
         assert wire.call(DELETE_TOPICS, 4, names=[name]).topics[0].error == 0
     broker.restart()

@@ -37,10 +37,8 @@ package final class DiskReserve: StorageBackend {
         }
     }
 
-    /// Whether the disk is full and a third of the reserve is gone: no change of the metadata should be asked for that can wait. No I/O.
-    package var isRunningOut: Bool {
-        wasFull.load(ordering: .relaxed) && sizes.withLock { 3 * $0.kept < 2 * $0.wanted }
-    }
+    /// Whether the disk is full, and so many thirds of the reserve are gone.
+    package func hasUsed(thirds: Int64) -> Bool { sizes.withLock { 3 * $0.kept < (3 - thirds) * $0.wanted } && isFull }
 
     /// Frees what recovery and checkpoints need, if the disk lacks it.
     package func makeRoomForStart() {

@@ -194,7 +194,7 @@ final class BrokerLifecycle: Sendable {
         tellOfLogs()
         // To go and come back writes of every partition, and on a full disk it would never end. One has to stay, to be told to delete.
         let staysAway =
-            hasGiven.load(ordering: .relaxed) && reserve.map { $0.isFull && $0.isRunningOut } == true
+            hasGiven.load(ordering: .relaxed) && reserve?.hasUsed(thirds: 1) == true
             && !metadata.image.liveBrokers.isEmpty
         let gives = staysAway || partitions.holdsUpOthers
         if hasGiven.exchange(gives, ordering: .relaxed) != gives { beginBeat() }

@@ -167,22 +167,28 @@ package final class QuorumDriver {
     }
 
     /// Throws if a change has to wait until the disk has room: the reserve is for what gets a cluster going again. New partitions would
-    /// soon use it up, and so would tokens, which need no right, and users' configs.
+    /// soon use it up, and so would tokens, which need no right, and users' configs and producer ids.
     func checkReserve(for records: [MetadataRecord], isOperators: @autoclosure () -> Bool) throws {
-        let canWait = records.contains {
-            switch $0 {
-            case .partition, .delegationToken: true
-            case .config: metadataLog.reserve?.isRunningOut == true && !isOperators()
-            default: false
+        guard let reserve = metadataLog.reserve else { return }
+        var (canWait, byteCount) = (false, 0)
+        for record in records {
+            switch record {
+            case .partition, .delegationToken: canWait = true
+            case .producerIDs: canWait = reserve.hasUsed(thirds: 2)
+            case .config(let config):
+                byteCount += 100 + config.resourceName.utf8.count + (config.value?.utf8.count ?? 0)
+            default: break
             }
         }
-        guard canWait, metadataLog.reserve?.isFull == true else { return }
+        let isGreedy = byteCount > 64 << 10 || byteCount > 0 && reserve.hasUsed(thirds: 2)
+        guard canWait || isGreedy, reserve.isFull, canWait || !isOperators() else { return }
         // Another node may have room. If none has, elections would use the reserves up.
         if let epoch = leaderEpoch, voters.count > 1, world.monotonicMilliseconds >= handsOverFrom {
             handsOverFrom = world.monotonicMilliseconds + 60_000
             do { try step(.resignationRequested(epoch: epoch)) } catch { fault = error }
         }
-        throw LogError.noSpace(StorageError(.noSpace, "the disk is too full for new partitions, tokens or configs"))
+        throw LogError.noSpace(
+            StorageError(.noSpace, "the disk is too full for this change: make room, or delete a topic"))
     }
 
     /// Makes these the voters; answers the offset after the record that says so. They count from now on.

@@ -17,6 +17,7 @@ final class ReplicaFetcher: Sendable {
     private let source: NodeID
     private let surroundings: ReplicaFetchers.Surroundings
     private let state = UnfairMutex(State())
+    private let cuts = TurnsByName()
     /// In the timers' nanoseconds.
     private let answeredAt: Atomic<Int64>
 
@@ -365,7 +366,7 @@ final class ReplicaFetcher: Sendable {
         cutAside(own.partition, holding: byteCount) { [self, own] () throws(LogError) in try append(own) }
     }
 
-    /// Each cut waits for the disk, and an election brings hundreds: the other partitions are copied meanwhile.
+    /// Each cut waits for the disk, and an election brings hundreds: the other partitions are copied meanwhile, and topics take turns.
     private func cutAside(
         _ partition: Partition, holding byteCount: Int = 0, _ cut: @escaping @Sendable () throws(LogError) -> Void
     ) {
@@ -376,7 +377,7 @@ final class ReplicaFetcher: Sendable {
             return true
         }
         guard isFree else { return }
-        surroundings.threads.runLong { [self] in
+        let work: TurnsByName.Work = { [self] in
             do throws(LogError) { if !state.withLock({ $0.isStopped }) { try cut() } } catch {
                 failed(partition, error)
             }
@@ -386,6 +387,7 @@ final class ReplicaFetcher: Sendable {
             }
             begin()
         }
+        cuts.hand(work, of: partition.topic.topic, to: surroundings.threads.runLong)
     }
 
     private func failed(_ partition: Partition, _ error: LogError) {
