@@ -59,10 +59,11 @@ package final class DiskReserve: StorageBackend {
         _ = isFull
         let file = storage.file(Self.fileName)
         defer { file.close() }
-        // For six crashes, though other programs take what is left free: after each, every partition gets a record.
-        let wanted = 6 * (Self.slack + 64 * Int64(partitionCount))
+        // For six crashes, though other programs take what is left free: every partition gets a record after each, and one at each return.
+        let wanted = 6 * (Self.slack + 128 * Int64(partitionCount))
         defer { if let kept = try? file.size() { sizes.withLock { $0 = (wanted, kept) } } }
-        guard let size = try? file.size(), size < wanted, let space = try? storage.space(), space.usable > 4 * wanted
+        guard let size = try? file.size(), size < wanted, let space = try? storage.space(),
+            space.usable > 4 * wanted - 3 * size
         else { return }
         do throws(StorageError) {
             for position in stride(from: size, to: wanted, by: 4 << 20) {

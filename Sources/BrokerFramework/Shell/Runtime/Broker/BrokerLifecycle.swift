@@ -34,6 +34,7 @@ final class BrokerLifecycle: Sendable {
     private let hasLeft = Atomic(false)
     /// Whether others are to lead what this broker leads, because of its logs.
     private let hasGiven = Atomic(false)
+    private let isNeeded = Atomic(false)
 
     init(_ basis: BrokerBasis, _ data: BrokerData, _ controller: ControllerDriver) {
         let (config, directory) = (basis.config, basis.directory)
@@ -192,15 +193,27 @@ final class BrokerLifecycle: Sendable {
     private func lookAtLogs() {
         if isSuperseded { return }
         tellOfLogs()
-        // To go and come back writes of every partition, and on a full disk it would never end. One has to stay, to be told to delete.
-        let staysAway =
-            hasGiven.load(ordering: .relaxed) && reserve?.hasUsed(thirds: 1) == true
-            && !metadata.image.liveBrokers.isEmpty
-        let gives = staysAway || partitions.holdsUpOthers
+        let gives = isAwayWhileFull() ?? partitions.holdsUpOthers
         if hasGiven.exchange(gives, ordering: .relaxed) != gives { beginBeat() }
         if gives {
             logger.error("a log has failed, has no room, or its disk does not answer; others go on without this broker")
         }
+    }
+
+    /// To go and come back writes of every partition, and on a full disk it would never end. So who has gone stays away; or, where the
+    /// others are away, too, comes back for good: only a leader can be told to make room. Nil if it is free to do either.
+    private func isAwayWhileFull() -> Bool? {
+        let wasNeeded = isNeeded.exchange(false, ordering: .relaxed)
+        guard wasNeeded || hasGiven.load(ordering: .relaxed), let reserve, reserve.isFull else { return nil }
+        let image = metadata.image
+        let waiting = image.topics.all.flatMap {
+            $0.partitions.filter { $0.leader == -1 && $0.countedOn.contains(nodeID) }
+        }
+        guard wasNeeded || image.liveBrokers.isEmpty || waiting.contains(where: { $0.replicas.count > 1 }) else {
+            return waiting.isEmpty || reserve.hasUsed(thirds: 1) ? true : nil
+        }
+        isNeeded.store(true, ordering: .relaxed)
+        return false
     }
 
     private func beginBeat() {

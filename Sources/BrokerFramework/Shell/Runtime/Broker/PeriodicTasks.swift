@@ -28,15 +28,13 @@ final class PeriodicTasks: Sendable {
     }
 
     func start() {
-        every(config.long("log.flush.offset.checkpoint.interval.ms"), "checkpoint") { tasks, logs in
-            try logs.checkpoint()
-            if logs === tasks.data.storages.main { tasks.keepReserve() }
-        }
+        every(config.long("log.flush.offset.checkpoint.interval.ms"), "checkpoint") { try $1.checkpoint() }
         every(config.long("replica.high.watermark.checkpoint.interval.ms"), "high watermarks") { tasks, logs in
             // A lone replica serves all that it finds.
             if tasks.data.metadata.image.brokers.count > 1 { try logs.checkpointHighWatermarks() }
         }
         begin("reserve", in: data.storages.main) { $0.keepReserve() }
+        every(5000, "reserve") { $0.keepReserve() }
         let retain: @Sendable () -> Void = { [weak self] in self?.beginRetention() }
         let first = threads.timers.schedule(afterMilliseconds: config.long("log.initial.task.delay.ms"), retain)
         let later = threads.timers.every(milliseconds: config.long("log.retention.check.interval.ms"), retain)
