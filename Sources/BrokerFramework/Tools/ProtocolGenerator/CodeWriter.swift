@@ -4,11 +4,7 @@ struct CodeWriter {
     private var depth = 0
 
     mutating func line(_ code: String = "") {
-        if !code.isEmpty {
-            text += String(repeating: "    ", count: depth)
-            text += code
-        }
-        text += "\n"
+        text += String(repeating: "    ", count: code.isEmpty ? 0 : depth) + code + "\n"
     }
 
     /// Writes `head {`, what `body` writes, and `}`.

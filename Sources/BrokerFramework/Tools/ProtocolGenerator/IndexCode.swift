@@ -73,9 +73,7 @@ struct IndexCode {
             ) { code in
                 for record in records {
                     code.line("case \(record.name).recordType:")
-                    code.indented {
-                        $0.line("self = .\(record.member)(try \(record.name)(from: &reader, version: version))")
-                    }
+                    code.line("    self = .\(record.member)(try \(record.name)(from: &reader, version: version))")
                 }
                 code.line("default: return nil")
             }
@@ -104,13 +102,9 @@ struct IndexCode {
                 code.line("switch type {")
                 for record in records {
                     code.line("case \(record.stem)Key.recordType:")
-                    code.indented {
-                        $0.line("self = .\(record.member)(")
-                        $0.indented {
-                            $0.line("try CoordinatorRecordFrame.decodeKey(\(record.stem)Key.self, key),")
-                            $0.line("try CoordinatorRecordFrame.decodeValue(\(record.stem)Value.self, value))")
-                        }
-                    }
+                    code.line("    self = .\(record.member)(")
+                    code.line("        try CoordinatorRecordFrame.decodeKey(\(record.stem)Key.self, key),")
+                    code.line("        try CoordinatorRecordFrame.decodeValue(\(record.stem)Value.self, value))")
                 }
                 code.line("default: self = .unknown(type: type)")
                 code.line("}")
