@@ -17,7 +17,8 @@ from messages import (CREATE_ACLS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS,
                       INCREMENTAL_ALTER_CONFIGS)
 from records import Record, batch
 from test_admin_operations import alter
-from test_cluster import PROPERTIES, Everyone, Node, assert_is_there, nodes_of, start_together, until_known
+from test_cluster import PROPERTIES, Everyone, Node, assert_is_there, leader, nodes_of, start_together, until_known
+from test_cluster_replicas import create as create_replicated
 from test_restart import Flow
 from talk import end_offset, fetch, list_offset, produce, values
 from wire import Closed
@@ -77,7 +78,9 @@ def test_a_full_disk_stops_one_node_and_not_the_cluster(small_disk, nodes, repli
     assert_is_there({id: other for id, other in nodes.items() if id != 1}, flow)
 
 
-def test_a_node_whose_reserve_runs_out_stays_away_until_there_is_room(small_disk, nodes):
+@pytest.mark.parametrize("reason", ["there is room", "nobody else can lead"])
+def test_a_node_whose_reserve_runs_out_stays_away_until(small_disk, nodes, reason):
+    pair = create_replicated(nodes, [3, 1], {"min.insync.replicas": 2})
     reserve, ballast = os.path.join(small_disk, "data", "room-for-a-start"), os.path.join(small_disk, "ballast")
     until(lambda: os.path.exists(reserve) and os.path.getsize(reserve) > 2 * MIB, 70, 0.1, "the reserve")
     flow = flow_to(nodes, [1, 2, 3])
@@ -97,6 +100,10 @@ def test_a_node_whose_reserve_runs_out_stays_away_until_there_is_room(small_disk
         until(runs_out, 60, what="a third of the reserve to go")
         until(lambda: seconds_away() > 12, 45, what="the node to stay away")
         flow.finish()
+        if reason == "nobody else can lead":
+            nodes[3].stop(30)
+            until(lambda: leader({2: nodes[2]}, pair)[0] == 1, 20, what="the node to lead")
+            nodes[3].start(60)
         os.remove(ballast)
         until(lambda: seconds_away() < 1, 70, what="the node to come back")
     assert_is_there(nodes, flow)
@@ -379,22 +386,28 @@ def test_routed_records_that_expire_on_a_full_disk_make_room_and_do_not_come_aga
         assert end_offset(wire, name) == 2
 
 
-def test_controllers_that_are_all_full_do_not_hand_over_at_every_refusal(executable, small_disk):
+@pytest.fixture
+def crowded(executable, small_disk):
+    """Three that run, all on the small disk."""
     nodes = nodes_of(executable)
     try:
         for number, node in nodes.items():
             node.data.symlink_to(shutil.move(node.data, pathlib.Path(small_disk, str(number))))
         start_together(nodes.values())
         until(lambda: all((node.data / "room-for-a-start").exists() for node in nodes.values()))
-        fill(os.path.join(small_disk, "ballast"))
-        with nodes[1].connect(60) as wire:
-            for _ in range(40):
-                assert wire.call(CREATE_TOPICS, 5, topics=[{"name": "t"}]).topics[0].error != 0
-            quorum = wire.call(DESCRIBE_QUORUM, 1, topics=[{"name": "__cluster_metadata", "partitions": [{"index": 0}]}])
-        assert quorum.topics[0].partitions[0].leader_epoch < 25
+        yield nodes
     finally:
         for node in nodes.values():
             node.discard()
+
+
+def test_controllers_that_are_all_full_do_not_hand_over_at_every_refusal(small_disk, crowded):
+    fill(os.path.join(small_disk, "ballast"))
+    with crowded[1].connect(60) as wire:
+        for _ in range(40):
+            assert wire.call(CREATE_TOPICS, 5, topics=[{"name": "t"}]).topics[0].error != 0
+        quorum = wire.call(DESCRIBE_QUORUM, 1, topics=[{"name": "__cluster_metadata", "partitions": [{"index": 0}]}])
+    assert quorum.topics[0].partitions[0].leader_epoch < 25
 
 
 def test_a_user_s_configs_leave_room_to_delete_a_topic_and_to_start(small_disk, start_broker):

@@ -60,10 +60,10 @@ package final class DiskReserve: StorageBackend {
         let file = storage.file(Self.fileName)
         defer { file.close() }
         // For six crashes, though other programs take what is left free: every partition gets a record after each, and one at each return.
-        let wanted = 6 * (Self.slack + 128 * Int64(partitionCount))
+        let space = try? storage.space()
+        let wanted = 6 * Self.slack + min(6 * 128 * Int64(partitionCount), (space?.total ?? 0) / 8)
         defer { if let kept = try? file.size() { sizes.withLock { $0 = (wanted, kept) } } }
-        guard let size = try? file.size(), size < wanted, let space = try? storage.space(),
-            space.usable > 4 * wanted - 3 * size
+        guard let size = try? file.size(), size < wanted, let space, space.usable > 4 * wanted - 3 * size
         else { return }
         do throws(StorageError) {
             for position in stride(from: size, to: wanted, by: 4 << 20) {
