@@ -34,7 +34,8 @@ final class BrokerLifecycle: Sendable {
     private let hasLeft = Atomic(false)
     /// Whether others are to lead what this broker leads, because of its logs.
     private let hasGiven = Atomic(false)
-    private let isNeeded = Atomic(false)
+    /// Since when it is needed though its disk is full, and until when it stays for that; in the timers' nanoseconds.
+    private let need = Mutex<ClosedRange<Int64>?>(nil)
 
     init(_ basis: BrokerBasis, _ data: BrokerData, _ controller: ControllerDriver) {
         let (config, directory) = (basis.config, basis.directory)
@@ -201,18 +202,25 @@ final class BrokerLifecycle: Sendable {
     }
 
     /// To go and come back writes of every partition, and on a full disk it would never end. So who has gone stays away; or, where the
-    /// others are away, too, comes back for good: only a leader can be told to make room. Nil if it is free to do either.
+    /// others are away, too, comes back, each time for longer: only a leader can be told to make room. Nil if it is free to do either.
     private func isAwayWhileFull() -> Bool? {
-        let wasNeeded = isNeeded.exchange(false, ordering: .relaxed)
-        guard wasNeeded || hasGiven.load(ordering: .relaxed), let reserve, reserve.isFull else { return nil }
+        let (now, need) = (timers.now(), need.withLock { $0 })
+        guard need != nil || hasGiven.load(ordering: .relaxed), let reserve, reserve.isFull else {
+            self.need.withLock { $0 = nil }
+            return nil
+        }
+        guard hasGiven.load(ordering: .relaxed) else {
+            return need?.contains(now) == true || reserve.hasUsed(thirds: 1) ? false : nil
+        }
         let image = metadata.image
         let waiting = image.topics.all.flatMap {
             $0.partitions.filter { $0.leader == -1 && $0.countedOn.contains(nodeID) }
         }
-        guard wasNeeded || image.liveBrokers.isEmpty || waiting.contains(where: { $0.replicas.count > 1 }) else {
+        guard image.liveBrokers.isEmpty || waiting.contains(where: { $0.replicas.count > 1 }) else {
             return waiting.isEmpty || reserve.hasUsed(thirds: 1) ? true : nil
         }
-        isNeeded.store(true, ordering: .relaxed)
+        let since = need?.lowerBound ?? now
+        self.need.withLock { $0 = since...now + max(30_000_000_000, now - since) }
         return false
     }
 
