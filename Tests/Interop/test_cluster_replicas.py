@@ -24,7 +24,7 @@ from records import ZSTD, Record, batch
 from talk import OFFSET_OUT_OF_RANGE, epoch_end, fetch, list_offset, place, produce, values
 from test_cluster import PROPERTIES, Node, cluster, leader, nodes_of, start_together, until_known  # noqa: F401
 from test_operations import Door
-from wire import Connection, framed, request_bytes
+from wire import Closed, Connection, framed, request_bytes
 
 
 def create(cluster, replicas, configs):
@@ -1013,3 +1013,19 @@ def test_a_deletion_waits_for_a_follower_that_cannot_write_its_checkpoint(cluste
         shutil.rmtree(checkpoint)
         assert delete(9000) == 0
     assert f"{topic} 0 1" in checkpoint.read_text()
+
+
+def test_a_broker_that_comes_back_after_it_was_replaced_does_not_take_its_successor_s_lead_for_its_own(executable):
+    first, old, new = under_one_controller(executable, 2, 2)
+    try:
+        start_together([first, old])
+        with old.connect() as wire:
+            old.freeze()
+            topic, errors = create({1: first, 2: new.start()}, [2], {}), set()
+            old.process.send_signal(signal.SIGCONT)
+            with contextlib.suppress(Closed, OSError):
+                until(lambda: errors.add(produce(wire, topic).error), 20, 0.002, "its end")
+        assert errors and 0 not in errors
+    finally:
+        for node in (old, new, first):
+            node.discard()

@@ -85,10 +85,10 @@ struct BrokerData: Sendable {
             })
     }
 
-    /// Who must hear of the metadata, in this order.
-    var subscribers: [MetadataPublisher.Subscriber] {
+    /// Tells all who must hear of the metadata, in this order.
+    var subscriber: MetadataPublisher.Subscriber {
         let isFirst = Atomic(true)
-        return [
+        let all: [MetadataPublisher.Subscriber] = [
             { [metadata] delta, image in metadata.publish(image, delta) },
             // A right that was given on a new topic of that name must not reach the old one.
             { [partitions] delta, _ in for topic in delta.removedTopics { partitions.remove(topic) } },
@@ -107,6 +107,7 @@ struct BrokerData: Sendable {
             groups.metadataChanged,
             transactions.metadataChanged,
         ]
+        return { [metadata] delta, image in if metadata.admits(image) { for hear in all { hear(delta, image) } } }
     }
 
     /// Brings the logs in order. Answers the partitions that may have lost records which clients have seen.

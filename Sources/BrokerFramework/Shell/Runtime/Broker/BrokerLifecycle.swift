@@ -80,10 +80,12 @@ final class BrokerLifecycle: Sendable {
                 )
             }
             registration.logs = recovered
+            metadata.own.withLock { [registration] in $0 = (nodeID, registration.incarnationID, false) }
         }
         do throws(KafkaError) {
             try await register()
             while !isServing {
+                if isSuperseded { throw KafkaError(.duplicateBrokerRegistration, "another has taken its node.id.") }
                 try await showLife()
                 if !isServing { await timers.pause(milliseconds: 10) }
             }
@@ -121,10 +123,7 @@ final class BrokerLifecycle: Sendable {
     var brokerEpoch: Int64 { metadata.brokerEpoch.load(ordering: .acquiring) }
 
     /// Whether the cluster takes another process for this broker by now.
-    var isSuperseded: Bool {
-        guard let known = metadata.image.brokers[nodeID], brokerEpoch != -1 else { return false }
-        return known.epoch > brokerEpoch && known.incarnation != registration.withLock { $0.incarnationID }
-    }
+    var isSuperseded: Bool { metadata.isSuperseded.load(ordering: .relaxed) }
 
     private func register() async throws(KafkaError) {
         let registration = registration.withLock { $0 }

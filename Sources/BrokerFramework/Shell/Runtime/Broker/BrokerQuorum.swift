@@ -94,7 +94,7 @@ struct BrokerQuorum: Sendable {
                 QuorumController(
                     eventLoop: loop, quorum: quorum,
                     metadata: MetadataPublisher(
-                        log: log, schemas: settings.config.schemas, subscribers: [first] + data.subscribers),
+                        log: log, schemas: settings.config.schemas, subscribers: [first, data.subscriber]),
                     settings: settings, bootstrapRecords: bootstrap, policyReview: policyReview, channel: channel,
                     watch: data.watch, workers: threads.metadata, world: world, timers: timers, logger: logger))
             peers.whenAnswered { [weak controller] in controller?.answered($0, $1) }

@@ -1,4 +1,5 @@
 package import BrokerMetadata
+internal import BrokerPrimitives
 internal import Synchronization
 
 /// The newest committed image of the cluster's metadata, for everyone to read.
@@ -13,10 +14,28 @@ package final class MetadataCache: Sendable {
     private let box = UnfairMutex(Box(MetadataImage()))
     private let news = Mutex<(since: Int64, topics: [(name: String, offset: Int64)])>((0, []))
     private let deleted = Mutex<Set<String>>([])
-    /// Of this process's registration; −1 before it. The image has that of whichever process has the node's id now.
+    /// Of this process's registration; −1 before it.
     let brokerEpoch = Atomic<Int64>(-1)
 
+    /// Who this process registers as, and whether an image has shown that.
+    let own = Mutex<(id: Int32, incarnation: KafkaUUID, wasSeen: Bool)?>(nil)
+    /// Whether the cluster takes another process for this broker by now.
+    let isSuperseded = Atomic(false)
+
     package init() {}
+
+    /// Whether the broker may hear of an image. From its successor's registration on it would take that one's lead for its own.
+    func admits(_ image: MetadataImage) -> Bool {
+        own.withLock { own in
+            guard let process = own, let known = image.brokers[process.id] else { return }
+            if known.incarnation == process.incarnation {
+                own?.wasSeen = true
+            } else if process.wasSeen {
+                isSuperseded.store(true, ordering: .relaxed)
+            }
+        }
+        return !isSuperseded.load(ordering: .relaxed)
+    }
 
     package var image: MetadataImage { box.withLock { $0 }.image }
 
