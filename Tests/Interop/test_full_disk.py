@@ -417,7 +417,8 @@ def test_a_user_s_configs_leave_room_to_delete_a_topic_and_to_start(small_disk, 
     with broker.connect() as wire:
         wire.call(CREATE_ACLS, 2, creations=[
             {"type": 4, "name": "kafka-cluster", "principal": "User:operator", "host": "*", "operation": 2, "permission": 3}])
-        fill(os.path.join(small_disk, "ballast"))
+        fill(ballast := os.path.join(small_disk, "ballast"))
+        os.truncate(ballast, os.path.getsize(ballast) - 600_000)
         configs = [{"name": "consumer.session.timeout.ms", "value": f"{50000:030000}"}]
         groups = [{"type": 32, "name": f"g{number}", "configs": configs} for number in range(70)]
         assert wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=groups).responses[0].error == 56
@@ -425,3 +426,10 @@ def test_a_user_s_configs_leave_room_to_delete_a_topic_and_to_start(small_disk, 
         assert reserve.stat().st_size > MIB // 2
         assert wire.call(DELETE_TOPICS, 4, names=[name]).topics[0].error == 0
     broker.restart()
+
+
+def test_a_node_goes_that_has_no_room_for_the_first_record_of_a_partition(small_disk, nodes):
+    topic = create_replicated(nodes, [1, 2], {})
+    fill(os.path.join(small_disk, "ballast"))
+    with nodes[1].connect() as wire:
+        until(lambda: produce(wire, topic).error == 6, 15, 0.1, "another leader")

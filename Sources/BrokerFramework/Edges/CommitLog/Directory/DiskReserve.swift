@@ -28,12 +28,15 @@ package final class DiskReserve: StorageBackend {
     }
 
     /// Whether what room there is belongs to the metadata.
-    package var isFull: Bool {
+    package var isFull: Bool { isFull(after: 0) }
+
+    /// The same if so many bytes more were written.
+    package func isFull(after byteCount: Int64) -> Bool {
         lending.withLock { _ in
             guard let space = try? storage.space() else { return false }
-            let isFull = space.usable < Self.slack + (128 << 10)
-            wasFull.store(isFull, ordering: .relaxed)
-            return isFull
+            let room = space.usable - Self.slack - (128 << 10)
+            wasFull.store(room < 0, ordering: .relaxed)
+            return room < byteCount
         }
     }
 

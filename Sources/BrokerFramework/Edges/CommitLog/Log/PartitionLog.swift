@@ -197,7 +197,7 @@ package final class PartitionLog: Sendable {
         _ records: inout ByteBuffer, leaderEpoch: @autoclosure () -> LeaderEpoch?, origin: AppendOrigin, now: Timestamp
     ) throws(LogError) -> AppendResult {
         try writer.withLock { _ throws(LogError) in
-            try makeDirectory()
+            try makeDirectory(now: now)
             return try state.withLock { state throws(LogError) in
                 guard let epoch = leaderEpoch() else { throw .closed }
                 return try state.append(&records, leaderEpoch: epoch, origin: origin, now: now)
@@ -223,7 +223,7 @@ package final class PartitionLog: Sendable {
         _ records: ByteBuffer, contiguous: Bool = false, now: Timestamp
     ) throws(LogError) -> AppendResult {
         try writer.withLock { _ throws(LogError) in
-            try makeDirectory()
+            try makeDirectory(now: now)
             return try state.withLock { state throws(LogError) in
                 try state.appendReplicated(records, contiguous: contiguous, now: now)
             }
@@ -250,7 +250,7 @@ package final class PartitionLog: Sendable {
     /// Makes the directory with its `partition.metadata`, the first time.
     ///
     /// It becomes durable with the first flush, before the recovery point moves: no fsync on the append path.
-    package func makeDirectory() throws(LogError) {
+    package func makeDirectory(now: Timestamp? = nil) throws(LogError) {
         if hasDirectory.load(ordering: .acquiring) { return }
         try checkUsable()
         if let topicID {
@@ -267,7 +267,10 @@ package final class PartitionLog: Sendable {
             }
             do {
                 try storage.replaceWhole(files.metadata, with: PartitionMetadata.encode(topicID), durably: .nothing)
-            } catch { throw fail(error) }
+            } catch {
+                if let now { state.withLock { $0.lastFailedWrite = now } }
+                throw fail(error)
+            }
             state.withLock { state in
                 state.metadataIsDirty = true
                 state.directoryIsDirty = true

@@ -173,7 +173,7 @@ package final class QuorumDriver {
         var (canWait, byteCount) = (false, 0)
         for record in records {
             switch record {
-            case .partition, .delegationToken: canWait = true
+            case .partition, .delegationToken: (canWait, byteCount) = (true, byteCount + 130)
             case .producerIDs: canWait = reserve.hasUsed(thirds: 2)
             case .config(let config):
                 byteCount += 100 + config.resourceName.utf8.count + (config.value?.utf8.count ?? 0)
@@ -181,7 +181,7 @@ package final class QuorumDriver {
             }
         }
         let isGreedy = byteCount > 64 << 10 || byteCount > 0 && reserve.hasUsed(thirds: 2)
-        guard canWait || isGreedy, reserve.isFull, canWait || !isOperators() else { return }
+        guard canWait || isGreedy, reserve.isFull(after: Int64(byteCount)), canWait || !isOperators() else { return }
         // Another node may have room. If none has, elections would use the reserves up.
         if let epoch = leaderEpoch, voters.count > 1, world.monotonicMilliseconds >= handsOverFrom {
             handsOverFrom = world.monotonicMilliseconds + 60_000
