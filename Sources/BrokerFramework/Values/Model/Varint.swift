@@ -18,7 +18,9 @@ public enum Varint {
     ///
     /// - Precondition: `end` is at most `bytes.count`.
     @inline(__always)
-    static func readInt64(_ bytes: UnsafeRawBufferPointer, at position: inout Int, end: Int) -> Int64? {
+    static func readInt64(_ bytes: UnsafeRawBufferPointer, at position: inout Int, end: Int, bits: UInt64 = 64)
+        -> Int64?
+    {
         guard position < end else { return nil }
         let first = bytes[position]
         // Nearly all values of a record take one byte or two, so those are read in place.
@@ -31,27 +33,14 @@ public enum Varint {
             position &+= 2
             return unZigZag(value)
         }
-        let long = readLong(bytes, from: position, end: end, bits: 64)
+        let long = readLong(bytes, from: position, end: end, bits: bits)
         position = long.next
         return long.value.map(unZigZag)
     }
 
     @inline(__always)
     static func readInt32(_ bytes: UnsafeRawBufferPointer, at position: inout Int, end: Int) -> Int32? {
-        guard position < end else { return nil }
-        let first = bytes[position]
-        if first < 0x80 {
-            position &+= 1
-            return Int32(first &>> 1) ^ -Int32(first & 1)
-        }
-        if position &+ 1 < end, bytes[position &+ 1] < 0x80 {
-            let value = UInt64(first & 0x7F) | UInt64(bytes[position &+ 1]) &<< 7
-            position &+= 2
-            return Int32(truncatingIfNeeded: unZigZag(value))
-        }
-        let long = readLong(bytes, from: position, end: end, bits: 32)
-        position = long.next
-        return long.value.map { Int32(truncatingIfNeeded: unZigZag($0)) }
+        readInt64(bytes, at: &position, end: end, bits: 32).map { Int32(truncatingIfNeeded: $0) }
     }
 
     /// Reads an unsigned value of at most `bits` bits; answers where it ends, too. (Were the position handed in to be

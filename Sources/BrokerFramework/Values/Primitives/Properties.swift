@@ -13,8 +13,12 @@ package enum Properties {
     private static func logicalLines(of text: some StringProtocol) -> [[Unicode.Scalar]] {
         var lines: [[Unicode.Scalar]] = []
         var continued: [Unicode.Scalar]?
-        for raw in naturalLines(of: text) {
-            var line = Array(raw.drop(while: isBlank))
+        // A byte order mark would make another key of the first, and nobody sees it.
+        let text = String(String.UnicodeScalarView(text.unicodeScalars.drop { $0 == "\u{FEFF}" }))
+        for raw in text.split(
+            omittingEmptySubsequences: false, whereSeparator: { $0 == "\n" || $0 == "\r" || $0 == "\r\n" })
+        {
+            var line = Array(raw.unicodeScalars.drop(while: isBlank))
             if continued == nil, line.isEmpty || line[0] == "#" || line[0] == "!" { continue }
             let backslashes = line.reversed().prefix { $0 == "\\" }.count
             let continues = backslashes % 2 == 1
@@ -24,22 +28,6 @@ package enum Properties {
             if !continues { lines.append(line) }
         }
         if let continued { lines.append(continued) }
-        return lines
-    }
-
-    /// Lines end with a line feed, a carriage return, or both.
-    private static func naturalLines(of text: some StringProtocol) -> [[Unicode.Scalar]] {
-        var lines: [[Unicode.Scalar]] = [[]]
-        var previous: Unicode.Scalar?
-        // A byte order mark would make another key of the first, and nobody sees it.
-        for scalar in text.unicodeScalars.drop(while: { $0 == "\u{FEFF}" }) {
-            if scalar == "\r" || scalar == "\n" && previous != "\r" {
-                lines.append([])
-            } else if scalar != "\n" {
-                lines[lines.count - 1].append(scalar)
-            }
-            previous = scalar
-        }
         return lines
     }
 
