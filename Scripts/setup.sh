@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 libraries=(zlib1g-dev liblz4-dev libzstd-dev libsnappy-dev pkg-config)
-tools=(kcat chromium openssl python3-venv libsqlite3-dev valgrind strace curl iproute2 libmimalloc-dev)
+tools=(kcat chromium openssl python3-venv libsqlite3-dev valgrind strace xfsprogs curl iproute2 libmimalloc-dev)
 command -v java >/dev/null || tools+=(default-jre-headless)
 
 installed() { dpkg-query -W -f='${Status}' "$1" 2>/dev/null | grep -q 'install ok installed'; }

@@ -433,3 +433,20 @@ def test_a_node_goes_that_has_no_room_for_the_first_record_of_a_partition(small_
     fill(os.path.join(small_disk, "ballast"))
     with nodes[1].connect() as wire:
         until(lambda: produce(wire, topic).error == 6, 15, 0.1, "another leader")
+
+
+def test_retention_makes_room_where_an_empty_file_takes_some(start_broker, tmp_path):
+    (directory := tmp_path / "xfs").mkdir()
+    if subprocess.run("truncate -s 310M image && mkfs.xfs -q image && mount -o loop image xfs", shell=True, cwd=tmp_path).returncode:
+        pytest.skip("needs to mount XFS")
+    try:
+        broker = start_broker({"log.retention.check.interval.ms": 300, "log.initial.task.delay.ms": 0}, directory=str(directory))
+        name, records = create_topic(broker, file_delete_delay_ms=0), batch([Record(bytes(900_000))])
+        with broker.connect() as wire:
+            assert [produce(wire, name, records).error for _ in range(4)] == [0] * 4
+            fill(directory / "ballast")
+            assert alter(wire, TOPIC, name, "retention.ms", "1") == 0
+            until(lambda: list_offset(wire, name, -2).offset == 4, what="retention")
+    finally:
+        subprocess.run(["umount", "-l", directory])
+        os.remove(tmp_path / "image")

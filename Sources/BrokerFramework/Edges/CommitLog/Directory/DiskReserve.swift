@@ -50,10 +50,14 @@ package final class DiskReserve: StorageBackend {
 
     /// Lets a log write snapshots of its producers meanwhile, so that it can delete segments. The reserve never runs out by that.
     func lend(to directory: String, during body: () -> Void) {
-        lending.withLock { _ in if sizes.withLock({ 6 * $0.kept > 5 * $0.wanted }) { _ = free(0) } }
+        lendSlack(whileMoreThan: 5)
         guests.withLock { _ = $0.insert(directory) }
         body()
         guests.withLock { _ = $0.remove(directory) }
+    }
+
+    private func lendSlack(whileMoreThan sixths: Int64) {
+        lending.withLock { _ in if sizes.withLock({ 6 * $0.kept > sixths * $0.wanted }) { _ = free(0) } }
     }
 
     /// Takes the room again, if it is not taken and there is plenty. Does without, if that fails.
@@ -148,8 +152,15 @@ package final class DiskReserve: StorageBackend {
         }
 
         func truncate(to size: Int64) throws(StorageError) {
-            guard borrows else { return try file.truncate(to: size) }
-            try room.grow(file, to: size) { () throws(StorageError) in try file.truncate(to: size) }
+            if borrows {
+                return try room.grow(file, to: size) { () throws(StorageError) in try file.truncate(to: size) }
+            }
+            do { return try file.truncate(to: size) } catch {
+                guard error.code == .noSpace, room.isFull else { throw error }
+            }
+            // An empty file has to stand for a log's end before its segments can go.
+            room.lendSlack(whileMoreThan: 2)
+            try file.truncate(to: size)
         }
 
         func reserve(upTo size: Int64) throws(StorageError) {
