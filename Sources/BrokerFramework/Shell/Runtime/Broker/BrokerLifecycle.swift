@@ -233,7 +233,9 @@ final class BrokerLifecycle: Sendable {
         guard gives || controller.standing != .active || !isServing else { return }
         guard !isBeating.exchange(true, ordering: .acquiring) else { return }
         controller.submit(heartbeat(gives: gives)) { [self] result in
-            if (try? result.get())?.errorCode == .staleBrokerEpoch { return registerAnew() }
+            // So it is answered, too, when another process has its id: only the metadata tells which.
+            let isUnknown = metadata.image.brokers[nodeID] == nil
+            if isUnknown, (try? result.get())?.errorCode == .staleBrokerEpoch { return registerAnew() }
             if case .failure(let error) = result {
                 logger.warning(
                     "the active controller cannot be told that this broker is there",
