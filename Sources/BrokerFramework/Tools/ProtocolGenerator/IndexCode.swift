@@ -73,7 +73,9 @@ struct IndexCode {
             ) { code in
                 for record in records {
                     code.line("case \(record.name).recordType:")
-                    code.line("    self = .\(record.member)(try \(record.name)(from: &reader, version: version))")
+                    code.indented {
+                        $0.line("self = .\(record.member)(try \(record.name)(from: &reader, version: version))")
+                    }
                 }
                 code.line("default: return nil")
             }
@@ -102,9 +104,13 @@ struct IndexCode {
                 code.line("switch type {")
                 for record in records {
                     code.line("case \(record.stem)Key.recordType:")
-                    code.line("    self = .\(record.member)(")
-                    code.line("        try CoordinatorRecordFrame.decodeKey(\(record.stem)Key.self, key),")
-                    code.line("        try CoordinatorRecordFrame.decodeValue(\(record.stem)Value.self, value))")
+                    code.indented {
+                        $0.line("self = .\(record.member)(")
+                        $0.indented {
+                            $0.line("try CoordinatorRecordFrame.decodeKey(\(record.stem)Key.self, key),")
+                            $0.line("try CoordinatorRecordFrame.decodeValue(\(record.stem)Value.self, value))")
+                        }
+                    }
                 }
                 code.line("default: self = .unknown(type: type)")
                 code.line("}")

@@ -25,5 +25,4 @@ struct ProtocolGenerator {
             try text.write(to: url, atomically: true, encoding: .utf8)
         }
     }
-
 }

@@ -40,7 +40,6 @@ public protocol TopLevelErrorResponse: WireResponse {
 }
 
 extension WireMessage {
-
     /// Reads a message that fills `buffer` to its end. Byte fields are slices of `buffer`.
     public static func decode(_ buffer: ByteBuffer, version: Int16) throws(WireError) -> Self {
         try checkVersion(version)

@@ -54,5 +54,4 @@ enum Timestamps {
         gmtime_r(&seconds, &parts)
         return (Int64(parts.tm_year) + 1900, Int64(parts.tm_mon) + 1, Int64(parts.tm_mday))
     }
-
 }

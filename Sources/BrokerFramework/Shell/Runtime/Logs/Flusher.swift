@@ -7,7 +7,7 @@ internal import Synchronization
 /// Flushes partitions' logs to the disk, one flush for all appends that wait for it, and lets the partitions know.
 package final class Flusher: Sendable {
     private let workers: Workers
-    /// By partition: how far its next flush must go, 0 for no other, and since when one is under way, in milliseconds.
+    /// By partition: how far its next flush must go, 0 for no other, and since when one is under way, in milliseconds; `.max` while it waits in a lane.
     private let pending = UnfairMutex<[ObjectIdentifier: (end: Offset, since: Int64)]>([:])
     private let turns = TurnsByName()
     /// For flushes that nobody waits for or that take long, and the partitions that stand in them.

@@ -12,7 +12,7 @@ extension ReplicaFetcher {
         var resting: [Key: Int64] = [:]
         /// The same by those times, each of which has a timer: a request does not look at who rests.
         var restEnds: [Int64: [Key]] = [:]
-        /// Those whose logs are being cut, or begun or flushed with many others, and that are not asked for meanwhile.
+        /// Those whose logs are being cut or flushed, or begun with many others, and that are not asked for meanwhile.
         var aside: Set<Key> = []
         /// Of the records that wait for such cuts.
         var cuttingByteCount = 0
