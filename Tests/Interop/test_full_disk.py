@@ -450,3 +450,21 @@ def test_retention_makes_room_where_an_empty_file_takes_some(start_broker, tmp_p
     finally:
         subprocess.run(["umount", "-l", directory])
         os.remove(tmp_path / "image")
+
+
+@pytest.mark.timeout(180)
+def test_a_full_node_that_was_needed_goes_when_it_is_not_any_more(small_disk, nodes):
+    pair, changes = create_replicated(nodes, [1, 3], {"min.insync.replicas": 2}), itertools.count(10 ** 9)
+    reserve = pathlib.Path(small_disk, "data", "room-for-a-start")
+    until(lambda: reserve.exists() and reserve.stat().st_size > 2 * MIB, 70, 0.1, "the reserve")
+    with nodes[1].connect() as full, nodes[2].connect() as wire:
+        while reserve.stat().st_size > 1.4 * MIB:
+            fill(os.path.join(small_disk, "ballast"))
+            alter(wire, TOPIC, pair, "retention.ms", str(next(changes)))
+        fill(os.path.join(small_disk, "ballast"))
+        until(lambda: produce(full, pair).error == 6, 20, 0.1, "the node to go")
+        nodes[3].stop(30)
+        until(lambda: leader({2: nodes[2]}, pair)[0] == 1, 20, what="the node to lead")
+        until(lambda: produce(full, pair).error != 6, what="it to know")
+        nodes[3].start(60)
+        until(lambda: produce(full, pair).error == 6, 60, 0.5, "the node to go again")

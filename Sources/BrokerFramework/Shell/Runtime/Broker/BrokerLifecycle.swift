@@ -36,6 +36,8 @@ final class BrokerLifecycle: Sendable {
     private let hasGiven = Atomic(false)
     /// Since when it is needed though its disk is full, and until when it stays for that; in the timers' nanoseconds.
     private let need = Mutex<ClosedRange<Int64>?>(nil)
+    /// Whether other brokers had room when they last answered during that need.
+    private let hasRoom = Mutex<[NodeID: Bool]>([:])
 
     init(_ basis: BrokerBasis, _ data: BrokerData, _ controller: ControllerDriver) {
         let (config, directory) = (basis.config, basis.directory)
@@ -209,7 +211,7 @@ final class BrokerLifecycle: Sendable {
             return nil
         }
         guard hasGiven.load(ordering: .relaxed) else {
-            return need?.contains(now) == true || reserve.hasUsed(thirds: 1) ? false : nil
+            return need?.contains(now) == true || reserve.hasUsed(thirds: 1) && !isReplaceable() ? false : nil
         }
         let image = metadata.image
         let waiting = image.topics.all.flatMap {
@@ -219,8 +221,22 @@ final class BrokerLifecycle: Sendable {
             return waiting.isEmpty || reserve.hasUsed(thirds: 1) ? true : nil
         }
         let since = need?.lowerBound ?? now
+        hasRoom.withLock { $0 = [:] }
         self.need.withLock { $0 = since...now + max(30_000_000_000, now - since) }
         return false
+    }
+
+    /// Whether it would not have to come back: brokers that have room could lead all that it shares. Asks them for the next time.
+    private func isReplaceable() -> Bool {
+        let (image, known) = (metadata.image, hasRoom.withLock { $0 })
+        for id in image.liveBrokers.map(\.id) where id != nodeID {
+            partitions.channels.ask(DescribeLogDirsRequest(topics: []), of: id, about: [""]) { [self] answer in
+                hasRoom.withLock { $0[id] = answer?.results.first?.usableBytes ?? 0 > 4 << 20 }
+            }
+        }
+        return image.topics.all.lazy.flatMap(\.partitions).allSatisfy {
+            $0.leader != nodeID || $0.replicas.count == 1 || $0.isr.contains { known[$0] == true }
+        } && known.values.contains(true)
     }
 
     private func beginBeat() {
