@@ -1029,3 +1029,19 @@ def test_a_broker_that_comes_back_after_it_was_replaced_does_not_take_its_succes
     finally:
         for node in (old, new, first):
             node.discard()
+
+
+def test_nor_does_it_lead_on_until_it_ends(executable):
+    first, old, new = under_one_controller(executable, 2, 2)
+    try:
+        start_together([first, old])
+        topic = create({1: first, 2: old}, [2], {})
+        with old.connect() as wire:
+            assert produce(wire, topic).error == 0
+            old.freeze()
+            new.start()
+            old.process.send_signal(signal.SIGCONT)
+            until(lambda: produce(wire, topic).error == 6, 20, 0.002, "a refusal")
+    finally:
+        for node in (old, new, first):
+            node.discard()

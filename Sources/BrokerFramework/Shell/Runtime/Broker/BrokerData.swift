@@ -107,7 +107,9 @@ struct BrokerData: Sendable {
             groups.metadataChanged,
             transactions.metadataChanged,
         ]
-        return { [metadata] delta, image in if metadata.admits(image) { for hear in all { hear(delta, image) } } }
+        return { [metadata, partitions] delta, image in
+            if metadata.admits(image) { for hear in all { hear(delta, image) } } else { partitions.endLeading() }
+        }
     }
 
     /// Brings the logs in order. Answers the partitions that may have lost records which clients have seen.

@@ -183,6 +183,12 @@ package final class ReplicaManager: Sendable {
     /// since it was made leader, and would write others at offsets that its copies have.
     package func beginLeading() { isLeading.store(true, ordering: .releasing) }
 
+    /// Leads nothing any more, whatever the metadata has said.
+    func endLeading() {
+        isLeading.store(false, ordering: .releasing)
+        for partition in led { state.withLock { $0.remove(partition.key) }?.leave() }
+    }
+
     /// The partition of that name, if this broker leads it.
     package func leading(_ topic: String, _ partition: PartitionIndex) throws(PartitionError) -> Partition {
         if let known = known(topic, partition) { return known }
