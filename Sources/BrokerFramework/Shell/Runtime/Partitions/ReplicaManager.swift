@@ -183,10 +183,12 @@ package final class ReplicaManager: Sendable {
     /// since it was made leader, and would write others at offsets that its copies have.
     package func beginLeading() { isLeading.store(true, ordering: .releasing) }
 
-    /// Leads nothing any more, whatever the metadata has said.
-    func endLeading() {
-        isLeading.store(false, ordering: .releasing)
-        for partition in led { state.withLock { $0.remove(partition.key) }?.leave() }
+    /// Another process has taken this broker's place.
+    func endLeading() { for partition in led { state.withLock { $0.remove(partition.key) }?.leave() } }
+
+    private func leads(_ partition: PartitionImage) -> Bool {
+        partition.leader == nodeID && isLeading.load(ordering: .acquiring)
+            && !metadata.isSuperseded.load(ordering: .relaxed)
     }
 
     /// The partition of that name, if this broker leads it.
@@ -214,7 +216,7 @@ package final class ReplicaManager: Sendable {
     private func check(_ topic: TopicImage, _ number: PartitionIndex) throws(PartitionError) -> PartitionImage {
         guard number >= 0, Int(number) < topic.partitions.count else { throw PartitionError(.unknownTopicOrPartition) }
         let image = topic.partitions[Int(number)]
-        guard image.leader == nodeID, isLeading.load(ordering: .acquiring) else {
+        guard leads(image) else {
             throw PartitionError(.notLeaderOrFollower, leader: .init(id: image.leader, epoch: image.leaderEpoch))
         }
         return image
@@ -290,7 +292,7 @@ package final class ReplicaManager: Sendable {
     /// before their news, so what the image says now is what a partition that missed them must know.
     private func confirm(_ partition: Partition, _ key: Key) throws(PartitionError) -> Partition {
         let topic = metadata.image.topics[key.topic]
-        guard let topic, case let image = topic.partitions[Int(key.partition)], image.leader == nodeID else {
+        guard let topic, case let image = topic.partitions[Int(key.partition)], leads(image) else {
             _ = state.withLock { $0.remove(key) }
             partition.leave()
             throw PartitionError(topic == nil ? .unknownTopicOrPartition : .notLeaderOrFollower)
