@@ -12,14 +12,10 @@ public actor Cluster {
     public private(set) var metadata = ClusterMetadata()
 
     private var connections: [Route: BrokerConnection] = [:]
-    private var bootstrap: BrokerConnection?
     private var opening: [Route: Task<Result<BrokerConnection, ClientError>, Never>] = [:]
-    private var openingBootstrap: Task<Result<BrokerConnection, ClientError>, Never>?
     private var unreachable: [NodeID: Unreachable] = [:]
     /// Until when a broker is not asked for metadata.
     private var suspects: [NodeID: Int64] = [:]
-    /// All of those to bootstrap from, at the last try.
-    private var unreachableBootstrap: Unreachable?
     /// When each topic's metadata came, on the monotonic clock.
     private var fetchedAt: [String: Int64] = [:]
     private var refreshing: [String: Task<Result<Void, ClientError>, Never>] = [:]
@@ -33,6 +29,9 @@ public actor Cluster {
     private struct Route: Hashable {
         var node: NodeID
         var lane: ConnectionLane?
+
+        /// To whichever of those to bootstrap from answers.
+        static let bootstrap = Route(node: .min)
     }
 
     /// Failures in a row, the last of them, and when to try again, on the monotonic clock.
@@ -59,36 +58,44 @@ public actor Cluster {
         {
             return open
         }
-        if let under = opening[route] { return try await under.value.get() }
-        if let failed = unreachable[node], failed.until > now { throw failed.error }
         guard let address = metadata.brokers[node]?.address else {
             throw ClientError(.connectionFailed, "broker \(node) is not known")
         }
-        let configuration = configuration
-        let task = Task { await Self.open(address, configuration) }
+        return try await open(route, at: [address])
+    }
+
+    /// Tries one address after the other, once for all who ask meanwhile.
+    private func open(_ route: Route, at addresses: [BrokerAddress]) async throws(ClientError) -> BrokerConnection {
+        if let under = opening[route] { return try await under.value.get() }
+        if let failed = unreachable[route.node], failed.until > now { throw failed.error }
+        let task = Task<Result<BrokerConnection, ClientError>, Never> {
+            var failure = ClientError(.invalidArgument, "no bootstrap server is given")
+            for address in addresses {
+                do throws(ClientError) {
+                    return .success(try await .open(to: address, configuration: configuration))
+                } catch {
+                    // That one is down must not hide that another has refused the login.
+                    if failure.code != .notAuthenticated { failure = error }
+                }
+            }
+            return .failure(failure)
+        }
         opening[route] = task
-        let result = await task.value
-        opening[route] = nil
-        switch result {
+        defer { opening[route] = nil }
+        switch await task.value {
         case .success(let connection):
-            guard !isClosed, lane?.isClosed != true else {
+            guard !isClosed, route.lane?.isClosed != true else {
                 connection.close()
                 throw .closed
             }
-            connections[route] = connection
-            unreachable[node] = nil
+            (connections[route], unreachable[route.node]) = (connection, nil)
             return connection
         case .failure(let error):
-            unreachable[node] = failed(after: unreachable[node], error)
+            let count = (unreachable[route.node]?.failureCount ?? 0) + 1
+            let wait = configuration.reconnectBackoff.wait(afterFailures: count, random: configuration.world.random())
+            unreachable[route.node] = Unreachable(failureCount: count, until: now.later(by: wait), error: error)
             throw error
         }
-    }
-
-    /// One failure more than before, and the wait that comes of it.
-    private func failed(after before: Unreachable?, _ error: ClientError) -> Unreachable {
-        let count = (before?.failureCount ?? 0) + 1
-        let wait = configuration.reconnectBackoff.wait(afterFailures: count, random: configuration.world.random())
-        return Unreachable(failureCount: count, until: now.later(by: wait), error: error)
     }
 
     /// Ends a lane; what waits on it fails.
@@ -108,7 +115,7 @@ public actor Cluster {
         if metadata.brokers.keys.allSatisfy({ $0 == node || suspects[$0] ?? .min > now }) { suspects = [:] }
         suspects[node] = now.later(by: 10_000)
         // It may be to the same.
-        bootstrap = nil
+        connections[.bootstrap] = nil
     }
 
     /// A connection to any broker: an open one, else one to a known broker, else to one of those to bootstrap from.
@@ -116,51 +123,13 @@ public actor Cluster {
         guard !isClosed else { throw .closed }
         suspects = suspects.filter { $0.value > now }
         let trusted = metadata.brokers.keys.sorted().filter { suspects[$0] == nil }
-        let open = (trusted.map { connections[Route(node: $0)] } + [suspects.isEmpty ? bootstrap : nil])
+        let open = (trusted.map { connections[Route(node: $0)] } + [suspects.isEmpty ? connections[.bootstrap] : nil])
             .compactMap(\.self).filter(\.isOpen)
         if let connection = shuffled(open).first { return connection }
         for node in shuffled(trusted) {
             if let connection = try? await connection(to: node) { return connection }
         }
-        return try await bootstrapConnection()
-    }
-
-    private func bootstrapConnection() async throws(ClientError) -> BrokerConnection {
-        if let under = openingBootstrap { return try await under.value.get() }
-        if let failed = unreachableBootstrap, failed.until > now { throw failed.error }
-        let addresses = shuffled(configuration.bootstrapServers)
-        let configuration = configuration
-        let task = Task<Result<BrokerConnection, ClientError>, Never> {
-            var failure = ClientError(.invalidArgument, "no bootstrap server is given")
-            for address in addresses {
-                switch await Self.open(address, configuration) {
-                case .success(let connection): return .success(connection)
-                // That one is down must not hide that another has refused the login.
-                case .failure(let error): if failure.code != .notAuthenticated { failure = error }
-                }
-            }
-            return .failure(failure)
-        }
-        openingBootstrap = task
-        let result = await task.value
-        openingBootstrap = nil
-        if case .failure(let error) = result { unreachableBootstrap = failed(after: unreachableBootstrap, error) }
-        let connection = try result.get()
-        unreachableBootstrap = nil
-        guard !isClosed else {
-            connection.close()
-            throw .closed
-        }
-        bootstrap = connection
-        return connection
-    }
-
-    private static func open(
-        _ address: BrokerAddress, _ configuration: ClientConfiguration
-    ) async -> Result<BrokerConnection, ClientError> {
-        do throws(ClientError) {
-            return .success(try await BrokerConnection.open(to: address, configuration: configuration))
-        } catch { return .failure(error) }
+        return try await self.open(.bootstrap, at: shuffled(configuration.bootstrapServers))
     }
 
     // MARK: Metadata
@@ -278,9 +247,7 @@ public actor Cluster {
     public func close() {
         isClosed = true
         for connection in connections.values { connection.close() }
-        bootstrap?.close()
         connections = [:]
-        bootstrap = nil
     }
 
     private var now: Int64 { configuration.world.monotonicMilliseconds }
