@@ -7,15 +7,8 @@ struct OwnAppend: PartitionWork {
     /// Answers the offset after it, and whether all replicas in sync have it.
     var append: @Sendable (Partition) throws(PartitionError) -> (end: Offset, isAcknowledged: Bool)
 
-    func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) -> Written {
-        let (end, isAcknowledged) = try append(partition)
-        return Written(partition: partition, end: end, isAcknowledged: isAcknowledged)
-    }
-
-    struct Written: Sendable {
-        var partition: Partition
-        var end: Offset
-        var isAcknowledged: Bool
+    func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) -> (Partition, end: Offset) {
+        (partition, try append(partition).end)
     }
 
     /// - Parameters:
@@ -30,9 +23,8 @@ struct OwnAppend: PartitionWork {
         round.ask(for: ()) { () throws(PartitionError) in (self, try find()) }
         round.finish(timers) { answer in
             switch answer.result {
-            case .success(let written):
-                if written.isAcknowledged { return then(nil) }
-                written.partition.whenAcknowledged(below: written.end, by: .all, within: milliseconds, then: then)
+            case .success(let (partition, end)):
+                partition.whenAcknowledged(below: end, by: .all, within: milliseconds, then: then)
             case .failure(let error): then(error)
             }
         }
