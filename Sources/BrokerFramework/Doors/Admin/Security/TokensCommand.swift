@@ -1,6 +1,5 @@
 import ArgumentParser
 import BrokerClient
-import BrokerModel
 import BrokerPrimitives
 
 /// `tokens`: delegation tokens.

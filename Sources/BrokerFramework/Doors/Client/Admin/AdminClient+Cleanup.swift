@@ -1,5 +1,4 @@
 public import BrokerModel
-internal import BrokerPrimitives
 internal import BrokerWire
 
 /// What a cleanup policy would take away from a partition now.

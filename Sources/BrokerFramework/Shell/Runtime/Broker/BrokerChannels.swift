@@ -1,7 +1,6 @@
 import BrokerMetadata
 package import BrokerModel
 package import BrokerNetwork
-internal import BrokerPrimitives
 package import BrokerWire
 internal import Synchronization
 

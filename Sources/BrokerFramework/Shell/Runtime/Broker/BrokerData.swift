@@ -3,7 +3,6 @@ import BrokerMetadata
 import BrokerModel
 import BrokerNetwork
 import BrokerPluginAPI
-import BrokerWorld
 import Synchronization
 
 /// What requests work on: the cluster's metadata as this broker knows it, its partitions, and what stands on them.

@@ -1,6 +1,5 @@
 import BrokerMetadata
 package import BrokerModel
-internal import BrokerPrimitives
 internal import BrokerWire
 internal import Synchronization
 

@@ -1,7 +1,6 @@
 import BrokerConsensus
 import BrokerController
 import BrokerMetadata
-import BrokerModel
 import BrokerPrimitives
 import BrokerWire
 import Logging

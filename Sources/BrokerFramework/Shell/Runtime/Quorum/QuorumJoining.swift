@@ -2,7 +2,6 @@ import BrokerCommitLog
 import BrokerConsensus
 import BrokerController
 import BrokerMetadata
-import BrokerModel
 import BrokerPrimitives
 import BrokerWire
 import BrokerWorld
