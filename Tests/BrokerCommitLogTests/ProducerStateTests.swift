@@ -17,6 +17,16 @@ struct ProducerStateTests {
             attributes: transactional ? .transactional : [], tag: UInt64(truncatingIfNeeded: sequence))
     }
 
+    @Test func `a few small batches do not write what is known of many producers again and again`() throws {
+        let log = try open(MemoryStorageBackend(), LogConfiguration())
+        for producer in 0..<1_000 { try log.append(idempotent(0, producer: ProducerID(producer))) }
+        for month in 1...40 as ClosedRange<Int64> {
+            try log.append(batch(timestamp: Timestamp(month * 2_600_000_000)))
+            try log.flush(now: 0)
+        }
+        #expect(try log.segments().count == 2)
+    }
+
     @Test(arguments: [(1, 17), (1_000, 2)])
     func `few rolls that clients bring about wait for the disk, and one with many producers`(
         producers: Int, segments: Int

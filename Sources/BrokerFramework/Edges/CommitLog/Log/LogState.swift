@@ -143,14 +143,15 @@ struct LogState: ~Copyable, Sendable {
             active.offsetIndex?.entries.count ?? 0 >= configuration.maximumOffsetIndexEntries
             || active.timeIndex?.entries.count ?? 0 >= configuration.maximumTimeIndexEntries
             || age > configuration.segmentMilliseconds &- jitter
-        return isDue && isRollCheap
+        return isDue && isRollCheap(at: now)
     }
 
     /// Clients can make a roll due with every batch. It waits while it takes an fsync, while many segments wait for theirs, and while
-    /// a large copy of what is known of the producers does.
-    private var isRollCheap: Bool {
-        !awaitsFlush && sealed.count - segmentIndex(for: recoveryPoint) < 16
-            && (pendingSnapshots.isEmpty || producers.producers.count < 1_000)
+    /// a large copy of what is known of the producers does, or for a minute would be more than the segment.
+    private func isRollCheap(at now: Timestamp) -> Bool {
+        guard !awaitsFlush, sealed.count - segmentIndex(for: recoveryPoint) < 16 else { return false }
+        let count = producers.producers.count
+        return count < 1_000 || pendingSnapshots.isEmpty && (active.size > 46 * count || now - active.created > 60_000)
     }
 
     /// How much earlier this segment rolls: spread by its place, the same after a restart.
