@@ -51,6 +51,7 @@ final class QuorumSimulation: @unchecked Sendable {
     let loop = EmbeddedEventLoop()
     var random: SplitMix
     var lossPercent = 0
+    var splitsChanges = false
     var blocked: Set<Link> = []
     private(set) var lives: [NodeID: Life] = [:]
     private(set) var disks: [NodeID: CrashStorage] = [:]
@@ -111,10 +112,13 @@ final class QuorumSimulation: @unchecked Sendable {
         let world = world
         let timers = timers(for: life)
         let logger = Logger(label: "quorum") { _ in SwiftLogNoOpLogHandler() }
+        var configuration = RaftConfiguration()
+        // Each topic is a transaction then, which is copied record by record.
+        if splitsChanges { configuration.fetchMaxBytes = 70 }
         let quorum = try QuorumDriver(
             directory: opened.directory, log: log, clusterID: "cluster",
             local: ReplicaKey(id: node, directoryID: id(UInt64(node))), voters: configured,
-            configuration: RaftConfiguration(),
+            configuration: configuration,
             snapshotPolicy: .init(byteCountBetween: 2000, intervalMilliseconds: 0, retentionByteCount: 6000),
             peers: nodes.count == 1 ? nil : life, world: world)
         let containment = PluginContainment(world: world, logger: logger)
@@ -206,6 +210,7 @@ final class QuorumSimulation: @unchecked Sendable {
         let topics = Set(image.topics.all.map(\.id))
         life.topics.subtract(delta.removedTopics.map(\.id))
         life.topics.formUnion(delta.changedTopics)
+        if image.topics.partitionCount != topics.count { report("node \(life.node) has half of a change") }
         if life.topics != topics { report("node \(life.node) heard of other topics than there are") }
         if image.offset < life.offset { report("node \(life.node) went back from \(life.offset) to \(image.offset)") }
         life.offset = image.offset

@@ -2,6 +2,7 @@ import BrokerCommitLog
 import BrokerModel
 import BrokerPluginAPI
 import BrokerTestKit
+import BrokerWire
 import Testing
 
 @testable import BrokerConsensus
@@ -29,6 +30,19 @@ struct QuorumTests {
         #expect(simulation.run(seconds: 1) { simulation.acknowledged.count == 1 })
     }
 
+    @Test func `a transaction that a former leader has left open is aborted`() throws {
+        let simulation = try QuorumSimulation(nodeCount: 1, seed: 1)
+        try simulation.start(1)
+        simulation.kill(1, cutsPower: false)
+        try simulation.start(1) { log in
+            let half = MetadataRecord.topic(.init(name: "half", topicID: id(7)))
+            _ = try log.append([.beginTransaction(.init()), half], epoch: 1, metadataVersion: 13, now: 0)
+        }
+        simulation.addTopic(1)
+        #expect(simulation.run(seconds: 1) { simulation.acknowledged.count == 1 })
+        #expect(simulation.lives[1]?.topics == Set(simulation.acknowledged.keys))
+    }
+
     @Test func `a node that has learned the voters from the log keeps them in its snapshots`() throws {
         let simulation = try QuorumSimulation(nodeCount: 3, seed: 1, unaware: 3)
         for node: NodeID in [1, 2] { try simulation.start(node) }
@@ -51,6 +65,7 @@ struct QuorumTests {
     @Test(arguments: 0..<100)
     func `what the quorum acknowledged, every node has for ever, whatever happens`(seed: UInt64) throws {
         let simulation = try QuorumSimulation(nodeCount: 3, seed: seed)
+        simulation.splitsChanges = seed % 2 == 1
         for node in simulation.nodes { try simulation.start(node) }
         simulation.lossPercent = simulation.random.number(0...10)
         let troublePercent = simulation.random.number(5...50)

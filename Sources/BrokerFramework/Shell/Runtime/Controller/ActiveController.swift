@@ -68,12 +68,11 @@ struct ActiveController {
         return elections
     }
 
-    /// Takes up what was decided: the records' end in the log is `end`.
-    mutating func decided(_ records: [MetadataRecord], endingAt end: Offset) throws(MetadataError) {
+    /// Takes up what was decided.
+    mutating func decided(_ records: [MetadataRecord]) throws(MetadataError) {
         var image = controller.image
         var delta = MetadataDelta()
         for record in records { try image.apply(record, to: &delta) }
-        image.offset = end - 1
         controller.image = image
         if delta.brokersChanged { haveBrokersChanged = true }
         // Who allows unclean elections is waiting for one.
@@ -82,7 +81,7 @@ struct ActiveController {
         }
     }
 
-    /// Something that is not of the metadata was appended below `end`.
+    /// The log ends at `end` now.
     mutating func appended(to end: Offset) { controller.image.offset = end - 1 }
 
     /// Calls `answer` when everything decided so far is committed, or with the error that keeps it from that.

@@ -239,7 +239,7 @@ final class QuorumController {
     }
 
     private func writeSnapshotIfDue() {
-        guard let draft = quorum.beginSnapshotIfDue(of: metadata.image) else { return }
+        guard !metadata.isInTransaction, let draft = quorum.beginSnapshotIfDue(of: metadata.image) else { return }
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
         workers.run {
             let encoded = Result(catching: draft.encode)
@@ -275,12 +275,16 @@ final class QuorumController {
         var current = settings
         current.kraftVersion = quorum.kraftVersion
         var active = ActiveController(Controller(image: metadata.image, settings: current), at: now())
+        if metadata.isInTransaction {
+            let abort = MetadataRecord.abortTransaction(.init(reason: "Its controller has gone."))
+            active.appended(to: try quorum.append([abort], metadataVersion: Controller.latestMetadataVersion))
+        }
         // No cluster is without a metadata version: this one is new, or ended before its first leader could begin it.
         if metadata.image.features["metadata.version"] == nil {
             let begin = BeginTransactionRecord(name: "Bootstrap records")
             let records = [.beginTransaction(begin)] + bootstrapRecords + [.endTransaction(EndTransactionRecord())]
-            let end = try quorum.append(records, metadataVersion: Controller.latestMetadataVersion)
-            try active.decided(bootstrapRecords, endingAt: end)
+            active.appended(to: try quorum.append(records, metadataVersion: Controller.latestMetadataVersion))
+            try active.decided(bootstrapRecords)
         }
         self.active = active
         try carryOut(active.controller.settingsForEligibleLeaders)
@@ -435,17 +439,17 @@ final class QuorumController {
     private func carryOut(_ records: [MetadataRecord], for context: ControllerRequestContext = .broker) throws {
         guard var next = active, !records.isEmpty else { return }
         // First, so that nothing is written that does not fit.
-        let end = quorum.endOffset + Offset(records.count)
-        try next.decided(records, endingAt: end)
+        try next.decided(records)
         try active?.controller.checkRoom(for: records, leadingTo: next.controller.image)
         var generator = world.generator
         let intakes = try next.controller.intakes(after: records, using: &generator)
-        if !intakes.isEmpty { try next.decided(intakes, endingAt: end + Offset(intakes.count)) }
+        if !intakes.isEmpty { try next.decided(intakes) }
         try active?.controller.checkRoom(for: records, leadingTo: next.controller.image)
         try quorum.checkReserve(for: records + intakes, isOperators: context.rights.allows(.cluster(.alterConfigs)))
-        _ = try quorum.append(
+        let end = try quorum.append(
             records + intakes,
             metadataVersion: next.controller.image.features["metadata.version"] ?? Controller.latestMetadataVersion)
+        next.appended(to: end)
         active = next
         if records.contains(where: { if case .producerIDs = $0 { false } else { true } }) { changedUntil = end }
         for case .partitionChange(let change) in records where change.leaderRecoveryState == 1 {

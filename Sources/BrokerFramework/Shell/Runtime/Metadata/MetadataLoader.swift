@@ -9,7 +9,7 @@ internal import BrokerWire
 package struct MetadataLoader: Sendable {
     package private(set) var image = MetadataImage()
     /// The records of a transaction whose end has not come.
-    private var open: [MetadataRecord]?
+    private(set) var open: [MetadataRecord]?
 
     private let schemas: ConfigSchemas
 

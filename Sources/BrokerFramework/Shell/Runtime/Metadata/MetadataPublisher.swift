@@ -26,6 +26,8 @@ package final class MetadataPublisher {
 
     /// What is committed, as far as it was told.
     package var image: MetadataImage { loader.image }
+    /// Whether records up to the image's offset are not in it, since their transaction has not ended.
+    var isInTransaction: Bool { loader.open != nil }
 
     /// Tells all that is known so far, and each change from now on.
     func begin() {

@@ -85,13 +85,15 @@ package final class MetadataLog {
         }
     }
 
-    /// Appends records of a leader of `epoch` as one batch; answers the offset after them.
+    /// Appends all of the records of a leader of `epoch`, or none; answers the offset after them.
+    ///
+    /// - Parameter batchByteCount: more is a transaction of several batches (KIP-868), since followers have only so long for each.
     package func append(
-        _ records: [MetadataRecord], epoch: LeaderEpoch, metadataVersion: Int16, now: Timestamp
+        _ records: [MetadataRecord], epoch: LeaderEpoch, metadataVersion: Int16, batchByteCount: Int = .max,
+        now: Timestamp
     ) throws -> Offset {
-        var builder = RecordBatchBuilder()
         var byteCount = 0
-        for record in records {
+        func encode(_ record: MetadataRecord) throws -> ByteBuffer {
             let value = try MetadataRecordVersion.encode(record, metadataVersion: metadataVersion)
             byteCount += value.readableBytes
             guard byteCount <= Self.largestChangeByteCount else {
@@ -101,9 +103,27 @@ package final class MetadataLog {
             if value.readableBytes > 256, (try? MetadataRecord.decodeFramed(value)) == nil {
                 throw KafkaError(.policyViolation, "Too many small things for one record of the metadata.")
             }
-            builder.append(timestamp: now, key: nil, value: value)
+            return value
         }
-        return try append(builder, epoch: epoch, now: now)
+        var values = try records.map(encode)
+        // Piece by piece, what has no room would use the reserve up.
+        let isSplit =
+            byteCount > batchByteCount && metadataVersion >= 13 && reserve?.isFull(after: Int64(2 * byteCount)) != true
+        if isSplit { values = try [encode(.beginTransaction(.init()))] + values + [encode(.endTransaction(.init()))] }
+        var builder = RecordBatchBuilder()
+        let begun = log.logEndOffset
+        do {
+            for value in values {
+                if isSplit, !builder.isEmpty, builder.byteCount > batchByteCount {
+                    _ = try append(exchange(&builder, with: RecordBatchBuilder()), epoch: epoch, now: now)
+                }
+                builder.append(timestamp: now, key: nil, value: value)
+            }
+            return try append(builder, epoch: epoch, now: now)
+        } catch {
+            _ = try? log.truncate(to: begun, now: now)
+            throw error
+        }
     }
 
     /// Appends the record that a leader begins its epoch with.

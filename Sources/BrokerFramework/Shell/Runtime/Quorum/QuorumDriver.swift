@@ -135,13 +135,13 @@ package final class QuorumDriver {
     /// Tells the core that time has passed.
     package func tick() throws { try step(.ticked) }
 
-    /// Appends records in this leader's epoch as one batch; answers the offset after them. They count once they are
+    /// Appends records in this leader's epoch, all or none; answers the offset after them. They count once they are
     /// committed.
     ///
     /// - Throws: if nothing was appended: this node does not lead, or the disk is full, and it leads no more. One may go on.
     package func append(_ records: [MetadataRecord], metadataVersion: Int16) throws -> Offset {
-        let (epoch, counts) = (leaderEpoch ?? -1, [Int32(clamping: records.count)])
-        switch replica.refusal(toAppend: counts, epoch: epoch) {
+        let (epoch, begun) = (leaderEpoch ?? -1, endOffset)
+        switch replica.refusal(toAppend: [Int32(clamping: records.count + 2)], epoch: epoch) {
         case nil: break
         case .notLeader: throw KafkaError(.notController, "This is not the correct controller.")
         case .tooManyUncommittedRecords, .invalid, .votersAreChanging:
@@ -151,10 +151,11 @@ package final class QuorumDriver {
         let end: Offset
         do {
             end = try metadataLog.append(
-                records, epoch: epoch, metadataVersion: metadataVersion, now: world.wallTime())
+                records, epoch: epoch, metadataVersion: metadataVersion,
+                batchByteCount: Int(replica.configuration.fetchMaxBytes), now: world.wallTime())
         } catch {
             // A log that went offline stays so: another node must lead. It should, too, where there is no room here.
-            if log.failure != nil {
+            if log.failure != nil || endOffset != begun {
                 fault = error
             } else if case .noSpace? = error as? LogError, voters.count > 1 {
                 do { try step(.resignationRequested(epoch: epoch)) } catch { fault = error }
@@ -162,7 +163,7 @@ package final class QuorumDriver {
             throw error
         }
         snapshotter.appended(log.byteCount - byteCount)
-        do { try step(.appended(epoch: epoch, recordCounts: counts)) } catch { fault = error }
+        do { try step(.appended(epoch: epoch, recordCounts: [Int32(end - begun)])) } catch { fault = error }
         return end
     }
 
