@@ -16,9 +16,8 @@ import Testing
 
 /// What a broker does when its network threads wait for a disk.
 struct SlowDiskTests {
-    @Test(.timeLimit(.minutes(2))) func `flushes that nobody waits for leave workers to those that somebody does`()
-        async throws
-    {
+    @Test(.timeLimit(.minutes(2)), arguments: [1, 4])
+    func `flushes that nobody waits for, or of many segments, leave workers to the others`(segments: Int) async throws {
         let storage = HeldStorage()
         let broker = try await TestBroker(storage: storage).start(["background.threads": "6"])
         let client = try await TestClient(broker)
@@ -26,8 +25,12 @@ struct SlowDiskTests {
         try await client.create("safe", configs: [("flush.messages", "1")])
         storage.hold("many-")
         for number in 0..<20 as Range<PartitionIndex> {
-            _ = try await broker.produce(to: "many", partition: number, key: "k", value: "v")
-            try broker.partitions.leading("many", number).log.roll(now: 0)
+            let partition = try broker.partitions.leading("many", number)
+            for _ in 0..<segments {
+                _ = try await broker.produce(to: "many", partition: number, key: "k", value: "v")
+                try partition.log.roll(now: 0)
+            }
+            if segments > 1 { partition.flusher.flush(partition, upTo: Offset(segments)) }
         }
         while storage.heldCount < 4 { await Task.yield() }
         _ = try await broker.produce(to: "safe", partition: 0, key: "k", value: "v")

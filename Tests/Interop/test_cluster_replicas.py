@@ -19,7 +19,7 @@ from command_line import CommandLine
 from groups import commit, fresh
 from messages import (ALTER_CLIENT_QUOTAS, ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, DELETE_RECORDS, ELECT_LEADERS,
                       DELETE_TOPICS, FETCH, FIND_COORDINATOR, LIST_OFFSETS, LIST_PARTITION_REASSIGNMENTS, OFFSET_FETCH, PRODUCE,
-                      METADATA, WRITE_TXN_MARKERS)
+                      METADATA, UNREGISTER_BROKER, WRITE_TXN_MARKERS)
 from records import ZSTD, Record, batch
 from talk import OFFSET_OUT_OF_RANGE, epoch_end, fetch, list_offset, place, produce, values
 from test_cluster import PROPERTIES, Node, cluster, leader, nodes_of, start_together, until_known  # noqa: F401
@@ -1044,4 +1044,21 @@ def test_nor_does_it_lead_on_until_it_ends(executable):
             until(lambda: produce(wire, topic).error == 6, 20, 0.002, "a refusal")
     finally:
         for node in (old, new, first):
+            node.discard()
+
+
+def test_a_paused_broker_that_is_unregistered_comes_back_with_its_records(executable):
+    first, second = under_one_controller(executable, 2)
+    try:
+        start_together([first, second])
+        topic = create({1: first, 2: second}, [2], {})
+        with first.connect() as other, second.connect() as wire:
+            assert produce(wire, topic).error == 0
+            second.freeze()
+            until(lambda: other.call(UNREGISTER_BROKER, 0, broker=2).error == 0, what="its removal")
+            second.process.send_signal(signal.SIGCONT)
+            until(lambda: len(other.call(METADATA, 9, topics=[]).brokers) == 2, what="its return")
+            until(lambda: produce(wire, topic).base_offset > 0, what="another record")
+    finally:
+        for node in (second, first):
             node.discard()
