@@ -88,13 +88,19 @@ extension AdminClient {
 
     /// Describes groups; one result for each, in order. A group that is not there is an error `groupIdNotFound`.
     public func describeGroups(_ ids: [String]) async -> [Result<GroupDescription, ClientError>] {
-        var results: [Result<GroupDescription, ClientError>] = []
-        for id in ids {
+        await ask(ids, Self.describe)
+    }
+
+    private func ask<Value: Sendable>(
+        _ groups: [String], _ work: (String, BrokerConnection, BrokerNode) async throws(ClientError) -> Value
+    ) async -> [Result<Value, ClientError>] {
+        var results: [Result<Value, ClientError>] = []
+        for id in groups {
             do throws(ClientError) {
-                let description = try await withCoordinator(of: id) { connection, node throws(ClientError) in
-                    try await Self.describe(id, over: connection, at: node)
+                let value = try await withCoordinator(of: id) { connection, node throws(ClientError) in
+                    try await work(id, connection, node)
                 }
-                results.append(.success(description))
+                results.append(.success(value))
             } catch { results.append(.failure(error)) }
         }
         return results
@@ -158,20 +164,11 @@ extension AdminClient {
     /// Deletes groups and what they have committed; one result for each, in order. A group with members is an error
     /// `nonEmptyGroup`.
     public func deleteGroups(_ ids: [String]) async -> [Result<Void, ClientError>] {
-        var results: [Result<Void, ClientError>] = []
-        for id in ids {
-            do throws(ClientError) {
-                try await withCoordinator(of: id) { connection, _ throws(ClientError) in
-                    let response = try await connection.send(DeleteGroupsRequest(groupsNames: [id]))
-                    guard let answer = response.results.first(where: { $0.groupID == id }) else {
-                        throw Self.unanswered(id)
-                    }
-                    try answer.errorCode.check("group '\(id)'")
-                }
-                results.append(.success(()))
-            } catch { results.append(.failure(error)) }
+        await ask(ids) { id, connection, _ throws(ClientError) in
+            let response = try await connection.send(DeleteGroupsRequest(groupsNames: [id]))
+            guard let answer = response.results.first(where: { $0.groupID == id }) else { throw Self.unanswered(id) }
+            try answer.errorCode.check("group '\(id)'")
         }
-        return results
     }
 
     /// Takes members out of a classic group, dynamic ones by id and static ones by instance id. What they read goes to

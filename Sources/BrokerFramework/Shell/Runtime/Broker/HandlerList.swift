@@ -1,5 +1,6 @@
 import BrokerController
 import BrokerMetadata
+import BrokerPluginAPI
 import BrokerWire
 import BrokerWorld
 
@@ -45,11 +46,13 @@ struct HandlerList {
         let groupTopic = CoordinatorTopic.groups(config, controller: controller, metadata: metadata)
         addGroups(to: &table)
         addTransactions(to: &table, groupTopic, gate)
+        let stateTopic = CoordinatorTopic.transactions(config, controller: controller, metadata: metadata)
         table.add(
             FindCoordinatorHandler(
-                groups: groups, in: groupTopic, transactions: data.transactions,
-                in: .transactions(config, controller: controller, metadata: metadata), metadata: metadata,
-                endpoints: endpoints))
+                groups: .init(topic: groupTopic, whenReady: groups.whenReady) { .group(.describe, $0) },
+                transactions: .init(topic: stateTopic, whenReady: data.transactions.whenReady) {
+                    .transaction(.describe, $0)
+                }, metadata: metadata, endpoints: endpoints))
         table.addChanges(controller, metadata, forClientsOf: partitions)
         table.add(DeleteRecordsHandler(partitions: partitions))
         table.add(OffsetForLeaderEpochHandler(partitions: partitions))

@@ -1,6 +1,6 @@
 internal import BrokerConsensus
 internal import BrokerCoordinators
-package import BrokerMetadata
+internal import BrokerMetadata
 internal import BrokerModel
 package import BrokerPrimitives
 internal import BrokerWire
@@ -9,11 +9,9 @@ internal import NIOConcurrencyHelpers
 /// The topic of a coordinator, which is made when somebody first asks for the coordinator.
 package struct CoordinatorTopic: Sendable {
     package let name: String
-    private let partitionCount: Int32
-    /// Nil where the configuration does not say.
-    private let replicationFactor: Int?
-    /// Who wants so many replicas of other topics means to have so many brokers.
-    private let defaultReplicationFactor: Int
+    private let config: BrokerConfig
+    /// Those of the broker's configs that say how it is made.
+    private let keys: (partitions: String, replicas: String, segmentBytes: String)
     private let configs: [String: String]
     private let controller: ControllerDriver
     private let metadata: MetadataCache
@@ -21,41 +19,26 @@ package struct CoordinatorTopic: Sendable {
     private let waiting = NIOLockedValueBox<[@Sendable (KafkaError?) -> Void]>([])
 
     /// `__consumer_offsets`.
-    package static func groups(
-        _ config: BrokerConfig, controller: ControllerDriver, metadata: MetadataCache
-    ) -> CoordinatorTopic {
-        CoordinatorTopic(
-            name: TopicName.consumerOffsets,
-            partitionCount: Int32(clamping: config.int("offsets.topic.num.partitions")),
-            replicationFactor: config.values["offsets.topic.replication.factor"].flatMap { Int($0) },
-            defaultReplicationFactor: config.int("default.replication.factor"),
-            configs: [
-                "cleanup.policy": "compact",
-                "compression.type": "producer",
-                "segment.bytes": "\(segmentBytes(config.int("offsets.topic.segment.bytes")))",
-            ], controller: controller, metadata: metadata)
+    static func groups(_ config: BrokerConfig, controller: ControllerDriver, metadata: MetadataCache) -> Self {
+        Self(
+            name: TopicName.consumerOffsets, config: config,
+            keys: ("offsets.topic.num.partitions", "offsets.topic.replication.factor", "offsets.topic.segment.bytes"),
+            configs: ["compression.type": "producer"], controller: controller, metadata: metadata)
     }
 
     /// `__transaction_state`.
-    package static func transactions(
-        _ config: BrokerConfig, controller: ControllerDriver, metadata: MetadataCache
-    ) -> CoordinatorTopic {
-        CoordinatorTopic(
-            name: TopicName.transactionState,
-            partitionCount: Int32(clamping: config.int("transaction.state.log.num.partitions")),
-            replicationFactor: config.values["transaction.state.log.replication.factor"].flatMap { Int($0) },
-            defaultReplicationFactor: config.int("default.replication.factor"),
+    static func transactions(_ config: BrokerConfig, controller: ControllerDriver, metadata: MetadataCache) -> Self {
+        Self(
+            name: TopicName.transactionState, config: config,
+            keys: (
+                "transaction.state.log.num.partitions", "transaction.state.log.replication.factor",
+                "transaction.state.log.segment.bytes"
+            ),
             configs: [
-                "cleanup.policy": "compact",
-                "compression.type": "uncompressed",
+                "compression.type": "uncompressed", "unclean.leader.election.enable": "false",
                 "min.insync.replicas": "\(config.int("transaction.state.log.min.isr"))",
-                "segment.bytes": "\(segmentBytes(config.int("transaction.state.log.segment.bytes")))",
-                "unclean.leader.election.enable": "false",
             ], controller: controller, metadata: metadata)
     }
-
-    /// The broker's own configuration may ask for smaller segments than a topic may have.
-    private static func segmentBytes(_ configured: Int) -> Int { max(configured, 1 << 20) }
 
     /// Calls `then` when the topic is there, with what is to be answered if it cannot be made; from any thread.
     package func ensure(then: @escaping @Sendable (KafkaError?) -> Void) {
@@ -70,10 +53,14 @@ package struct CoordinatorTopic: Sendable {
         controller.describeQuorum { [self] quorum in
             // Fewer than Kafka's three are kept where there are fewer brokers, or no group could begin on a single one. Those of a cluster whose
             // other nodes are away, or have not come yet, would stay too few for ever.
-            let nodeCount = max(metadata.image.brokers.count, quorum.voters.count, defaultReplicationFactor)
+            let nodes = max(metadata.image.brokers.count, quorum.voters.count, config.int("default.replication.factor"))
+            let replicaCount = config.values[keys.replicas].flatMap { Int($0) } ?? max(1, min(3, nodes))
+            // The broker's own configuration may ask for smaller segments than a topic may have.
+            let segmentBytes = max(config.int(keys.segmentBytes), 1 << 20)
+            let configs = configs.merging(["cleanup.policy": "compact", "segment.bytes": "\(segmentBytes)"]) { $1 }
             let topic = CreateTopicsRequest.CreatableTopic(
-                name: name, numPartitions: partitionCount,
-                replicationFactor: Int16(clamping: replicationFactor ?? max(1, min(3, nodeCount))),
+                name: name, numPartitions: Int32(clamping: config.int(keys.partitions)),
+                replicationFactor: Int16(clamping: replicaCount),
                 configs: configs.sorted { $0.key < $1.key }.map { .init(name: $0.key, value: $0.value) })
             controller.submit(CreateTopicsRequest(topics: [topic])) { result in
                 let failure = failure(of: result)

@@ -113,30 +113,22 @@ struct OffsetFetchHandler: APIHandler {
         _ call: Call<OffsetFetchRequest>
     ) -> [Topic] {
         var seen: Set<TopicPartition> = []
-        return wanted.map { topic($0, stored, image, call, &seen) }
-    }
-
-    private func topic(
-        _ wanted: OffsetFetchRequest.OffsetFetchRequestTopics, _ stored: GroupOffsets?, _ image: MetadataImage,
-        _ call: Call<OffsetFetchRequest>, _ seen: inout Set<TopicPartition>
-    ) -> Topic {
-        var code = ErrorCode.none
-        let name = name(of: wanted, image)
-        let id = name.flatMap { image.topics[$0]?.id } ?? .zero
-        if let name {
-            if !call.rights.allows(.topic(.describe, name)) { code = .topicAuthorizationFailed }
-        } else {
-            code = .unknownTopicId
+        return wanted.map { wanted in
+            let name = name(of: wanted, image)
+            let id = name.flatMap { image.topics[$0]?.id } ?? .zero
+            let code =
+                name.map { call.rights.allows(.topic(.describe, $0)) ? ErrorCode.none : .topicAuthorizationFailed }
+                ?? .unknownTopicId
+            return Topic(
+                name: wanted.name, topicID: wanted.topicID,
+                partitions: wanted.partitionIndexes.compactMap { number in
+                    // What is asked for again and again is answered once.
+                    let key = TopicPartition(topic: name ?? "\(wanted.topicID)", partition: number)
+                    guard seen.insert(key).inserted else { return nil }
+                    let offset = code == .none ? name.flatMap { stored?.offset($0, id, number) } : nil
+                    return Partition(number, offset, code)
+                })
         }
-        return Topic(
-            name: wanted.name, topicID: wanted.topicID,
-            partitions: wanted.partitionIndexes.compactMap { number in
-                // What is asked for again and again is answered once.
-                let key = TopicPartition(topic: name ?? "\(wanted.topicID)", partition: number)
-                guard seen.insert(key).inserted else { return nil }
-                let offset = code == .none ? name.flatMap { stored?.offset($0, id, number) } : nil
-                return Partition(number, offset, code)
-            })
     }
 
     /// Every offset of the group, of topics that the client may know of.

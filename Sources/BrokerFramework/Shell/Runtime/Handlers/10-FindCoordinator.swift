@@ -16,25 +16,15 @@ struct FindCoordinatorHandler: APIHandler {
         let action: @Sendable (String) -> AuthorizableAction
     }
 
-    private let kinds: [Int8: Kind]
-    private let metadata: MetadataCache
-    private let endpoints: Endpoints
+    let groups: Kind
+    let transactions: Kind
+    let metadata: MetadataCache
+    let endpoints: Endpoints
 
-    init(
-        groups: GroupCoordinator, in groupTopic: CoordinatorTopic, transactions: TransactionCoordinator,
-        in transactionTopic: CoordinatorTopic, metadata: MetadataCache, endpoints: Endpoints
-    ) {
-        kinds = [
-            Self.group: Kind(topic: groupTopic, whenReady: groups.whenReady, action: { .group(.describe, $0) }),
-            Self.transaction: Kind(
-                topic: transactionTopic, whenReady: transactions.whenReady, action: { .transaction(.describe, $0) }),
-        ]
-        self.metadata = metadata
-        self.endpoints = endpoints
-    }
+    private func kind(_ type: Int8) -> Kind? { type == 0 ? groups : type == 1 ? transactions : nil }
 
     func actions(for request: FindCoordinatorRequest) -> [AuthorizableAction] {
-        guard let kind = kinds[request.keyType] else { return [] }
+        guard let kind = kind(request.keyType) else { return [] }
         return ([request.key] + request.coordinatorKeys).map(kind.action)
     }
 
@@ -42,7 +32,7 @@ struct FindCoordinatorHandler: APIHandler {
 
     func handle(_ request: FindCoordinatorRequest, _ call: Call<FindCoordinatorRequest>) {
         let keys = call.version >= 4 ? request.coordinatorKeys.once { $0 } : [request.key]
-        guard let kind = kinds[request.keyType], keys.contains(where: { call.rights.allows(kind.action($0)) }) else {
+        guard let kind = kind(request.keyType), keys.contains(where: { call.rights.allows(kind.action($0)) }) else {
             return respond(keys.map { find($0, request, call, failure: nil) }, call)
         }
         kind.topic.ensure { [self] failure in
@@ -59,7 +49,7 @@ struct FindCoordinatorHandler: APIHandler {
         func refuse(_ code: ErrorCode, _ message: String?) -> Found {
             Found(key: key, nodeID: -1, host: "", port: -1, errorCode: code, errorMessage: message)
         }
-        guard let kind = kinds[request.keyType] else {
+        guard let kind = kind(request.keyType) else {
             let name = request.keyType == Self.share ? "Share groups" : "Coordinators of this type"
             return refuse(.invalidRequest, "\(name) are not served by this broker yet.")
         }
@@ -84,7 +74,5 @@ struct FindCoordinatorHandler: APIHandler {
                 port: only.port))
     }
 
-    private static let group: Int8 = 0
-    private static let transaction: Int8 = 1
     private static let share: Int8 = 2
 }
