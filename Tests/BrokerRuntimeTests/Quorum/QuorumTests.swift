@@ -43,6 +43,19 @@ struct QuorumTests {
         #expect(simulation.lives[1]?.topics == Set(simulation.acknowledged.keys))
     }
 
+    @Test func `the last snapshot but one stays, with the records behind it`() throws {
+        let simulation = try QuorumSimulation(nodeCount: 1, seed: 1)
+        var kept: MetadataLog?
+        try simulation.start(1) { kept = $0 }
+        _ = simulation.run(seconds: 30) {
+            simulation.addTopic(1)
+            return false
+        }
+        let (log, snapshots) = try (#require(kept).log, #require(kept).snapshots.list())
+        #expect(snapshots.count == 2)
+        #expect(log.logStartOffset == snapshots.first?.endOffset)
+    }
+
     @Test func `a node that has learned the voters from the log keeps them in its snapshots`() throws {
         let simulation = try QuorumSimulation(nodeCount: 3, seed: 1, unaware: 3)
         for node: NodeID in [1, 2] { try simulation.start(node) }

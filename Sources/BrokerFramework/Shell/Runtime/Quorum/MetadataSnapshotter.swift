@@ -27,6 +27,7 @@ package struct MetadataSnapshotter {
     private let policy: Policy
     private let log: MetadataLog
     private var byteCountSince: Int64
+    private var lastByteCount: Int64 = 0
     private var isDue = false
     private var isUnderWay = false
     private var lastTime: Int64
@@ -51,9 +52,9 @@ package struct MetadataSnapshotter {
     {
         let now = world.monotonicMilliseconds
         let isOld = policy.intervalMilliseconds > 0 && now - lastTime >= policy.intervalMilliseconds
-        guard !isUnderWay, isDue || byteCountSince >= policy.byteCountBetween || isOld && byteCountSince > 0 else {
-            return nil
-        }
+        // Or changes would make new ones faster than followers can copy them.
+        let isOutgrown = byteCountSince >= max(policy.byteCountBetween, lastByteCount)
+        guard !isUnderWay, isDue || isOutgrown || isOld && byteCountSince > 0 else { return nil }
         (byteCountSince, lastTime, isDue, isUnderWay) = (0, now, false, true)
         let (wall, voters) = (world.wallTime(), history.voters(below: image.offset + 1))
         return Draft(id: OffsetAndEpoch(offset: image.offset + 1, epoch: image.epoch)) {
@@ -73,25 +74,26 @@ package struct MetadataSnapshotter {
         do {
             let bytes = try encoded.get()
             try log.snapshots.write(bytes, as: "\(MetadataSnapshotName(id))")
-            return Snapshot(id: id, sizeInBytes: Int64(bytes.readableBytes))
+            lastByteCount = Int64(bytes.readableBytes)
+            return Snapshot(id: id, sizeInBytes: lastByteCount)
         } catch {
             makeDue()
             throw error
         }
     }
 
-    /// Drops old snapshots and the records before the newest one, if all together are too large.
+    /// Drops the snapshots and records before a snapshot, if all together are too large.
     ///
-    /// - Parameter announce: told first where the log begins then: nothing before may be promised to anybody, however far it gets.
-    func dropPrefixIfDue(announce: (OffsetAndEpoch) throws -> Void) throws {
+    /// - Parameter announce: told first: nothing before may be promised to anybody, however far it gets.
+    func dropPrefixIfDue(before kept: OffsetAndEpoch, announce: () throws -> Void) throws {
         let snapshots = try log.snapshots.sizes()
-        guard policy.retentionByteCount >= 0, let newest = snapshots.last?.name, newest.endOffset > 0,
+        guard policy.retentionByteCount >= 0,
             log.log.byteCount + snapshots.reduce(0, { $0 + $1.size }) > policy.retentionByteCount
         else { return }
-        try announce(OffsetAndEpoch(offset: newest.endOffset, epoch: newest.epoch))
-        for (name, _) in snapshots where name < newest { try log.snapshots.remove(name) }
-        _ = try log.log.advanceLogStart(to: newest.endOffset)
-        let files = try log.log.deleteSegments(below: newest.endOffset)
+        try announce()
+        for (name, _) in snapshots where name.endOffset < kept.offset { try log.snapshots.remove(name) }
+        _ = try log.log.advanceLogStart(to: kept.offset)
+        let files = try log.log.deleteSegments(below: kept.offset)
         if !files.isEmpty { try log.log.unlink(files) }
         try log.log.removeOldSnapshots()
     }

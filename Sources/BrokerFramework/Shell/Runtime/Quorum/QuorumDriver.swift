@@ -229,8 +229,10 @@ package final class QuorumDriver {
     func finishSnapshot(_ id: OffsetAndEpoch, _ encoded: Result<ByteBuffer, any Error>) throws {
         guard let written = try snapshotter.finish(id, encoded) else { return }
         try step(.snapshotCreated(written))
+        // A follower may be copying that one, and needs the records behind it.
+        guard let former = replica.log.snapshots.last(where: { $0.id.offset < id.offset })?.id else { return }
         let snapshotter = snapshotter
-        try snapshotter.dropPrefixIfDue { try step(.logPrefixDropped(before: $0)) }
+        try snapshotter.dropPrefixIfDue(before: former) { try step(.logPrefixDropped(before: former)) }
     }
 
     /// Lets go of the lead, and waits until another node has it, but no longer than a while. Then it `isDone`.
