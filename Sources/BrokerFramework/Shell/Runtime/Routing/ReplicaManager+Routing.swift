@@ -115,7 +115,8 @@ extension ReplicaManager {
         let request = PlaceRecordsRequest(
             topicID: topic, partitionIndex: batch.partition, records: .bytes(batch.bytes),
             intakeEpoch: batch.intakeEpoch)
-        channels.ask(request, of: leader, about: [metadata.image.topics[topic]?.name ?? ""]) { [placing] answer in
+        let name = metadata.image.topics[topic]?.name ?? ""
+        channels.ask(request, of: leader, about: [name], for: batch.owner) { [placing] answer in
             placing.hold(-1, for: topic)
             guard let answer else {
                 return then(

@@ -94,6 +94,7 @@ struct RoutedBatch: Sendable {
     var partition: PartitionIndex
     /// In which its router leads the intake now.
     var intakeEpoch: LeaderEpoch = -1
+    var owner: String?
 }
 
 extension TopicSettings {

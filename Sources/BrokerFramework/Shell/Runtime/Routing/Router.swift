@@ -355,7 +355,7 @@ final class Router: Sendable {
             inTurn { self.run() }
         }
         for var batch in batches {
-            batch.intakeEpoch = intake.leaderEpoch
+            (batch.intakeEpoch, batch.owner) = (intake.leaderEpoch, state.withLock { $0.owner })
             partitions.deliver(batch, of: topic.id) { [self, partition = batch.partition] error in
                 if error == nil { state.withLock { _ = $0.missing.remove(partition) } }
                 settle(error)
