@@ -52,5 +52,6 @@ extension ClusterLife {
         "log.flush.offset.checkpoint.interval.ms": "10000", "metadata.log.segment.ms": "6000",
         "metadata.log.max.record.bytes.between.snapshots": "4000", "metadata.max.retention.bytes": "6000",
         "min.insync.replicas": "2", "connections.max.idle.ms": "-1", "replica.lag.time.max.ms": "10000",
+        "controller.quorum.fetch.max.bytes": "300",
     ]
 }

@@ -241,7 +241,7 @@ final class Life {
         "log.flush.offset.checkpoint.interval.ms": "10000", "offsets.topic.num.partitions": "1",
         "offsets.topic.replication.factor": "1", "metadata.log.segment.ms": "6000",
         "metadata.log.max.record.bytes.between.snapshots": "1500", "metadata.max.retention.bytes": "6000",
-        "connections.max.idle.ms": "-1",
+        "connections.max.idle.ms": "-1", "controller.quorum.fetch.max.bytes": "200",
     ]
 
     /// Starting with older metadata than the logs must be refused; with the newest again it goes on.
