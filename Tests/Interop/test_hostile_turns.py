@@ -79,3 +79,16 @@ def test_a_huge_request_waits_for_none_of_other_owners(start_broker):
             other.write(frame)
         assert produce(wire, topic, records).error == 0
         assert len(select.select([other.socket for other in others], [], [], 0)[0]) < 2
+
+
+@pytest.mark.parametrize("storage", ["file", "memory"])
+def test_owners_take_turns_at_measuring_logs(start_broker, storage):
+    broker, api = start_broker(), Api("DescribeLogDirs", 35, 2, "topics:[name:string]?", "")
+    with broker.connect(timeout=60) as wire:
+        assert produce(wire, create_topic(broker, partitions=10_000, storage=storage)).error == 0
+        with asking(broker, 600, api, 2, topics=None) as unanswered:
+            before = unanswered(60)
+            time.sleep(0.1)
+            wire.send(api, 2, topics=[])
+            wire.frame()
+            assert unanswered() > before / 4

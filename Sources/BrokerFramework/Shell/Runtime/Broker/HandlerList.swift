@@ -134,7 +134,7 @@ struct HandlerList {
         table.add(
             DescribeLogDirsHandler(
                 cluster: cluster, metadata: metadata, storages: data.storages,
-                lane: SideLane(threads.workers)))
+                lane: SharedLane(threads.workers)))
         table.add(ListPartitionReassignmentsHandler(metadata: metadata, controller: controller))
         table.add(DescribeUserScramCredentialsHandler(metadata: metadata))
         table.add(DescribeDelegationTokenHandler(metadata: metadata, secrets: basis.plugins.tokenSecrets, world: world))

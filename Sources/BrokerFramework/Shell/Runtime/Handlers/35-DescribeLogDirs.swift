@@ -12,7 +12,7 @@ struct DescribeLogDirsHandler: APIHandler {
     let metadata: MetadataCache
     let storages: LogManager
     /// On the workers, of which it takes one however many ask: flushes wait for them.
-    let lane: SideLane
+    let lane: SharedLane
 
     func actions(for request: DescribeLogDirsRequest) -> [AuthorizableAction] { [.cluster(.describe)] }
 
@@ -24,11 +24,7 @@ struct DescribeLogDirsHandler: APIHandler {
         let work = call.unlessAbandoned { [self] in
             call.respond(DescribeLogDirsResponse(results: describe(request.topics)))
         }
-        if let threads = storages.open.lazy.compactMap(\.threads).first {
-            threads.runLong(work)
-        } else {
-            lane.inTurn(work)
-        }
+        (storages.open.lazy.compactMap(\.ownThreads?.searches).first ?? lane).inTurn(for: call.owner, work)
     }
 
     /// Each storage that has topics is a directory of its own.
