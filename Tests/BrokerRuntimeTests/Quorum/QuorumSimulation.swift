@@ -52,6 +52,8 @@ final class QuorumSimulation: @unchecked Sendable {
     var random: SplitMix
     var lossPercent = 0
     var splitsChanges = false
+    /// A node that has registered as one that could not take those.
+    var older: NodeID?
     var blocked: Set<Link> = []
     private(set) var lives: [NodeID: Life] = [:]
     private(set) var disks: [NodeID: CrashStorage] = [:]
@@ -122,13 +124,20 @@ final class QuorumSimulation: @unchecked Sendable {
             snapshotPolicy: .init(byteCountBetween: 2000, intervalMilliseconds: 0, retentionByteCount: 6000),
             peers: nodes.count == 1 ? nil : life, world: world)
         let containment = PluginContainment(world: world, logger: logger)
+        let feature = BrokerFeatures.splitChanges.name
         let driven = QuorumController(
             eventLoop: loop, quorum: quorum,
             metadata: MetadataPublisher(log: log, subscribers: [{ [self] in heard($0, $1, by: life) }]),
             settings: Controller.Settings(config: try Self.config.get()),
             bootstrapRecords: try MetadataBootstrap.records(storage: disk) + [
-                .registerBroker(RegisterBrokerRecord(brokerID: 1, incarnationID: id(1), brokerEpoch: 1, fenced: false))
-            ],
+                .registerBroker(
+                    RegisterBrokerRecord(
+                        brokerID: 1, incarnationID: id(1), brokerEpoch: 1, features: [.init(name: feature)],
+                        fenced: false))
+            ]
+                + nodes.map {
+                    .registerController(.init(controllerID: $0, features: $0 == older ? [] : [.init(name: feature)]))
+                },
             policyReview: TopicPolicyReview([], containment: containment, timers: timers, world: world, logger: logger),
             // Much may happen while a snapshot is encoded.
             workers: Workers { [self] work in

@@ -56,6 +56,20 @@ struct QuorumTests {
         #expect(log.logStartOffset == snapshots.first?.endOffset)
     }
 
+    @Test(arguments: [(nil, 4), (3, 2)] as [(NodeID?, Offset)])
+    func `a large change is a transaction only if all nodes can take one`(older: NodeID?, records: Offset) throws {
+        let simulation = try QuorumSimulation(nodeCount: 3, seed: 1)
+        (simulation.splitsChanges, simulation.older) = (true, older)
+        for node in simulation.nodes { try simulation.start(node) }
+        _ = simulation.run(seconds: 6) { false }
+        for _ in 0..<2 {
+            simulation.addTopic(try #require(simulation.active))
+            _ = simulation.run(seconds: 3) { false }
+        }
+        let offsets = simulation.acknowledged.values.sorted()
+        #expect(offsets.count == 2 && offsets[1] - offsets[0] == records)
+    }
+
     @Test func `a node that has learned the voters from the log keeps them in its snapshots`() throws {
         let simulation = try QuorumSimulation(nodeCount: 3, seed: 1, unaware: 3)
         for node: NodeID in [1, 2] { try simulation.start(node) }
@@ -95,7 +109,10 @@ struct QuorumTests {
         let count = simulation.acknowledged.count
         let isWell = simulation.run(seconds: 60) {
             for node in simulation.nodes { try? simulation.start(node) }
-            if let active = simulation.active { simulation.addTopic(active) }
+            // Record by record, one that is behind would copy no faster than topics come.
+            if let active = simulation.active, !simulation.splitsChanges || simulation.acknowledged.count <= count + 2 {
+                simulation.addTopic(active)
+            }
             let newest = simulation.acknowledged.values.max() ?? .max
             return simulation.acknowledged.count > count + 2
                 && simulation.nodes.allSatisfy { simulation.lives[$0]?.offset ?? -1 >= newest - 2 }

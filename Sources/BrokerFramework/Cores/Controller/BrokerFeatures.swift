@@ -20,4 +20,9 @@ package enum BrokerFeatures {
             maximum: Controller.latestMetadataVersion),
         BrokerImage.Feature(name: transactions, minimum: 0, maximum: 2),
     ]
+
+    /// Of a node that takes no snapshot within a transaction of the metadata, and aborts one that was left open. It is never finalized.
+    package static let splitChanges = BrokerImage.Feature(name: "broker.split.changes", minimum: 0, maximum: 1)
+    /// What a node registers with.
+    package static let registered = supported + [splitChanges]
 }

@@ -51,7 +51,7 @@ final class BrokerLifecycle: Sendable {
             BrokerRegistrationRequest(
                 brokerID: nodeID, clusterID: directory.owner.clusterID,
                 incarnationID: KafkaUUID.random(using: &generator),
-                features: BrokerFeatures.supported.map {
+                features: BrokerFeatures.registered.map {
                     .init(name: $0.name, minSupportedVersion: $0.minimum, maxSupportedVersion: $0.maximum)
                 }, rack: config.text("broker.rack"), logDirs: [disk],
                 previousBrokerEpoch: formerEpoch))

@@ -446,9 +446,12 @@ final class QuorumController {
         if !intakes.isEmpty { try next.decided(intakes) }
         try active?.controller.checkRoom(for: records, leadingTo: next.controller.image)
         try quorum.checkReserve(for: records + intakes, isOperators: context.rights.allows(.cluster(.alterConfigs)))
+        let image = next.controller.image
         let end = try quorum.append(
-            records + intakes,
-            metadataVersion: next.controller.image.features["metadata.version"] ?? Controller.latestMetadataVersion)
+            records + intakes, metadataVersion: image.features["metadata.version"] ?? Controller.latestMetadataVersion,
+            maySplit: (quorum.voters.ids + image.brokers.keys).allSatisfy {
+                image.featureNames(of: $0).contains(BrokerFeatures.splitChanges.name)
+            })
         next.appended(to: end)
         active = next
         if records.contains(where: { if case .producerIDs = $0 { false } else { true } }) { changedUntil = end }
@@ -457,7 +460,7 @@ final class QuorumController {
             logger.warning(
                 "a leader was elected that may lack records: nobody else was left",
                 metadata: [
-                    "topic": "\(next.controller.image.topics[change.topicID]?.name ?? "")",
+                    "topic": "\(image.topics[change.topicID]?.name ?? "")",
                     "partition": "\(change.partitionID)", "leader": "\(change.leader)",
                 ])
         }

@@ -139,7 +139,7 @@ package final class QuorumDriver {
     /// committed.
     ///
     /// - Throws: if nothing was appended: this node does not lead, or the disk is full, and it leads no more. One may go on.
-    package func append(_ records: [MetadataRecord], metadataVersion: Int16) throws -> Offset {
+    package func append(_ records: [MetadataRecord], metadataVersion: Int16, maySplit: Bool = false) throws -> Offset {
         let (epoch, begun) = (leaderEpoch ?? -1, endOffset)
         switch replica.refusal(toAppend: [Int32(clamping: records.count + 2)], epoch: epoch) {
         case nil: break
@@ -152,7 +152,7 @@ package final class QuorumDriver {
         do {
             end = try metadataLog.append(
                 records, epoch: epoch, metadataVersion: metadataVersion,
-                batchByteCount: Int(replica.configuration.fetchMaxBytes), now: world.wallTime())
+                batchByteCount: maySplit ? Int(replica.configuration.fetchMaxBytes) : .max, now: world.wallTime())
         } catch {
             // A log that went offline stays so: another node must lead. It should, too, where there is no room here.
             if log.failure != nil || endOffset != begun {

@@ -47,7 +47,7 @@ final class QuorumJoining: Sendable {
                     name: endpoint.name, host: endpoint.host, port: UInt16(clamping: endpoint.port),
                     securityProtocol: endpoint.securityProtocol)
             ],
-            features: BrokerFeatures.supported.map {
+            features: BrokerFeatures.registered.map {
                 .init(name: $0.name, minSupportedVersion: $0.minimum, maxSupportedVersion: $0.maximum)
             })
         isController = config.isController

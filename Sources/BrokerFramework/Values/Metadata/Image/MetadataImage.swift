@@ -63,6 +63,12 @@ public struct MetadataImage: Sendable {
     /// Whether a node has registered, as a broker or as a controller.
     package func isRegistered(_ node: NodeID) -> Bool { brokers[node] != nil || kept[.controller(node)] != nil }
 
+    /// The names of the features that a node has registered with.
+    package func featureNames(of node: NodeID) -> [String] {
+        if let broker = brokers[node] { return broker.features.map(\.name) }
+        return if case .registerController(let own)? = kept[.controller(node)] { own.features.map(\.name) } else { [] }
+    }
+
     /// One that has another's users, and nothing else.
     package init(usersOf other: MetadataImage) { scram = other.scram }
 
