@@ -468,3 +468,17 @@ def test_a_full_node_that_was_needed_goes_when_it_is_not_any_more(small_disk, no
         until(lambda: produce(full, pair).error != 6, what="it to know")
         nodes[3].start(60)
         until(lambda: produce(full, pair).error == 6, 60, 0.5, "the node to go again")
+
+
+def test_a_node_on_a_full_disk_catches_up_by_a_snapshot(small_disk, nodes):
+    topic, reserve = create_replicated(nodes, [2, 3], {}), pathlib.Path(small_disk, "data", "room-for-a-start")
+    until(lambda: reserve.exists() and reserve.stat().st_size > 2 * MIB, 70, 0.1, "the reserve")
+    for node in nodes.values():
+        node.stop(30)
+        node.overrides = {"metadata.log.max.record.bytes.between.snapshots": 100_000, "metadata.max.retention.bytes": 1000}
+    start_together([nodes[2], nodes[3]])
+    with nodes[2].connect() as wire:
+        for number in range(80):
+            assert alter(wire, 32, f"g{number % 18}", "consumer.session.timeout.ms", f"{50000 + number:030000}") == 0
+    fill(os.path.join(small_disk, "ballast"))
+    until_known([nodes[1].start(30)], topic)

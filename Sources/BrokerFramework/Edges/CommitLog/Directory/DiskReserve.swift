@@ -9,6 +9,8 @@ internal import Synchronization
 /// the reserve ever leaves free, partitions get nothing. All calls may block. Safe on any thread.
 package final class DiskReserve: StorageBackend {
     static let fileName = "room-for-a-start"
+    /// The file of a snapshot that is being copied from the leader.
+    package static let download = "snapshot.part"
     /// What is left free beside what is written. XFS makes no file with less than 208 KiB free.
     private static let slack: Int64 = 384 << 10
 
@@ -109,8 +111,8 @@ package final class DiskReserve: StorageBackend {
     package func file(_ path: String) -> any StorageFile {
         let file = storage.file(path)
         if path.hasPrefix(metadataPrefix) {
-            // Indexes and snapshots can be made again.
-            let borrows = path.hasSuffix(".log") || path.hasSuffix(QuorumStateFile.fileName + ".tmp")
+            // Indexes and the node's own snapshots can be made again.
+            let borrows = [".log", QuorumStateFile.fileName + ".tmp", Self.download].contains(where: path.hasSuffix)
             return borrows ? File(file, self, borrows: true) : file
         }
         if path.hasSuffix(".snapshot.tmp"), guests.withLock({ $0.contains(parent(of: path)) }) { return file }

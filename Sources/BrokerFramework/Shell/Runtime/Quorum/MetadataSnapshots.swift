@@ -111,23 +111,24 @@ package struct MetadataSnapshots: Sendable {
         return try file.read(at: position, count: count)
     }
 
-    func beginPart(of name: MetadataSnapshotName) throws(StorageError) {
-        let file = storage.file(path("\(name).part"))
-        defer { file.close() }
-        try file.truncate(to: 0)
+    /// Removes what was not finished.
+    func removeParts() throws(StorageError) {
+        for entry in try storage.list(directory) where entry.name.hasSuffix(".part") {
+            try storage.remove(path(entry.name))
+        }
     }
 
-    func write(_ bytes: ByteBuffer, at position: Int64, toPartOf name: MetadataSnapshotName) throws(StorageError) {
-        let file = storage.file(path("\(name).part"))
+    func download(_ bytes: ByteBuffer, at position: Int64) throws(StorageError) {
+        let file = storage.file(path(DiskReserve.download))
         defer { file.close() }
         try file.write(bytes, at: position)
     }
 
     /// Makes a snapshot that has come whole durable under its name; answers false if it is damaged, and removes it then.
     func install(_ name: MetadataSnapshotName) throws(StorageError) -> Bool {
-        let part = "\(name).part"
+        let part = DiskReserve.download
         guard (try? read(part)) != nil else {
-            try removePart(of: name)
+            try removeParts()
             return false
         }
         let file = storage.file(path(part))
@@ -137,8 +138,6 @@ package struct MetadataSnapshots: Sendable {
         try storage.synchronizeDirectory(directory)
         return true
     }
-
-    func removePart(of name: MetadataSnapshotName) throws(StorageError) { try storage.remove(path("\(name).part")) }
 
     /// Removes a snapshot that is no longer needed.
     package func remove(_ name: MetadataSnapshotName) throws(StorageError) {

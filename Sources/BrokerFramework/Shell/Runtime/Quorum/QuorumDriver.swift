@@ -327,14 +327,12 @@ package final class QuorumDriver {
             }
             let bytes = try metadataLog.bytes(for: reply)
             askers.removeValue(forKey: token)?(QuorumReply(reply, bytes))
-        case .beginSnapshotDownload(let id): try metadataLog.snapshots.beginPart(of: MetadataSnapshotName(id))
-        case .writeSnapshotPart(_, let id, let position):
-            try metadataLog.snapshots.write(arrived, at: position, toPartOf: MetadataSnapshotName(id))
+        case .beginSnapshotDownload, .abandonSnapshotDownload: try metadataLog.snapshots.removeParts()
+        case .writeSnapshotPart(_, _, let position): try metadataLog.snapshots.download(arrived, at: position)
         case .installSnapshot(let id):
             let isSound = try metadataLog.snapshots.install(MetadataSnapshotName(id))
             if !isSound { news.append(.damaged(MetadataSnapshotName(id))) }
             events.append(isSound ? .snapshotInstalled(id) : .snapshotRejected(id))
-        case .abandonSnapshotDownload(let id): try metadataLog.snapshots.removePart(of: MetadataSnapshotName(id))
         case .loadSnapshot(let id):
             news.append(.snapshot(MetadataSnapshotName(id)))
             if let voters = try metadataLog.snapshots.voters(in: MetadataSnapshotName(id)) {
