@@ -88,6 +88,7 @@ final class BrokerLifecycle: Sendable {
             try await register()
             while !isServing {
                 if isSuperseded { throw KafkaError(.duplicateBrokerRegistration, "another has taken its node.id.") }
+                if controller.standing == .failed { throw KafkaError(.kafkaStorageError, "its metadata log failed.") }
                 try await showLife()
                 if !isServing { await timers.pause(milliseconds: 10) }
             }
