@@ -17,7 +17,7 @@ extension NetworkConfig {
                 maximumUnansweredRequests: config.int("queued.max.requests"),
                 idleMilliseconds: idle < 0 ? nil : idle),
             maximumConnections: ConnectionMaximum(config),
-            maximumInFlightByteCount: inFlight <= 0 ? memory / 4 : Int(inFlight),
+            maximumInFlightByteCount: inFlight <= 0 ? memory / 12 : Int(inFlight),
             backlog: config.int("socket.listen.backlog.size"),
             sendBufferByteCount: sending < 0 ? nil : sending,
             receiveBufferByteCount: receiving < 0 ? nil : receiving)

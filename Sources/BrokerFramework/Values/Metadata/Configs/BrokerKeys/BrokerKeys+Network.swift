@@ -59,8 +59,9 @@ extension BrokerKeys {
             "How long a connection that failed to authenticate is kept before it is closed.", .notNegative),
         key(
             "queued.max.request.bytes", .long, "-1",
-            "How many bytes of requests may be in hand before connections are no longer read; -1 for a quarter of the "
-                + "memory.", .range(-1...Int64.max)),
+            "How many bytes of requests may be in hand before connections are no longer read; -1 for a twelfth of the "
+                + "memory. With what is half read, and the controller's listeners, they can take six times as much.",
+            .range(-1...Int64.max)),
         key("queued.max.requests", .int, "500", "How many requests of one connection may be unanswered.", .positive),
         inert("request.timeout.ms", .int, "30000", "How long a request to another node may take.", .positive),
         key(
