@@ -26,6 +26,8 @@ final class OutboundHandler: ChannelInboundHandler {
     private var failure: OutboundError?
     private let timers: Timers
     private var timer: (task: Timers.Timer, deadline: Int64)?
+    /// How much of the next answer had come when it was last overdue.
+    private var overdueByteCount = 0
     private var needsFlush = false
     /// When to log in anew (KIP-368), in the timers' nanoseconds, and what does it.
     private var renewal: (due: Int64, begin: () -> Void)?
@@ -110,6 +112,7 @@ final class OutboundHandler: ChannelInboundHandler {
             )
         }
         pending.removeFirst()
+        overdueByteCount = 0
         head.request.complete(.success(frame))
         renewIfIdle()
     }
@@ -168,6 +171,12 @@ final class OutboundHandler: ChannelInboundHandler {
         let now = timers.now()
         if let late = pending.first(where: { $0.deadline <= now }) {
             let milliseconds = late.request.timeoutMilliseconds
+            // Who takes answers of any size would ask for the same one for ever.
+            let arrived = frames.heldByteCount - exchange(&overdueByteCount, with: frames.heldByteCount)
+            if frames.maximumFrameByteCount == .max, arrived >= 1 << 20 {
+                for index in pending.indices { pending[index].deadline = now + milliseconds * 1_000_000 }
+                return scheduleTimer(context)
+            }
             return end(
                 OutboundError(.timedOut, "\(address) did not answer \(late.request.name) within \(milliseconds) ms"))
         }
