@@ -37,7 +37,6 @@ package final class MetadataLog {
         log = try open(isAlwaysFlushed: true)
         self.reserve = reserve
         snapshots = MetadataSnapshots(storage: storage, directory: Self.directory)
-        try? snapshots.removeParts()
         // Of batches that shared a flush a power cut may leave the later ones alone. The leader has all that count.
         if !facts.wasClean, let gap = log.recovery.firstGap, gap >= facts.recoveryPoint,
             try hasOthers || membership(below: gap).voters?.voters.count ?? 1 > 1
