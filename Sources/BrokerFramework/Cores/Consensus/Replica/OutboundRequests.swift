@@ -6,8 +6,6 @@ struct OutboundRequests: Sendable {
 
     func isReady(_ node: Int32) -> Bool { slots[node] == nil }
 
-    var isWaitingForAnyone: Bool { slots.values.contains { $0.request != nil } }
-
     mutating func begin(with node: Int32, deadline: Int64) -> CorrelationID {
         lastCorrelation += 1
         let correlation = CorrelationID(value: lastCorrelation)

@@ -30,12 +30,11 @@ extension RaftReplica {
         findLeader()
     }
 
-    /// Fetches from any voter: whoever is asked names the leader.
+    /// Asks all voters at once: each that is silent would cost a request's time.
     private mutating func findLeader() {
-        guard mayFetch, !outbound.isWaitingForAnyone else { return }
-        let others = voters.voters.filter { $0.key.id != local.id && outbound.isReady($0.key.id) }
-        guard let voter = others.randomElement(using: &random) else { return }
-        sendFetch(to: voter.key.id, endpoints: voter.endpoints)
+        for voter in voters.voters where mayFetch && voter.key.id != local.id && outbound.isReady(voter.key.id) {
+            sendFetch(to: voter.key.id, endpoints: voter.endpoints)
+        }
     }
 
     private mutating func poll(_ prospective: Prospective) {
