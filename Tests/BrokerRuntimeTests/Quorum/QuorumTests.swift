@@ -89,10 +89,10 @@ struct QuorumTests {
     }
 
     /// For a minute nodes end, disks fail and messages get lost; then all is well, and work must get done.
-    @Test(arguments: 0..<100)
+    @Test(arguments: 0..<150)
     func `what the quorum acknowledged, every node has for ever, whatever happens`(seed: UInt64) throws {
         let simulation = try QuorumSimulation(nodeCount: 3, seed: seed)
-        simulation.splitsChanges = seed % 2 == 1
+        simulation.splitsChanges = seed >= 100
         for node in simulation.nodes { try simulation.start(node) }
         simulation.lossPercent = simulation.random.number(0...10)
         let troublePercent = simulation.random.number(5...50)

@@ -32,7 +32,7 @@ package enum Effect: Hashable, Sendable {
 
     // MARK: Snapshots
 
-    /// Make an empty file `….checkpoint.part` for this snapshot, replacing what is there.
+    /// Drop what is left of an earlier download: the parts of this snapshot follow.
     case beginSnapshotDownload(OffsetAndEpoch)
     /// Write the bytes that came with this answer at `position`.
     case writeSnapshotPart(CorrelationID, OffsetAndEpoch, position: Int64)

@@ -151,6 +151,7 @@ struct LogState: ~Copyable, Sendable {
     private func isRollCheap(at now: Timestamp) -> Bool {
         guard !awaitsFlush, sealed.count - segmentIndex(for: recoveryPoint) < 16 else { return false }
         let count = producers.producers.count
+        // A producer takes 46 bytes in a snapshot.
         return count < 1_000 || pendingSnapshots.isEmpty && (active.size > 46 * count || now - active.created > 60_000)
     }
 

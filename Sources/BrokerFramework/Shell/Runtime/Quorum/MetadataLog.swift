@@ -106,7 +106,7 @@ package final class MetadataLog {
             return value
         }
         var values = try records.map(encode)
-        // Piece by piece, what has no room would use the reserve up.
+        // Transactions came with version 13 (3.6-IV1). Piece by piece, what has no room would use the reserve up.
         let isSplit =
             byteCount > batchByteCount && metadataVersion >= 13 && reserve?.isFull(after: Int64(2 * byteCount)) != true
         if isSplit { values = try [encode(.beginTransaction(.init()))] + values + [encode(.endTransaction(.init()))] }

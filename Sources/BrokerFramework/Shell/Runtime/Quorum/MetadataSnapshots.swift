@@ -111,12 +111,7 @@ package struct MetadataSnapshots: Sendable {
         return try file.read(at: position, count: count)
     }
 
-    /// Removes what was not finished.
-    func removeParts() throws(StorageError) {
-        for entry in try storage.list(directory) where entry.name.hasSuffix(".part") {
-            try storage.remove(path(entry.name))
-        }
-    }
+    func removeDownload() throws(StorageError) { try storage.remove(path(DiskReserve.download)) }
 
     func download(_ bytes: ByteBuffer, at position: Int64) throws(StorageError) {
         let file = storage.file(path(DiskReserve.download))
@@ -128,7 +123,7 @@ package struct MetadataSnapshots: Sendable {
     func install(_ name: MetadataSnapshotName) throws(StorageError) -> Bool {
         let part = DiskReserve.download
         guard (try? read(part)) != nil else {
-            try removeParts()
+            try removeDownload()
             return false
         }
         let file = storage.file(path(part))

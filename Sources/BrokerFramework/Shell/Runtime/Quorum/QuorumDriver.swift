@@ -327,7 +327,7 @@ package final class QuorumDriver {
             }
             let bytes = try metadataLog.bytes(for: reply)
             askers.removeValue(forKey: token)?(QuorumReply(reply, bytes))
-        case .beginSnapshotDownload, .abandonSnapshotDownload: try metadataLog.snapshots.removeParts()
+        case .beginSnapshotDownload, .abandonSnapshotDownload: try metadataLog.snapshots.removeDownload()
         case .writeSnapshotPart(_, _, let position): try metadataLog.snapshots.download(arrived, at: position)
         case .installSnapshot(let id):
             let isSound = try metadataLog.snapshots.install(MetadataSnapshotName(id))

@@ -48,13 +48,14 @@ extension BrokerKeys {
         key("metadata.log.segment.ms", .long, "604800000", "The age of a segment of the metadata log.", .positive),
         key(
             "metadata.log.max.record.bytes.between.snapshots", .long, "20971520",
-            "After how many bytes of new records a snapshot of the metadata is made.", .positive),
+            "After how many bytes of new records a snapshot of the metadata is made; at least the size of the last.",
+            .positive),
         key(
             "metadata.log.max.snapshot.interval.ms", .long, "3600000",
             "After how long a snapshot of the metadata is made, if there are new records; 0 for never.", .notNegative),
         key(
             "metadata.max.retention.bytes", .long, "104857600",
-            "How large the metadata log and its snapshots may be before the oldest are deleted.",
+            "How large the metadata log and its snapshots may be before the oldest are deleted; two snapshots stay.",
             .range(-1...Int64.max)),
         inert(
             "metadata.max.retention.ms", .long, "604800000",
