@@ -658,3 +658,20 @@ def test_a_user_who_holds_all_connections_from_many_addresses_makes_room_for_ano
                 held.enter_context(login(broker, "bob", source=f"127.0.0.{host}"))
         for _ in range(5):
             assert held.enter_context(login(broker, "alice")).call(METADATA, 9, topics=[]).brokers
+
+
+def test_hundreds_of_connections_with_half_a_request_keep_to_the_budget(start_broker):
+    broker = start_broker(queued_max_request_bytes=16 << 20)
+    before = broker.rss()
+    with contextlib.ExitStack() as held:
+        wires = [held.enter_context(broker.connect()) for _ in range(400)]
+        # Buffers grow with what a connection has sent.
+        large = batch([Record(bytes(900_000))])
+        for wire in wires:
+            assert produce(wire, "none", large).error
+            wire.socket.setblocking(False)
+        for wire in wires:
+            wire.socket.send(framed(bytes(1_000_000))[:900_000])
+        with broker.connect() as wire:
+            assert all(wire.call(API_VERSIONS, 1).error == 0 for _ in range(500))
+        assert broker.peak_rss() - before < (16 << 20) * 2 + 400 * 200_000

@@ -21,7 +21,7 @@ extension ConnectionHandler {
             handler.received(
                 frame, from: peer, reply: Reply(connection: bound, number: open(frame), receivedAt: lastRead))
         }
-        halfRead.count(accumulator.heldByteCount)
+        halfRead.count(max(accumulator.heldByteCount, accumulator.reservedByteCount))
         turns.note(timers.now() - begun)
         if halfReadBudget.isExhausted { return endRest() }
         if heldFor == nil { turns.wait { bound.value.handleRest() } }

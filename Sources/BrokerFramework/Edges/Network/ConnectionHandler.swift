@@ -94,6 +94,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         pause = ConnectionPause(timers)
         accumulator = FrameAccumulator(
             maximumFrameByteCount: login?.handler.maximumFrameByteCount ?? limits.maximumFrameByteCount)
+        accumulator.budget = halfReadBudget
         lastRead = timers.now()
         (self.halfReadBudget, self.strangerBudget) = (halfReadBudget, strangerBudget)
         // Strangers have room of their own, so that they take none from others.
@@ -268,7 +269,9 @@ final class ConnectionHandler: ChannelInboundHandler {
         isHandlingFrames = true
         defer {
             isHandlingFrames = false
-            halfRead.note(peer == nil ? accumulator.claimedByteCount : accumulator.heldByteCount)
+            halfRead.note(
+                peer == nil ? accumulator.claimedByteCount : accumulator.heldByteCount,
+                reserved: accumulator.reservedByteCount)
         }
         while mayHandle {
             if turns.isCrowded, !hasWaited, mustQueue { return turns.enqueue(of: owner, giveWay()) }

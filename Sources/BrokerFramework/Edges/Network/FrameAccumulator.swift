@@ -3,8 +3,7 @@ package import NIOCore
 /// Cuts a stream of bytes into frames of Kafka's form: a 32-bit length, then as many bytes.
 ///
 /// A frame that lies whole in what was read is handed out where it lies. One that comes in pieces is gathered in a
-/// buffer of its own, so each of its bytes is copied once at most; that buffer grows with what has come: a length alone
-/// reserves at most `eagerLimit`.
+/// buffer of its own, which grows with what has come: a length alone reserves at most `eagerLimit`.
 package struct FrameAccumulator {
     /// What can come out of `next()`.
     package enum Step {
@@ -17,6 +16,8 @@ package struct FrameAccumulator {
     private static let eagerLimit = 1 << 20
     private static let lengthByteCount = 4
     package var maximumFrameByteCount: Int
+    /// Once half of it is used, a length reserves nothing.
+    var budget: InFlightBudget?
     /// What was read and not yet looked at.
     private var unread = ByteBuffer()
     /// The frame that began in an earlier read, with its length in front; empty between frames.
@@ -27,7 +28,10 @@ package struct FrameAccumulator {
     /// The bytes that were read and not handed out.
     var heldByteCount: Int { partial.readableBytes + unread.readableBytes }
 
-    /// The same once the next frame is whole: what a stranger may make it take.
+    /// The memory that may have been reserved for a frame by its length alone.
+    var reservedByteCount: Int { min(partial.capacity, Self.eagerLimit) }
+
+    /// How many it holds once the next frame is whole: what a stranger may make it take.
     var claimedByteCount: Int { max(heldByteCount, min(nextByteCount, maximumFrameByteCount)) }
 
     /// How long the next frame says it is; 0 before it has.
@@ -98,9 +102,8 @@ package struct FrameAccumulator {
     private mutating func take(upTo count: Int) {
         let missing = min(count - partial.readableBytes, unread.readableBytes)
         guard missing > 0, var bytes = unread.readSlice(length: missing) else { return }
-        if partial.writableBytes < missing {
-            let goal = min(count, max(Self.eagerLimit, (partial.readableBytes + missing) * 2))
-            partial.reserveCapacity(goal)
+        if partial.writableBytes < missing, budget?.isUsed(halves: 1) != true {
+            partial.reserveCapacity(min(count, Self.eagerLimit))
         }
         partial.writeBuffer(&bytes)
         if unread.readableBytes == 0 { unread = ByteBuffer() }

@@ -34,12 +34,13 @@ struct HalfReadFrame {
         lastSign = now
     }
 
-    /// Notes how much is held now.
-    mutating func note(_ byteCount: Int) {
+    /// Notes how much is held now, and in how much memory.
+    mutating func note(_ byteCount: Int, reserved: @autoclosure () -> Int = 0) {
         let growth = byteCount - held
-        guard growth != 0 else { return }
+        guard held | byteCount != 0 else { return }
         held = byteCount
-        count(held > Self.small ? held : 0)
+        let taken = max(held, reserved())
+        count(taken > Self.small ? taken : 0)
         guard growth > 0 else { return }
         sinceWatch += growth
         sinceSign += growth

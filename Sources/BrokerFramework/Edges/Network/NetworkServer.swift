@@ -118,9 +118,6 @@ package final class NetworkServer: Sendable {
             .childChannelOption(.autoRead, value: false)
             .childChannelOption(.maxMessagesPerRead, value: 4)
             .childChannelOption(
-                .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 1024, initial: 8192, maximum: 256 << 10)
-            )
-            .childChannelOption(
                 .writeBufferWaterMark, value: ChannelOptions.Types.WriteBufferWaterMark(low: 1 << 20, high: 4 << 20)
             )
             .childChannelInitializer { channel in self.initialize(channel, listener: name, security, handshakes) }
@@ -149,6 +146,10 @@ package final class NetworkServer: Sendable {
         let id = nextPeerID.wrappingAdd(1, ordering: .relaxed).oldValue
         return channel.eventLoop.makeCompletedFuture {
             try config.opened?(channel)
+            // It keeps up to four such buffers, and fills them before any budget is asked.
+            let most = counts.count <= budget.limit >> 21 ? 256 << 10 : 16 << 10
+            try channel.syncOptions?.setOption(
+                .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 1024, initial: 8192, maximum: most))
             if let size = config.sendBufferByteCount {
                 try channel.syncOptions?.setOption(.socketOption(.so_sndbuf), value: .init(size))
             }
