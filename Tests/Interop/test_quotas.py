@@ -370,3 +370,13 @@ def test_who_has_not_logged_in_has_no_part_in_the_quota_of_a_client_id(secure):
             Connection("127.0.0.1", broker.ports["SASL_PLAINTEXT"]) as stranger:
         stranger.client_id = "app"
         assert [stranger.call(API_VERSIONS, 2).throttle for _ in range(3)] == [0] * 3
+
+
+def test_a_batch_that_its_topic_decompresses_counts_for_an_eighth_of_that(broker, topic):
+    tiny = batch([Record(bytes(800_000))], codec=1)
+    with limited(broker, entity(client_id="tiny"), producer_byte_rate=10_000), broker.connect() as wire:
+        wire.client_id = "tiny"
+        kept, grown = (
+            wire.call(PRODUCE, 9, topics=[{"name": name, "partitions": [{"index": 0, "records": tiny}]}]).throttle
+            for name in (topic(), topic(compression_type="uncompressed")))
+    assert kept == 0 and 7000 < grown < 10_000

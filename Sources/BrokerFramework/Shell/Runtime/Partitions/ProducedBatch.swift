@@ -17,12 +17,15 @@ package protocol Sender: AnyObject, Sendable {
     var context: RequestContext { get }
     /// Nil in the broker's own process.
     var connection: Peer? { get }
+    /// Counts more bytes against its quota than it has sent.
+    func charge(produced byteCount: Int)
 }
 
 /// Somebody in the broker's own process.
 package final class LocalSender: Sender {
     package let context: RequestContext
     package var connection: Peer? { nil }
+    package func charge(produced byteCount: Int) {}
 
     package init(_ context: RequestContext) { self.context = context }
 }

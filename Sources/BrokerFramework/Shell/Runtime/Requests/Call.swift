@@ -218,6 +218,10 @@ extension Call: Payer {
     /// It is charged with the answer: all that was begun before would end in one pause that outlasts the client.
     var hasProducerQuota: Bool { isCharged && quotas.limits(.producerByteRate, of: context) }
 
+    package func charge(produced byteCount: Int) {
+        if isCharged { _ = quotas.record(Double(byteCount), of: .producerByteRate, for: context) }
+    }
+
     /// How many bytes of records the client may get now; nil for any number.
     package var fetchByteCount: Int? { isCharged ? quotas.fetchByteCount(for: context) : nil }
 
