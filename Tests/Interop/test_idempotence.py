@@ -257,3 +257,13 @@ def test_producer_state_outlives_the_broker(start_broker, end):
     with broker.connect() as wire:
         assert produce(wire, name, numbered(identity, 15)).error == INVALID_PRODUCER_EPOCH
         assert end_offset(wire, name) == 16
+
+
+@pytest.mark.parametrize("config", [{}, {"compression_type": "zstd", "message_timestamp_type": "LogAppendTime"}])
+def test_other_records_of_franz_go_with_used_numbers_do_not_pass_for_a_repeat(connection, topic, ours, config):
+    if not ours:
+        pytest.skip("Kafka goes by the numbers")
+    connection.call(API_VERSIONS, 3, software_name="kgo", software_version="1.21.6")
+    name, (identity, _) = topic(**config), producer_id(connection)
+    stored, other = (batch([Record(timestamp=stamp)], producer_id=identity, epoch=0, sequence=0) for stamp in (1, 2))
+    assert [produce(connection, name, sent).error for sent in (stored, stored, other)] == [0, 0, OUT_OF_ORDER_SEQUENCE_NUMBER]

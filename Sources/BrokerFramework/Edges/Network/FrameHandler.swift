@@ -59,7 +59,7 @@ package final class Peer: Sendable {
     package let localPort: Int
     /// What it says it is made with: some have to be told things in their own way.
     package let library = Atomic(Library.other)
-    package enum Library: UInt8, AtomicRepresentable { case other, librdkafka, java, kafkaPython }
+    package enum Library: UInt8, AtomicRepresentable { case other, librdkafka, java, kafkaPython, franzGo }
     package var isLibrdkafka: Bool { library.load(ordering: .relaxed) == .librdkafka }
     /// What comes behind batches that it was refused lately: hashes of producer, partition and sequence number.
     package let refusals = Mutex<Set<Int>>([])

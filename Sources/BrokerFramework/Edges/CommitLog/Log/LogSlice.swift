@@ -45,11 +45,11 @@ package struct LogSlice: Sendable {
         return bytes
     }
 
-    /// Where its first batch begins; nil if there is none. Throws as `region()` does.
-    package func baseOffset() throws(StorageError) -> Offset? {
-        let first = try file?.read(at: Int64(position), count: min(8, byteCount))
+    /// Of its first batch; nil if there is none. Throws as `region()` does.
+    func header() throws(StorageError) -> RecordBatchHeader? {
+        let first = try file?.read(at: Int64(position), count: min(RecordBatchHeader.byteCount, byteCount))
         try checkLease()
-        return first.flatMap { $0.getInteger(at: $0.readerIndex) }
+        return first?.withUnsafeReadableBytes { RecordBatchHeader($0) }
     }
 
     /// The file is opened by its name, which may have gone to another one before the lease ended.

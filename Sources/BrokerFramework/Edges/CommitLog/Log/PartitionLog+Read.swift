@@ -89,6 +89,11 @@ extension PartitionLog {
         }
     }
 
+    /// Of the batch that holds `offset`, or of the next; nil if none can be read. May block.
+    package func header(from offset: Offset) -> RecordBatchHeader? {
+        try? undisturbed { try read(from: offset, maxBytes: 1, upperBound: .max).header() }
+    }
+
     /// Whether a slice that cannot be read may only have met with the cleaner or retention: the log is to be read anew then.
     package func isOutdated(_ slice: LogSlice) -> Bool { hasChanged(since: slice.generation) }
 

@@ -28,6 +28,7 @@ struct ApiVersionsHandler: APIHandler {
             switch request.clientSoftwareName {
             case "apache-kafka-java": .java
             case "kafka-python": .kafkaPython
+            case "kgo": .franzGo
             default: software.contains("rdkafka") || software.hasPrefix("confluent-kafka") ? .librdkafka : .other
             }
         call.peer.library.store(library, ordering: .relaxed)

@@ -265,10 +265,7 @@ extension Partition {
 
     /// Where records go on from `offset`. In a copy of a compacted log an epoch ends where a hole begins, though it may have gone on:
     /// a consumer who stands in that hole has missed nothing, and must not take the log for truncated.
-    private func endOfHole(at offset: Offset) -> Offset {
-        let next = try? log.undisturbed { try log.read(from: offset, maxBytes: 1, upperBound: .max).baseOffset() }
-        return max(offset, next ?? offset)
-    }
+    private func endOfHole(at offset: Offset) -> Offset { max(offset, log.header(from: offset)?.baseOffset ?? offset) }
 
     private func isHole(_ start: Offset, upTo end: Offset) -> Bool { start < end && endOfHole(at: start) >= end }
 }

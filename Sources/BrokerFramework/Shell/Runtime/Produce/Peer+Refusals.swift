@@ -57,7 +57,9 @@ extension Peer {
         guard let header = batch.header, header.hasProducerID else {
             return try partition.append(batch, room: &room)
         }
-        if header.baseSequence > 0, partition.takingLog?.knowsSequence(of: header.producerID) == false {
+        if library.load(ordering: .relaxed) == .franzGo {
+            try partition.refuseFalseRepeat(header)
+        } else if header.baseSequence > 0, partition.takingLog?.knowsSequence(of: header.producerID) == false {
             try partition.sendBackOnce(header)
         }
         do { return try partition.append(batch, room: &room) } catch {
@@ -124,6 +126,19 @@ extension Peer {
         own.combine(header.baseSequence)
         next.combine(RecordBatchHeader.sequence(header.lastSequence, advancedBy: 1))
         return (own.finalize(), next.finalize(), header.lastOffsetDelta > 0)
+    }
+}
+
+extension Partition {
+    /// franz-go gives the sequence numbers of a batch that it has given up to the next, and takes a new epoch at this error.
+    /// Its repeats keep their timestamps; not those of all clients do.
+    fileprivate func refuseFalseRepeat(_ header: RecordBatchHeader) throws(PartitionError) {
+        guard let log = takingLog, let known = log.answer(toRepeated: header), settings.plugins.interceptors == nil,
+            let stored = log.header(from: known.baseOffset), stored.baseOffset == known.baseOffset,
+            stored.recordCount == header.recordCount, !stored.attributes.contains(.deleteHorizon),
+            stored.baseTimestamp != header.baseTimestamp
+        else { return }
+        throw PartitionError(.outOfOrderSequenceNumber, "Other records are stored with these sequence numbers.")
     }
 }
 
