@@ -660,8 +660,8 @@ def test_a_user_who_holds_all_connections_from_many_addresses_makes_room_for_ano
             assert held.enter_context(login(broker, "alice")).call(METADATA, 9, topics=[]).brokers
 
 
-def test_hundreds_of_connections_with_half_a_request_keep_to_the_budget(start_broker):
-    broker = start_broker(queued_max_request_bytes=16 << 20)
+def test_hundreds_of_connections_with_half_a_request_keep_to_the_budget(secure):
+    broker = secure(queued_max_request_bytes=16 << 20)
     before = broker.rss()
     with contextlib.ExitStack() as held:
         wires = [held.enter_context(broker.connect()) for _ in range(400)]
