@@ -12,6 +12,7 @@ let strict: [SwiftSetting] = [
 
 let collections: Target.Dependency = .product(name: "HashTreeCollections", package: "swift-collections")
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
+let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
 let orderedCollections: Target.Dependency = .product(name: "OrderedCollections", package: "swift-collections")
 let metrics: Target.Dependency = .product(name: "CoreMetrics", package: "swift-metrics")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
@@ -103,7 +104,7 @@ let frameworkTargets: [Target] = [
     framework("Cores/Consensus", ["BrokerPrimitives"]),
     framework("Cores/Controller", values + ["BrokerMetadata", "BrokerWire"]),
     framework("Cores/Replication", ["BrokerModel", "BrokerMetadata"]),
-    framework("Cores/Coordinators", values + ["BrokerWire", orderedCollections, nioCore]),
+    framework("Cores/Coordinators", values + ["BrokerWire", heap, orderedCollections, nioCore]),
     framework("Cores/Quotas"),
 
     framework("Edges/Glibc", inC: true),

@@ -15,7 +15,7 @@ enum ModuleTable {
     static let pureLayers: Set<String> = ["Values", "Cores"]
 
     /// What those may use beside the framework's own modules.
-    static let pureLibraries: Set<String> = ["NIOCore", "HashTreeCollections", "OrderedCollections"]
+    static let pureLibraries: Set<String> = ["NIOCore", "HashTreeCollections", "HeapModule", "OrderedCollections"]
 
     /// Where Foundation may be used, and why.
     static let foundation = [

@@ -1,12 +1,16 @@
+import HeapModule
+
 /// Timers by their key: at most one for each.
 ///
 /// Putting a timer off, which is what heartbeats do, costs a look-up: its place in the heap is mended only when the old
 /// time has come. So `nextDeadline` may be early, and `popDue` then finds nothing.
 package struct TimerQueue<Key: Hashable & Sendable>: Sendable {
-    private struct Entry: Sendable {
+    private struct Entry: Comparable, Sendable {
         var time: Int64
         /// In place of its key, which may be large, and must not outlast its timer.
         var number: Int
+
+        static func < (left: Entry, right: Entry) -> Bool { (left.time, left.number) < (right.time, right.number) }
     }
 
     private struct Armed: Sendable {
@@ -15,7 +19,7 @@ package struct TimerQueue<Key: Hashable & Sendable>: Sendable {
         var entry: Entry
     }
 
-    private var heap: [Entry] = []
+    private var heap: Heap<Entry> = []
     private var armed: [Key: Armed] = [:]
     private var keys: [Int: Key] = [:]
     private var lastNumber = 0
@@ -25,7 +29,7 @@ package struct TimerQueue<Key: Hashable & Sendable>: Sendable {
     package var count: Int { armed.count }
 
     /// When to look at the timers again; nil if there are none.
-    package var nextDeadline: Int64? { heap.first?.time }
+    package var nextDeadline: Int64? { heap.min?.time }
 
     /// Sets the timer, in place of what it was set to before.
     package mutating func set(_ key: Key, at deadline: Int64) {
@@ -36,7 +40,7 @@ package struct TimerQueue<Key: Hashable & Sendable>: Sendable {
             lastNumber += 1
             let entry = Entry(time: deadline, number: lastNumber)
             (armed[key], keys[lastNumber]) = (Armed(deadline: deadline, entry: entry), key)
-            push(entry)
+            heap.insert(entry)
         }
     }
 
@@ -50,7 +54,6 @@ package struct TimerQueue<Key: Hashable & Sendable>: Sendable {
         } else if heap.count > 2 * armed.count + 8 {
             // What is left of timers that are no more would stay until their time, which may be far.
             heap.removeAll { keys[$0.number] == nil }
-            heap.sort { $0.time < $1.time }
         }
     }
 
@@ -59,8 +62,8 @@ package struct TimerQueue<Key: Hashable & Sendable>: Sendable {
     /// - Parameter isHeld: whether something that had come by the time when a timer was first found due has yet to be looked at: it may
     ///   put the timer off. Asked again 100 ms later.
     package mutating func popDue(_ now: Int64, unless isHeld: (Key, Int64) -> Bool = { _, _ in false }) -> Key? {
-        while let first = heap.first, first.time <= now {
-            removeFirst()
+        while let first = heap.min, first.time <= now {
+            _ = heap.popMin()
             guard let key = keys[first.number], var timer = armed[key] else { continue }
             if timer.deadline > now {
                 timer.entry.time = timer.deadline
@@ -71,36 +74,8 @@ package struct TimerQueue<Key: Hashable & Sendable>: Sendable {
                 return key
             }
             armed[key] = timer
-            push(timer.entry)
+            heap.insert(timer.entry)
         }
         return nil
-    }
-
-    // MARK: The heap
-
-    private mutating func push(_ entry: Entry) {
-        heap.append(entry)
-        var child = heap.count - 1
-        while child > 0 {
-            let parent = (child - 1) / 2
-            guard heap[child].time < heap[parent].time else { break }
-            heap.swapAt(child, parent)
-            child = parent
-        }
-    }
-
-    private mutating func removeFirst() {
-        heap.swapAt(0, heap.count - 1)
-        heap.removeLast()
-        var parent = 0
-        while true {
-            let left = 2 * parent + 1
-            guard left < heap.count else { break }
-            let right = left + 1
-            let child = right < heap.count && heap[right].time < heap[left].time ? right : left
-            guard heap[child].time < heap[parent].time else { break }
-            heap.swapAt(child, parent)
-            parent = child
-        }
     }
 }
