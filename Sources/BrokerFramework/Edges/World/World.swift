@@ -1,5 +1,6 @@
 internal import BrokerCLibrary
 public import BrokerModel
+package import BrokerPrimitives
 internal import CBrokerGlibc
 
 /// Time and chance, handed in: the only door to the system's clocks and random source.
@@ -39,6 +40,12 @@ public struct World: Sendable {
 
     /// A generator on this world's chance.
     public var generator: Generator { Generator(draw: random) }
+
+    /// A new id by this world's chance.
+    package func randomID() -> KafkaUUID {
+        var generator = self.generator
+        return .random(using: &generator)
+    }
 
     /// Draws from a world's chance.
     public struct Generator: RandomNumberGenerator, Sendable {

@@ -18,9 +18,8 @@ struct DevSecurity: Sendable {
     /// - Parameter host: where the broker listens.
     init(host: String) throws(CommandFailure) {
         place = try TemporaryDirectory(for: "dev")
-        var generator = World.system.generator
         passwords = Dictionary(
-            uniqueKeysWithValues: Self.users.map { ($0, KafkaUUID.random(using: &generator).description) })
+            uniqueKeysWithValues: Self.users.map { ($0, World.system.randomID().description) })
         do throws(CommandFailure) {
             try makeCertificates(host)
             for user in Self.users { try TextFile.write(client(user), to: clientFile(of: user)) }

@@ -24,8 +24,7 @@ enum FirstUser {
             throw Self.failure("must have iterations from 4096 to 16384")
         }
         guard fields["saltedpassword"] == nil || fields["salt"] != nil else { throw Self.failure("has no salt") }
-        var generator = World.system.generator
-        let salt = try Self.bytes(fields["salt"]) ?? Array(KafkaUUID.random(using: &generator).description.utf8)
+        let salt = try Self.bytes(fields["salt"]) ?? Array(World.system.randomID().description.utf8)
         guard
             let salted = try Self.bytes(fields["saltedpassword"])
                 ?? fields["password"].map({ mechanism.saltedPassword($0, salt: salt, iterations: iterations) })

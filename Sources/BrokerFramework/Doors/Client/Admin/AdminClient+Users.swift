@@ -42,11 +42,10 @@ extension AdminClient {
     public func setPassword(
         _ password: String, of user: String, for mechanisms: [any ScramMechanism & Plugin], iterations: Int = 8192
     ) async throws(ClientError) {
-        var generator = cluster.configuration.world.generator
         var upsertions: [AlterUserScramCredentialsRequest.ScramCredentialUpsertion] = []
         for mechanism in mechanisms {
             // Text, as that of Kafka's tools: some clients take nothing else.
-            let salt = Array(KafkaUUID.random(using: &generator).description.utf8)
+            let salt = Array(cluster.configuration.world.randomID().description.utf8)
             let salted = mechanism.saltedPassword(password, salt: salt, iterations: iterations)
             upsertions.append(
                 .init(

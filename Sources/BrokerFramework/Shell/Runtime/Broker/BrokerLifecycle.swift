@@ -41,7 +41,6 @@ final class BrokerLifecycle: Sendable {
 
     init(_ basis: BrokerBasis, _ data: BrokerData, _ controller: ControllerDriver) {
         let (config, directory) = (basis.config, basis.directory)
-        var generator = basis.world.generator
         nodeID = config.nodeID
         // Memory counts as the same disk, come back from an earlier time: no partition trusts it, and none waits for another.
         let (disk, formerEpoch) =
@@ -50,7 +49,7 @@ final class BrokerLifecycle: Sendable {
         registration = Mutex(
             BrokerRegistrationRequest(
                 brokerID: nodeID, clusterID: directory.owner.clusterID,
-                incarnationID: KafkaUUID.random(using: &generator),
+                incarnationID: basis.world.randomID(),
                 features: BrokerFeatures.registered.map {
                     .init(name: $0.name, minSupportedVersion: $0.minimum, maxSupportedVersion: $0.maximum)
                 }, rack: config.text("broker.rack"), logDirs: [disk],

@@ -31,10 +31,9 @@ struct JoinGroupHandler: APIHandler {
             return refuse(.invalidRequest)
         }
         guard request.memberID.isComposed else { return refuse(.unknownMemberId) }
-        var generator = world.generator
         // It has to fit into a string of the protocol.
         let prefix = String((request.groupInstanceID ?? client.id).unicodeScalars.prefix(1024))
-        let newMemberID = "\(prefix.isComposed ? prefix : "member")-\(KafkaUUID.random(using: &generator).hyphenated)"
+        let newMemberID = "\(prefix.isComposed ? prefix : "member")-\(world.randomID().hyphenated)"
         groups.pace(call, at: request.groupID)
         groups.submit(request.groupID, for: call) { shard, token, now in
             shard.join(

@@ -53,13 +53,12 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
             if let hidden = request.subscribedTopicNames?.first(where: { !call.rights.allows(.topic(.describe, $0)) }) {
                 throw KafkaError(.topicAuthorizationFailed, "Not authorized to read \(hidden.excerpt).")
             }
-            var generator = world.generator
             var heartbeat = ConsumerHeartbeat(
                 request: request,
                 client: GroupClient(id: call.context.clientID ?? "", address: call.context.host),
                 // Each step looks anew: what waits would keep an image of its own.
                 topics: .none,
-                newID: KafkaUUID.random(using: &generator).description,
+                newID: world.randomID().description,
                 sessionTimeout: setting("group.consumer.session.timeout.ms", of: request.groupID, image),
                 interval: Int32(clamping: setting("group.consumer.heartbeat.interval.ms", of: request.groupID, image)))
             heartbeat.assignmentInterval = setting("group.consumer.assignment.interval.ms", of: request.groupID, image)

@@ -274,8 +274,7 @@ package final class DirectoryLogs: Sendable {
     /// Makes room for another log of the same name, if this one is to go. The caller has the partition's turn.
     func clear(_ partition: TopicPartition) throws(StorageError) {
         guard let entry = state.withLock({ $0.entries[partition] }), let suffix = entry.leaves else { return }
-        var generator = world.generator
-        let name = PartitionDirectoryName(partition, suffix: suffix, unique: KafkaUUID.random(using: &generator))
+        let name = PartitionDirectoryName(partition, suffix: suffix, unique: world.randomID())
         do {
             // Where the file system ignores case, the name may lead to another topic's.
             let owner = suffix == .delete ? try? directory.topicID(of: PartitionDirectoryName(partition)) : nil

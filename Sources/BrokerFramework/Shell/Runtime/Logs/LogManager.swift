@@ -113,12 +113,11 @@ package final class LogManager: Sendable {
     /// Sees to it that the storage is this broker's: what another has written must not be taken for ours.
     private func claim(_ storage: any StorageBackend) throws(StorageError) {
         guard let bytes = try storage.readWhole(MetaProperties.fileName, limit: 1 << 16) else {
-            var generator = world.generator
             return try LogDirectory.format(
                 storage,
                 MetaProperties(
                     clusterID: owner.clusterID, nodeID: owner.nodeID,
-                    directoryID: KafkaUUID.random(using: &generator)))
+                    directoryID: world.randomID()))
         }
         guard let meta = MetaProperties(bytes) else {
             throw StorageError(.failed, "\(MetaProperties.fileName) is damaged; restore it")

@@ -39,9 +39,8 @@ final class QuorumJoining: Sendable {
         self.endpoint = endpoint
         key = ReplicaKey(id: config.nodeID, directoryID: directory.id)
         clusterID = directory.owner.clusterID
-        var generator = basis.world.generator
         registration = ControllerRegistrationRequest(
-            controllerID: config.nodeID, incarnationID: KafkaUUID.random(using: &generator),
+            controllerID: config.nodeID, incarnationID: basis.world.randomID(),
             listeners: [
                 .init(
                     name: endpoint.name, host: endpoint.host, port: UInt16(clamping: endpoint.port),
