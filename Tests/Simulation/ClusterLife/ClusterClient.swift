@@ -101,14 +101,11 @@ final class ClusterClient {
         var all: [(offset: Offset, value: ByteBuffer)] = []
         while let batch = try? batches.next() {
             next = max(next, batch.header.nextOffset)
-            let isHidden = isCommitted && aborted.hides(batch.header)
+            if isCommitted, (try? aborted.hides(batch)) == true { continue }
+            if batch.header.attributes.contains(.control) { continue }
             var records = batch.records
             while let record = try? records.next() {
-                if batch.header.attributes.contains(.control) {
-                    if let marker = EndTransactionMarker(record: record) {
-                        aborted.ended(by: batch.header.producerID, marker)
-                    }
-                } else if !isHidden, record.offset >= offset, let value = record.value {
+                if record.offset >= offset, let value = record.value {
                     all.append((record.offset, value))
                 }
             }

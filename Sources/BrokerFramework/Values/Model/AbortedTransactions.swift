@@ -10,17 +10,17 @@ package struct AbortedTransactions: Sendable {
         upcoming = transactions.sorted { $0.firstOffset > $1.firstOffset }
     }
 
-    /// Whether the batch is not to be seen. Batches must be asked about in the order of their offsets.
-    package mutating func hides(_ header: RecordBatchHeader) -> Bool {
+    /// Whether the batch is aborted, or a control batch. Batches must be asked about in the order of their offsets.
+    package mutating func hides(_ batch: RecordBatch) throws(RecordBatchError) -> Bool {
+        let header = batch.header
         while let next = upcoming.last, next.firstOffset <= header.lastOffset {
             open.insert(next.producerID)
             upcoming.removeLast()
         }
-        return header.attributes.contains(.transactional) && open.contains(header.producerID)
-    }
-
-    /// Notes a control batch's marker.
-    package mutating func ended(by producerID: ProducerID, _ marker: EndTransactionMarker) {
-        if !marker.commits { open.remove(producerID) }
+        guard header.attributes.contains(.control) else {
+            return header.attributes.contains(.transactional) && open.contains(header.producerID)
+        }
+        if let marker = try EndTransactionMarker(batch), !marker.commits { open.remove(header.producerID) }
+        return true
     }
 }

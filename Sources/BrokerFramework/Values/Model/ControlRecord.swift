@@ -43,6 +43,14 @@ public struct EndTransactionMarker: Hashable, Sendable {
         self.init(commits: type == .commit, coordinatorEpoch: epoch)
     }
 
+    /// Reads the marker of a control batch; nil if it holds something else.
+    package init?(_ batch: RecordBatch) throws(RecordBatchError) {
+        guard batch.header.attributes.contains(.control) else { return nil }
+        var records = batch.records
+        guard let record = try records.next() else { return nil }
+        self.init(record: record)
+    }
+
     /// The control record's value: version 0 and the coordinator's epoch.
     public var value: ByteBuffer {
         var value = ByteBuffer()

@@ -20,13 +20,13 @@ struct FetchedRecords: Sendable {
     private var batches: RecordBatchSequence
     private var records: RecordSequence?
     private var header: RecordBatchHeader?
-    /// Nil if aborted transactions are shown.
-    private var aborted: AbortedTransactions?
+    private var aborted: AbortedTransactions
 
+    /// - Parameter aborted: nil if aborted transactions are shown.
     init(partition: TopicPartition, position: Offset, bytes: ByteBuffer, aborted: AbortedTransactions?) {
         self.partition = partition
         self.position = position
-        self.aborted = aborted
+        self.aborted = aborted ?? AbortedTransactions([])
         batches = RecordBatchSequence(bytes)
     }
 
@@ -69,15 +69,7 @@ struct FetchedRecords: Sendable {
         guard batch.header.lastOffset >= position else { return true }
         if reader.verifiesChecksums { try batch.validateChecksum() }
         lastEpoch = batch.header.partitionLeaderEpoch
-        let hides = aborted?.hides(batch.header) ?? false
-        if batch.header.attributes.contains(.control) {
-            var control = batch.records
-            if let record = try control.next(), let marker = EndTransactionMarker(record: record) {
-                aborted?.ended(by: batch.header.producerID, marker)
-            }
-        } else if !hides {
-            records = batch.records(from: try payload(of: batch, reader))
-        }
+        if try !aborted.hides(batch) { records = batch.records(from: try payload(of: batch, reader)) }
         return true
     }
 

@@ -213,7 +213,7 @@ extension LogState {
     ) throws(LogError) {
         if header.attributes.contains(.control) {
             guard let bytes = records.getSlice(at: records.readerIndex + position, length: header.totalByteCount),
-                let marker = EndTransactionMarker(batch: bytes)
+                let marker = try? EndTransactionMarker(RecordBatch(bytes))
             else { return }
             return try append.add(marker, header: header, strictness: origin.strictness, in: producers)
         }
@@ -247,15 +247,5 @@ extension LogState {
             let covered = UnsafeRawBufferPointer(rebasing: batch[RecordBatchHeader.Position.attributes...])
             batch.storeBigEndian(CRC32C.checksum(covered), at: RecordBatchHeader.Position.checksum)
         }
-    }
-}
-
-extension EndTransactionMarker {
-    /// The marker in a control batch; nil if it holds something else.
-    init?(batch bytes: ByteBuffer) {
-        guard let batch = try? RecordBatch(bytes), batch.header.attributes.contains(.control) else { return nil }
-        var records = batch.records
-        guard let record = try? records.next() else { return nil }
-        self.init(record: record)
     }
 }

@@ -98,7 +98,7 @@ struct SegmentScan {
         var append = ProducerAppend()
         // Unchecked, so neither throws.
         if header.attributes.contains(.control) {
-            guard let marker = EndTransactionMarker(batch: bytes) else { return }
+            guard let marker = try? EndTransactionMarker(RecordBatch(bytes)) else { return }
             try? append.add(marker, header: header, strictness: .none, in: producers)
         } else {
             try? append.add(header, at: max(header.maxTimestamp, segment.created), strictness: .none, in: producers)

@@ -101,8 +101,7 @@ struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
             guard let last = batches.last, last.header.nextOffset > offset else { break }
             for batch in batches where batch.header.nextOffset > offset {
                 if batch.header.attributes.contains(.control) {
-                    var records = batch.records
-                    if let marker = try records.next().flatMap(EndTransactionMarker.init(record:)) {
+                    if let marker = try EndTransactionMarker(batch) {
                         shard.replayEnd(ofTransactionBy: batch.header.producerID, commits: marker.commits)
                     }
                     continue

@@ -30,25 +30,17 @@ extension FetchedPartition {
         var byteCount = 0
         while byteCount < Self.decompressedByteCountLimit, let batch = try batches.nextWhole() {
             try batch.validateChecksum()
-            let (header, begun) = (batch.header, offset)
-            offset = header.nextOffset
-            let hides = aborted.hides(header)
-            if header.attributes.contains(.control) {
-                var control = batch.records
-                if let record = try control.next(), let marker = EndTransactionMarker(record: record) {
-                    aborted.ended(by: header.producerID, marker)
-                }
-            } else if !hides {
-                guard let payload = partition.decompressed(batch) else { throw .undecompressible("its codec fails") }
-                byteCount += payload.readableBytes
-                var sequence = batch.records(from: payload)
-                // The first batch may begin before what is wanted.
-                while let record = try sequence.next() {
-                    guard record.offset >= begun else { continue }
-                    records.append(record)
-                    byteCount +=
-                        MemoryLayout<Record>.size + record.headers.reduce(0) { $0 + MemoryLayout.size(ofValue: $1) }
-                }
+            let begun = exchange(&offset, with: batch.header.nextOffset)
+            if try aborted.hides(batch) { continue }
+            guard let payload = partition.decompressed(batch) else { throw .undecompressible("its codec fails") }
+            byteCount += payload.readableBytes
+            var sequence = batch.records(from: payload)
+            // The first batch may begin before what is wanted.
+            while let record = try sequence.next() {
+                guard record.offset >= begun else { continue }
+                records.append(record)
+                byteCount +=
+                    MemoryLayout<Record>.size + record.headers.reduce(0) { $0 + MemoryLayout.size(ofValue: $1) }
             }
         }
         return records
