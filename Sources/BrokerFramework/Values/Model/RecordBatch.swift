@@ -44,11 +44,14 @@ public struct RecordBatch: Sendable {
         return header
     }
 
+    /// What the checksum of a whole batch must be.
+    package static func checksum(of bytes: UnsafeRawBufferPointer) -> UInt32 {
+        CRC32C.checksum(UnsafeRawBufferPointer(rebasing: bytes[RecordBatchHeader.Position.attributes...]))
+    }
+
     /// Throws unless the checksum fits the bytes.
     public func validateChecksum() throws(RecordBatchError) {
-        let computed = buffer.withUnsafeReadableBytes { raw in
-            CRC32C.checksum(UnsafeRawBufferPointer(rebasing: raw[RecordBatchHeader.Position.attributes...]))
-        }
+        let computed = buffer.withUnsafeReadableBytes { Self.checksum(of: $0) }
         guard computed == header.checksum else {
             throw .checksumMismatch(stored: header.checksum, computed: computed)
         }

@@ -1,4 +1,3 @@
-internal import BrokerPrimitives
 public import NIOCore
 
 /// Makes a record batch, record by record.
@@ -130,8 +129,8 @@ public struct RecordBatchBuilder: Sendable {
         header.batchLength = Int32(truncatingIfNeeded: batch.readableBytes - RecordBatchHeader.overhead)
         batch.withUnsafeMutableReadableBytes { raw in
             header.write(to: raw)
-            let covered = UnsafeRawBufferPointer(rebasing: raw[RecordBatchHeader.Position.attributes...])
-            raw.storeBigEndian(CRC32C.checksum(covered), at: RecordBatchHeader.Position.checksum)
+            let checksum = RecordBatch.checksum(of: UnsafeRawBufferPointer(raw))
+            raw.storeBigEndian(checksum, at: RecordBatchHeader.Position.checksum)
         }
     }
 

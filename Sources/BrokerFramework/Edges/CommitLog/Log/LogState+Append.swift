@@ -162,18 +162,16 @@ extension LogState {
     // MARK: Checks
 
     private static func header(in records: ByteBuffer, at position: Int) throws(LogError) -> RecordBatchHeader {
-        let header: Result<RecordBatchHeader, RecordBatchError> = records.withUnsafeReadableBytes { raw in
-            let rest = UnsafeRawBufferPointer(rebasing: raw[position...])
-            return Result { () throws(RecordBatchError) in try RecordBatch.header(of: rest) }
-        }
-        switch header {
-        case .failure(let error): throw .invalidBatch(error)
-        case .success(let header):
-            guard header.lastOffsetDelta >= 0, header.baseOffset >= 0,
-                header.baseOffset <= Offset.max - Offset(Int32.max) - 1
-            else { throw .invalidBatch(.badLastOffsetDelta(header.lastOffsetDelta)) }
-            return header
-        }
+        let header: RecordBatchHeader
+        do throws(RecordBatchError) {
+            header = try records.withUnsafeReadableBytes { raw throws(RecordBatchError) in
+                try RecordBatch.header(of: UnsafeRawBufferPointer(rebasing: raw[position...]))
+            }
+        } catch { throw .invalidBatch(error) }
+        guard header.lastOffsetDelta >= 0, header.baseOffset >= 0,
+            header.baseOffset <= Offset.max - Offset(Int32.max) - 1
+        else { throw .invalidBatch(.badLastOffsetDelta(header.lastOffsetDelta)) }
+        return header
     }
 
     private func checkSize(_ header: RecordBatchHeader, origin: AppendOrigin) throws(LogError) {
@@ -244,8 +242,7 @@ extension LogState {
             guard stampsTime else { return }
             batch.storeBigEndian(header.attributes.rawValue, at: RecordBatchHeader.Position.attributes)
             batch.storeBigEndian(header.maxTimestamp.milliseconds, at: RecordBatchHeader.Position.maxTimestamp)
-            let covered = UnsafeRawBufferPointer(rebasing: batch[RecordBatchHeader.Position.attributes...])
-            batch.storeBigEndian(CRC32C.checksum(covered), at: RecordBatchHeader.Position.checksum)
+            batch.storeBigEndian(RecordBatch.checksum(of: slice), at: RecordBatchHeader.Position.checksum)
         }
     }
 }

@@ -55,21 +55,20 @@ struct BatchScanner {
 
     /// The next batch, its checksum checked; nil at the limit. Damage is never taken for the end.
     mutating func nextSound(inSegment base: Offset) throws(SegmentFailure) -> RecordBatch? {
-        while true {
-            let step: Step
-            do throws(StorageError) { step = try next() } catch { throw .storage(error) }
-            switch step {
-            case .end: return nil
-            case .broken(let reason, let position):
-                throw .log(.corrupt(offset: base, reason: "segment \(base), byte \(position): \(reason)"))
-            case .batch(let header, let position):
-                let whole: ByteBuffer
-                do throws(StorageError) { whole = try bytes(of: header, at: position) } catch { throw .storage(error) }
-                if let reason = SegmentScan.checksumProblem(header, whole) {
-                    throw .log(.corrupt(offset: header.baseOffset, reason: "\(reason)"))
-                }
-                if let batch = try? RecordBatch(whole) { return batch }
-            }
+        let step: Step
+        do throws(StorageError) { step = try next() } catch { throw .storage(error) }
+        switch step {
+        case .end: return nil
+        case .broken(let reason, let position):
+            throw .log(.corrupt(offset: base, reason: "segment \(base), byte \(position): \(reason)"))
+        case .batch(let header, let position):
+            let whole: ByteBuffer
+            do throws(StorageError) { whole = try bytes(of: header, at: position) } catch { throw .storage(error) }
+            do throws(RecordBatchError) {
+                let batch = try RecordBatch(whole)
+                try batch.validateChecksum()
+                return batch
+            } catch { throw .log(.corrupt(offset: header.baseOffset, reason: "\(error)")) }
         }
     }
 

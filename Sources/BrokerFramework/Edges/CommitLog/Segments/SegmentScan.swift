@@ -111,9 +111,7 @@ struct SegmentScan {
         guard bytes.readableBytes == header.totalByteCount else {
             return .truncated(needed: header.totalByteCount, available: bytes.readableBytes)
         }
-        let computed = bytes.withUnsafeReadableBytes { raw in
-            CRC32C.checksum(UnsafeRawBufferPointer(rebasing: raw[RecordBatchHeader.Position.attributes...]))
-        }
+        let computed = bytes.withUnsafeReadableBytes { RecordBatch.checksum(of: $0) }
         return computed == header.checksum ? nil : .checksumMismatch(stored: header.checksum, computed: computed)
     }
 
