@@ -55,18 +55,16 @@ public struct MetadataImage: Sendable {
     package private(set) var delegationTokens = DelegationTokensImage()
     /// The first producer id that has not been given to any broker.
     public private(set) var nextProducerID: ProducerID = 0
-    /// Records that this broker keeps but does not act on, by what they are about: nothing is lost by a snapshot.
-    private var kept: [KeptRecord.Key: MetadataRecord] = [:]
+    private var kept = KeptRecords()
 
     public init() {}
 
     /// Whether a node has registered, as a broker or as a controller.
-    package func isRegistered(_ node: NodeID) -> Bool { brokers[node] != nil || kept[.controller(node)] != nil }
+    package func isRegistered(_ node: NodeID) -> Bool { brokers[node] != nil || kept.controller(node) != nil }
 
     /// The names of the features that a node has registered with.
     package func featureNames(of node: NodeID) -> [String] {
-        if let broker = brokers[node] { return broker.features.map(\.name) }
-        return if case .registerController(let own)? = kept[.controller(node)] { own.features.map(\.name) } else { [] }
+        brokers[node]?.features.map(\.name) ?? kept.controller(node)?.features.map(\.name) ?? []
     }
 
     /// One that has another's users, and nothing else.
@@ -131,24 +129,24 @@ public struct MetadataImage: Sendable {
             features[record.name] = record.featureLevel == 0 ? nil : record.featureLevel
         case .producerIDs(let record): nextProducerID = record.nextProducerID
         case .clientQuota(let quota):
-            guard let entity = ClientQuotaEntity(quota) else { return keep(record) }
+            guard let entity = ClientQuotaEntity(quota) else { return kept.apply(record) }
             quotas.apply(quota, to: entity)
             delta.quotasChanged = true
         case .accessControlEntry(let entry):
-            guard let acl = AccessControlEntry(entry) else { return keep(record) }
+            guard let acl = AccessControlEntry(entry) else { return kept.apply(record) }
             if acls.insert(acl, id: entry.id) { delta.added(acl) }
         case .removeAccessControlEntry(let entry):
-            if let acl = acls.remove(entry.id) { delta.removed(acl) } else { keep(record) }
+            if let acl = acls.remove(entry.id) { delta.removed(acl) } else { kept.apply(record) }
         case .userScramCredential(let credential):
-            guard let hash = ScramHash(rawValue: credential.mechanism) else { return keep(record) }
+            guard let hash = ScramHash(rawValue: credential.mechanism) else { return kept.apply(record) }
             scram.set(credential.credential, of: credential.name, hash)
         case .removeUserScramCredential(let credential):
-            guard let hash = ScramHash(rawValue: credential.mechanism) else { return keep(record) }
+            guard let hash = ScramHash(rawValue: credential.mechanism) else { return kept.apply(record) }
             scram.set(nil, of: credential.name, hash)
         case .delegationToken(let token): delegationTokens.set(token, id: token.tokenID)
         case .removeDelegationToken(let token): delegationTokens.set(nil, id: token.tokenID)
         case .noOp, .beginTransaction, .endTransaction, .abortTransaction, .zkMigrationState: break
-        default: keep(record)
+        default: kept.apply(record)
         }
     }
 
@@ -175,14 +173,6 @@ public struct MetadataImage: Sendable {
         configs[resource] = values.isEmpty ? nil : values
     }
 
-    private mutating func keep(_ record: MetadataRecord) {
-        switch KeptRecord(record) {
-        case .set(let key)?: kept[key] = record
-        case .removed(let key)?: kept[key] = nil
-        case nil: break
-        }
-    }
-
     /// Records that make this image from an empty one: the content of a snapshot. Their order is always the same.
     package var records: [MetadataRecord] {
         // metadata.version comes first: a reader needs it to know which records may follow.
@@ -204,8 +194,7 @@ public struct MetadataImage: Sendable {
             all.append(.producerIDs(ProducerIdsRecord(brokerID: -1, brokerEpoch: -1, nextProducerID: nextProducerID)))
         }
         for record in acls.records { all.append(.accessControlEntry(record)) }
-        for (_, record) in kept.sorted(by: { $0.key < $1.key }) { all.append(record) }
-        return all
+        return all + kept.all
     }
 }
 
