@@ -1,3 +1,4 @@
+internal import BrokerPrimitives
 internal import NIOCore
 internal import Synchronization
 
@@ -86,7 +87,7 @@ final class InFlightBudget: Sendable {
         }
 
         deinit {
-            budget.credits.withLock { $0[owner] = $0[owner] == byteCount ? nil : $0[owner, default: 0] - byteCount }
+            budget.credits.withLock { $0.add(-byteCount, to: owner) }
         }
     }
 }
@@ -200,8 +201,7 @@ final class ConnectionCounts: Sendable {
             counts.strangers.remove(key)
             counts.served.remove(key)
             guard let origin = counts.all.removeValue(forKey: key)?.origin else { return }
-            counts.byHost[origin, default: 1] -= 1
-            if counts.byHost[origin] == 0 { counts.byHost[origin] = nil }
+            counts.byHost.add(-1, to: origin)
         }
     }
 }

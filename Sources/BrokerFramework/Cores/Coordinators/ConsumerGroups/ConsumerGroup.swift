@@ -1,5 +1,6 @@
 package import BrokerModel
 package import BrokerPluginAPI
+internal import BrokerPrimitives
 internal import BrokerWire
 
 /// A group whose partitions the broker shares out (KIP-848).
@@ -165,11 +166,10 @@ package struct ConsumerGroup: Sendable {
     }
 
     private mutating func count(_ more: Int, subscriber id: String) {
-        func add(to count: inout Int?) { count = count == -more ? nil : (count ?? 0) + more }
         guard let member = members[id] else { return }
-        if let pattern = member.pattern { add(to: &subscriberCounts[pattern]) }
+        if let pattern = member.pattern { subscriberCounts.add(more, to: pattern) }
         for name in member.topics {
-            add(to: &topicCounts[name])
+            topicCounts.add(more, to: name)
             nameByteCount += more * (50 + name.utf8.count)
         }
     }

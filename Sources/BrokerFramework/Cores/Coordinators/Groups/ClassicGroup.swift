@@ -115,10 +115,7 @@ package struct ClassicGroup: Sendable {
         metadataByteCount += step * member.metadataByteCount
         memberByteCount += step * member.byteCount
         guard withProtocols else { return }
-        for support in member.protocols {
-            let count = (supporters[support.name] ?? 0) + step
-            supporters[support.name] = count == 0 ? nil : count
-        }
+        for support in member.protocols { supporters.add(step, to: support.name) }
     }
 
     var pendingCount: Int { pendingMembers.count }

@@ -149,10 +149,7 @@ struct GroupContext: Sendable {
     /// The write is no longer under way; nil if it was given up.
     mutating func finish(_ token: WriteToken) -> Write? {
         let write = writes.removeValue(forKey: token)
-        if case .commit(let group, _, _, _)? = write {
-            let count = (commitCounts[group] ?? 1) - 1
-            commitCounts[group] = count > 0 ? count : nil
-        }
+        if case .commit(let group, _, _, _)? = write { commitCounts.add(-1, to: group) }
         if let group = write?.deleted { deleting.remove(group) }
         return write
     }

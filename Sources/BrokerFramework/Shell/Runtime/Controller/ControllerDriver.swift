@@ -93,7 +93,7 @@ package final class ControllerDriver: Sendable {
     }
 
     private func countOverdue(_ more: Int, of owner: String) {
-        overdueCounts.withLock { $0[owner] = $0[owner] == -more ? nil : $0[owner, default: 0] + more }
+        overdueCounts.withLock { $0.add(more, to: owner) }
     }
 
     /// Whether who gives up and asks again had better not ask: nothing else bounds what such leave behind.

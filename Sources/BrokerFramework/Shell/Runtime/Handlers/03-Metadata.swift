@@ -282,7 +282,7 @@ private final class PendingCreations: Sendable {
 
     func end(_ names: [String]) {
         counts.withLock { counts in
-            for name in names { counts[name] = counts[name].flatMap { $0 > 1 ? $0 - 1 : nil } }
+            for name in names { counts.add(-1, to: name) }
         }
     }
 }

@@ -1,4 +1,5 @@
 import BrokerModel
+import BrokerPrimitives
 
 /// What the routers of all topics have only so much of, and hold while they wait. Safe on any thread.
 final class TopicShares: Sendable {
@@ -21,9 +22,8 @@ final class TopicShares: Sendable {
     /// - Parameter count: negative for what is let go.
     func hold(_ count: Int, for topic: TopicID, of owner: String = "") {
         held.withLock { held in
-            let (own, owned) = (held.byTopic[topic, default: 0] + count, held.byOwner[owner, default: 0] + count)
-            held.byTopic[topic] = own == 0 ? nil : own
-            held.byOwner[owner] = owned == 0 ? nil : owned
+            held.byTopic.add(count, to: topic)
+            held.byOwner.add(count, to: owner)
             held.all += count
         }
     }
