@@ -46,11 +46,7 @@ extension RaftResponse {
                 content = .records(spans)
             }
             self = .fetch(FetchResponse(header: fetch.header, highWatermark: fetch.highWatermark, content: content))
-        case .fetchSnapshot(let part):
-            self = .fetchSnapshot(
-                FetchSnapshotResponse(
-                    header: part.header, snapshotID: part.snapshotID, sizeInBytes: part.sizeInBytes,
-                    position: part.position, byteCount: Int64(reply.bytes.readableBytes)))
+        case .fetchSnapshot(let response): self = .fetchSnapshot(response)
         }
     }
 
