@@ -113,14 +113,9 @@ extension TestBroker {
             payload = ByteBuffer()
             try codec.decompress(batch.payload, limit: 1 << 30, into: &payload)
         }
-        var records: [StoredRecord] = []
-        var sequence = batch.records(from: payload)
-        while let record = try sequence.next() {
-            // The log may begin in the middle of a batch.
-            guard record.offset >= offset else { continue }
-            records.append(
-                StoredRecord(record, partition: partition, header: batch.header, compression: compression))
-        }
-        return records
+        var records = batch.records(from: payload)
+        // The log may begin in the middle of a batch.
+        return try records.collect().filter { $0.offset >= offset }
+            .map { StoredRecord($0, partition: partition, header: batch.header, compression: compression) }
     }
 }

@@ -45,10 +45,7 @@ package struct MetadataBootstrap {
         var records: [MetadataRecord] = []
         for batch in try root.read(fileName) where !batch.header.attributes.contains(.control) {
             var sequence = batch.records
-            while let record = try sequence.next() {
-                guard let value = record.value else { continue }
-                records.append(try MetadataRecord.decodeFramed(value).record)
-            }
+            records += try sequence.collect().compactMap(\.value).map { try MetadataRecord.decodeFramed($0).record }
         }
         return records
     }

@@ -43,13 +43,10 @@ package struct QuorumMembership: Sendable {
 
     static func controlRecords(_ batch: RecordBatch) throws -> [(ControlRecordType, ByteBuffer)] {
         guard batch.header.attributes.contains(.control) else { return [] }
-        var (records, all) = (batch.records, [(ControlRecordType, ByteBuffer)]())
-        while let record = try records.next() {
-            guard let key = record.key, let value = record.value, let type = ControlRecordType(key: key) else {
-                continue
-            }
-            all.append((type, value))
+        var records = batch.records
+        return try records.collect().compactMap { record in
+            guard let key = record.key, let value = record.value else { return nil }
+            return ControlRecordType(key: key).map { ($0, value) }
         }
-        return all
     }
 }
