@@ -89,7 +89,7 @@ package final class ClientQuotas: Sendable {
 
     /// Notes that a client used so much of what `kind` limits; answers for how many milliseconds it must wait.
     package func record(_ amount: Double, of kind: ClientQuotaKind, for context: RequestContext) -> Int64 {
-        guard isActive(kind), let limit = limit(kind, context) else { return 0 }
+        guard let limit = limit(kind, context) else { return 0 }
         return capped(
             rate(kind, limit, of: context.principal) { [window] meter, now in
                 meter.record(amount, at: now, in: window)
@@ -98,13 +98,11 @@ package final class ClientQuotas: Sendable {
     }
 
     /// Whether a client has such a quota.
-    func limits(_ kind: ClientQuotaKind, of context: RequestContext) -> Bool {
-        isActive(kind) && limit(kind, context) != nil
-    }
+    func limits(_ kind: ClientQuotaKind, of context: RequestContext) -> Bool { limit(kind, context) != nil }
 
     /// For how many milliseconds a client must wait for what it used so far.
     package func debt(_ kind: ClientQuotaKind, of context: RequestContext) -> Int64 {
-        guard isActive(kind), let limit = limit(kind, context) else { return 0 }
+        guard let limit = limit(kind, context) else { return 0 }
         return capped(
             rate(kind, limit, of: context.principal) { [window] meter, now in
                 meter.debtMilliseconds(limit: limit.value, at: now, in: window)
@@ -119,14 +117,14 @@ package final class ClientQuotas: Sendable {
     /// Whether a fetch may be answered with so many bytes of records now. A few pass a debt of up to a window: who shares a quota
     /// with a greedy client would else never get any.
     package func allowsFetch(of byteCount: Int, for context: RequestContext) -> Bool {
-        guard isActive(.consumerByteRate), let limit = limit(.consumerByteRate, context) else { return true }
+        guard let limit = limit(.consumerByteRate, context) else { return true }
         let areFew = Double(byteCount) / limit.value * 1000 < Double(window.sampleMilliseconds) / 16
         return debt(.consumerByteRate, of: context) <= (areFew ? window.milliseconds : 0)
     }
 
     /// How many bytes a fetch may read, so that its client comes back soon rather than wait long for a large answer; nil for any number.
     package func fetchByteCount(for context: RequestContext) -> Int? {
-        guard isActive(.consumerByteRate), let limit = limit(.consumerByteRate, context) else { return nil }
+        guard let limit = limit(.consumerByteRate, context) else { return nil }
         // Who asks only once a second has more to come.
         let unused = rate(.consumerByteRate, limit, of: context.principal) { [window] meter, now in
             -meter.millisecondsAhead(limit: limit.value, at: now, in: window)
@@ -173,7 +171,7 @@ package final class ClientQuotas: Sendable {
     ///
     /// - Parameter isStrict: whether the client knows the error for what is over the quota.
     package func mutationQuota(for context: RequestContext, isStrict: Bool) -> MutationQuota? {
-        guard isActive(.controllerMutationRate), let limit = limit(.controllerMutationRate, context) else { return nil }
+        guard let limit = limit(.controllerMutationRate, context) else { return nil }
         return MutationQuota(isStrict: isStrict) { [self, user = context.principal] count in
             take(count, limit, of: user, isStrict: isStrict)
         }
@@ -195,6 +193,7 @@ package final class ClientQuotas: Sendable {
 
     /// What limits a client: the one place where the policy is asked.
     private func limit(_ kind: ClientQuotaKind, _ context: RequestContext) -> ClientQuota? {
+        guard isActive(kind) else { return nil }
         let set = published.withLock { $0 }
         guard let policy else { return set.quota(kind, of: context) }
         return policy.quota(kind, for: context, among: set)
