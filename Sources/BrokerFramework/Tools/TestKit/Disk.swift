@@ -100,8 +100,7 @@ struct Disk: Sendable {
 
     /// The durable image takes over the changes of one directory's entries, once it has the directory itself.
     mutating func makeDurable(_ directory: String) {
-        let all = pending
-        pending = []
+        let all = exchange(&pending, with: [])
         var missing: Set<String> = []
         for (change, wasSecured) in all {
             let isSecured = wasSecured || change.directory == directory

@@ -75,8 +75,7 @@ package struct RaftReplica: Sendable {
         outbound.expire(now: self.now)
         handle(event)
         poll()
-        defer { effects = [] }
-        return effects
+        return exchange(&effects, with: [])
     }
 
     private mutating func handle(_ event: Event) {

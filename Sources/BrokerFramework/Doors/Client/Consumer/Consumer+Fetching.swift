@@ -122,8 +122,7 @@ extension Consumer {
         var refusals: [String: ClientError] = [:]
         do throws(ClientError) {
             if !topicsToRefresh.isEmpty {
-                let names = topicsToRefresh.sorted()
-                topicsToRefresh = []
+                let names = exchange(&topicsToRefresh, with: []).sorted()
                 try await cluster.fetchMetadata(names, mayCreate: mayCreate)
             }
             for topic in Set(wanted.keys.map(\.topic)).sorted() where await cluster.cached(topic) == nil {

@@ -99,8 +99,7 @@ struct PartitionQueue<Waiter: Sendable>: Sendable {
     }
 
     private mutating func close() {
-        if let batch = open { waiting.append(batch) }
-        open = nil
+        if let batch = open.take() { waiting.append(batch) }
     }
 
     // MARK: Sending

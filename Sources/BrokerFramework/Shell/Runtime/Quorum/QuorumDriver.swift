@@ -211,8 +211,7 @@ package final class QuorumDriver {
 
     /// Makes everything appended durable, and lets the core draw its conclusions.
     package func flush() throws {
-        while let token = unflushed {
-            unflushed = nil
+        while let token = unflushed.take() {
             _ = try log.flush(now: world.wallTime())
             try step(.logFlushed(token))
         }
