@@ -11,11 +11,13 @@ import java_client as java
 from broker import partition_directory, until
 from conftest import REPORT, create_topic
 from groups import fresh, serving
-from messages import FETCH, INCREMENTAL_ALTER_CONFIGS
+from messages import FETCH, FIND_COORDINATOR, INCREMENTAL_ALTER_CONFIGS, INIT_PRODUCER_ID
 from processor import Processor
 from records import batch
 from talk import end_offset, fetch, place, produce, values
+from test_hostile_leftovers import ADD_PARTITIONS_TO_TXN, END_TXN
 from test_restart import Flow
+from wire import Closed
 
 
 def committed(broker, topic, count, partitions=1):
@@ -368,3 +370,25 @@ def test_kafka_python_reports_no_transaction_as_committed_that_has_timed_out(bro
         producer.send(name, b"second")
         producer.commit_transaction()
     producer.close(5)
+
+
+def test_a_commit_that_the_network_has_held_up_does_not_end_the_next_transaction(broker, topic, ours):
+    if not ours:
+        pytest.skip("KAFKA-17754")
+    name, identity = topic(), fresh()
+    with broker.connect() as old:
+        until(lambda: old.call(FIND_COORDINATOR, 3, key=identity, key_type=1).error == 0)
+        given = until(lambda: (answer := old.call(INIT_PRODUCER_ID, 2, transactional_id=identity)).error == 0 and answer)
+        producer = {"transactional_id": identity, "producer_id": given.producer_id, "epoch": given.producer_epoch}
+
+        def begin(wire):
+            until(lambda: not wire.call(
+                ADD_PARTITIONS_TO_TXN, 3, topics=[{"name": name, "partitions": [0]}], **producer).topics[0].partitions[0].error)
+
+        begin(old)
+        with broker.connect() as new:
+            assert new.call(END_TXN, 3, commits=True, **producer).error == 0
+            begin(new)
+            with pytest.raises(Closed):
+                old.call(END_TXN, 3, commits=True, **producer)
+            assert new.call(END_TXN, 3, commits=False, **producer).error == 0

@@ -49,6 +49,8 @@ package struct Transaction: Hashable, Sendable {
     package var updated: Timestamp
     /// What the client works with: from 2 on the epoch rises with each transaction.
     package var version: Int16 = 0
+    /// The newest of this broker's connections over which its producer has added to a transaction. Not written down.
+    var connection: UInt64 = 0
 
     /// A transactional id that nobody has used before.
     init(producerID: ProducerID, timeout: Int32, at now: Timestamp) {
@@ -81,7 +83,7 @@ package struct Transaction: Hashable, Sendable {
         -> Transaction
     {
         var next = self
-        next.state = .empty
+        (next.state, next.connection) = (.empty, 0)
         next.previousProducerID = producerID
         (next.producerID, next.epoch, next.previousEpoch) = producer
         next.timeout = timeout

@@ -10,16 +10,19 @@ package struct TransactionChange: Hashable, Sendable {
     package var partitions: Set<TopicPartition>
     /// What the client works with.
     package var version: Int16
+    /// The number of the client's connection, greater for later ones; 0 where a broker asks.
+    package var connection: UInt64
 
     package init(
         transactionalID: String, producerID: ProducerID, epoch: ProducerEpoch, partitions: Set<TopicPartition>,
-        version: Int16
+        version: Int16, connection: UInt64 = 0
     ) {
         self.transactionalID = transactionalID
         self.producerID = producerID
         self.epoch = epoch
         self.partitions = partitions
         self.version = version
+        self.connection = connection
     }
 }
 
@@ -109,7 +112,8 @@ extension TransactionShard {
         if transaction.state == .ongoing, transaction.partitions.isSuperset(of: change.partitions) {
             return reply(call, .added(.none))
         }
-        let next = transaction.adding(change.partitions, version: change.version, at: now.wall)
+        var next = transaction.adding(change.partitions, version: change.version, at: now.wall)
+        next.connection = max(next.connection, change.connection)
         let byteCount = next.byteCount(as: id)
         let more = byteCount - transaction.byteCount(as: id)
         // Idle ids must not stop a few large ones. Of 50 shards together these leave room for new ids.
@@ -145,8 +149,11 @@ extension TransactionShard {
     /// - Parameters:
     ///   - version: of the request; from 5 on the producer gets another epoch with the answer.
     ///   - fresh: a producer id that nobody has, for the case that one is needed.
+    ///   - connection: by which it has come. If the producer has gone on over a later one, the network may have held this up,
+    ///     and it be meant for the transaction before (KAFKA-17754): it is told `networkException`.
     package mutating func end(
-        _ request: EndTxnRequest, version: Int16, fresh: ProducerID, _ call: CallToken, at now: CoordinatorTime
+        _ request: EndTxnRequest, version: Int16, fresh: ProducerID, over connection: UInt64 = .max, _ call: CallToken,
+        at now: CoordinatorTime
     ) {
         self.now = now
         let id = request.transactionalID
@@ -156,7 +163,7 @@ extension TransactionShard {
                     && request.producerEpoch == Transaction.lastEpoch
         }
         guard !id.isEmpty else { return reply(call, .ended(.failure(.invalidRequest))) }
-        if mustWait(for: id, .end(request, version: version, fresh: fresh, call)) { return }
+        if mustWait(for: id, .end(request, version: version, fresh: fresh, connection: connection, call)) { return }
         let producer = (request.producerID, request.producerEpoch)
         guard let known = transactions[id] else {
             return confirm(.ended(.failure(.invalidProducerIdMapping)), call, for: id, producer)
@@ -180,6 +187,9 @@ extension TransactionShard {
         guard producer == (known.producerID, known.epoch) else {
             let code: ErrorCode = known.producerID == request.producerID ? .producerFenced : .invalidProducerIdMapping
             return confirm(.ended(.failure(code)), call, for: id, producer)
+        }
+        guard raisesEpoch || connection >= known.connection else {
+            return reply(call, .ended(.failure(.networkException)))
         }
         // A client that cannot know whether anything has arrived aborts in any case.
         guard known.state == .ongoing || raisesEpoch && !request.committed else {

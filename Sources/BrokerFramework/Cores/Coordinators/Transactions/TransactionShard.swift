@@ -41,7 +41,7 @@ package struct TransactionShard: CoordinatorShard {
     enum Waiting: Sendable {
         case begin(InitProducerIdRequest, fresh: ProducerID, CallToken)
         case add(TransactionChange, CallToken)
-        case end(EndTxnRequest, version: Int16, fresh: ProducerID, CallToken)
+        case end(EndTxnRequest, version: Int16, fresh: ProducerID, connection: UInt64, CallToken)
     }
 
     /// What a write was for.
@@ -274,8 +274,8 @@ package struct TransactionShard: CoordinatorShard {
             switch call {
             case .begin(let request, let fresh, let call): begin(request, fresh: fresh, call, at: now)
             case .add(let change, let call): add(change, call, at: now)
-            case .end(let request, let version, let fresh, let call):
-                end(request, version: version, fresh: fresh, call, at: now)
+            case .end(let request, let version, let fresh, let connection, let call):
+                end(request, version: version, fresh: fresh, over: connection, call, at: now)
             }
         }
     }
@@ -289,7 +289,7 @@ package struct TransactionShard: CoordinatorShard {
         switch call {
         case .begin(_, _, let call): reply(call, .producer(.failure(code)))
         case .add(_, let call): reply(call, .added(code))
-        case .end(_, _, _, let call): reply(call, .ended(.failure(code)))
+        case .end(_, _, _, _, let call): reply(call, .ended(.failure(code)))
         }
     }
 }

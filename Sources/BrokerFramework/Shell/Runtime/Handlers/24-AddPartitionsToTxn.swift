@@ -1,6 +1,7 @@
 import BrokerCoordinators
 import BrokerMetadata
 package import BrokerModel
+import BrokerNetwork
 import BrokerPluginAPI
 package import BrokerPrimitives
 package import BrokerWire
@@ -67,7 +68,7 @@ struct AddPartitionsToTxnHandler: APIHandler {
 
     /// - Parameter refusal: why a partition cannot be part of it; one that cannot keeps out all.
     private func decide(
-        _ wanted: Wanted, for call: any Payer, unless refusal: (TopicPartition) -> ErrorCode?,
+        _ wanted: Wanted, for call: Call<AddPartitionsToTxnRequest>, unless refusal: (TopicPartition) -> ErrorCode?,
         _ then: @escaping @Sendable (TransactionGate.Verdict) -> Void
     ) {
         let refused = Dictionary(
@@ -76,7 +77,7 @@ struct AddPartitionsToTxnHandler: APIHandler {
         guard refused.isEmpty else { return then { refused[$0] ?? .operationNotAttempted } }
         let change = TransactionChange(
             transactionalID: wanted.transactionalID, producerID: wanted.producerID, epoch: wanted.producerEpoch,
-            partitions: wanted.partitions, version: 0)
+            partitions: wanted.partitions, version: 0, connection: call.version < 4 ? call.peer.id : 0)
         guard !wanted.transactionalID.isEmpty else { return then { _ in .invalidRequest } }
         coordinator.decide(change, adds: !wanted.verifyOnly, for: call, then: then)
     }

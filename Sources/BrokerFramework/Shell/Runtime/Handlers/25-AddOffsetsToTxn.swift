@@ -1,5 +1,6 @@
 import BrokerCoordinators
 import BrokerMetadata
+import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
@@ -24,7 +25,7 @@ struct AddOffsetsToTxnHandler: APIHandler {
             let place = metadata.image.topics.home(of: request.groupID, in: groups.name)
             let change = TransactionChange(
                 transactionalID: request.transactionalID, producerID: request.producerID, epoch: request.producerEpoch,
-                partitions: [place], version: 0)
+                partitions: [place], version: 0, connection: call.peer.id)
             coordinator.decide(change, adds: true, for: call) { verdict in
                 call.respond(AddOffsetsToTxnResponse(errorCode: verdict(place).told(in: call.version, fencesSince: 2)))
             }

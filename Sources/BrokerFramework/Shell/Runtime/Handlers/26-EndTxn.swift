@@ -1,5 +1,6 @@
 import BrokerCoordinators
 import BrokerModel
+import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
@@ -30,9 +31,11 @@ struct EndTxnHandler: APIHandler {
 
     private func end(_ request: EndTxnRequest, fresh: ProducerID, _ call: Call<EndTxnRequest>) {
         coordinator.submit(request.transactionalID, for: call) { shard, token, now in
-            shard.end(request, version: call.version, fresh: fresh, token, at: now)
+            shard.end(request, version: call.version, fresh: fresh, over: call.peer.id, token, at: now)
         } answer: { reply in
             guard case .ended(var response) = reply else { return }
+            // A client that is still there asks again over a new connection.
+            if response.errorCode == .networkException { return call.close(.networkException) }
             response.errorCode = response.errorCode.told(in: call.version, fencesSince: 2)
             call.respond(response)
         } refusal: {
