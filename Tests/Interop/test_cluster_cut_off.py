@@ -12,7 +12,7 @@ import pytest
 from broker import until
 from command_line import CommandLine
 from messages import (ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, FETCH, FIND_COORDINATOR, INIT_PRODUCER_ID,
-                      METADATA, PRODUCE)
+                      METADATA, OFFSET_FETCH, PRODUCE)
 from records import Record, batch
 from talk import list_offset, place, produce
 from test_cluster import start_together, until_known
@@ -288,3 +288,20 @@ def test_a_compacted_copy_with_damage_is_made_anew_from_its_beginning(executable
         own.write_bytes(harmed[:12] + b"\xff" * 4 + harmed[16:])
         second.start()
         until(lambda: own.exists() and own.read_bytes() == leaders.read_bytes(), 15)
+
+
+@pytest.mark.parametrize("replicas, is_told", [(2, False), (1, True)], ids=["with its follower", "without"])
+def test_a_coordinator_that_is_cut_off_tells_stable_offsets_only_if_it_can_write(executable, replicas, is_told):
+    more = PATIENT + f"offsets.topic.num.partitions=2\noffsets.topic.replication.factor={replicas}\n"
+    with running(under_one_controller(executable, 2, more=more)) as (first, second), second.connect(30) as wire:
+        topic = create({1: first, 2: second}, [2, 1], {})
+        group = until(lambda: next((key for key in "ab" if wire.call(FIND_COORDINATOR, 3, key=key).node == 2), None), 30)
+        question = {"group": group, "stable": True, "topics": [{"name": topic, "partitions": [0]}]}
+        until(lambda: wire.call(OFFSET_FETCH, 7, **question).error == 0, 30)
+        time.sleep(0.6)  # it knows of the other
+        first.freeze()
+        until(lambda: produce(wire, topic, acks=1, timeout=100).error == 7, 20, what="its doubt")
+        wire.send(OFFSET_FETCH, 7, **question)
+        assert bool(select.select([wire.socket], [], [], 20 if is_told else 6)[0]) == is_told
+        first.process.send_signal(signal.SIGCONT)
+        assert wire.receive(OFFSET_FETCH, 7)[1].error == 0

@@ -12,7 +12,7 @@ package enum GroupReply: Sendable {
     case heartbeat(ConsumerGroupHeartbeatResponse)
     /// Members were taken out of a group of the newer protocol.
     case left([LeaveGroupResponse.MemberResponse])
-    /// Whether a transaction's end is written down.
+    /// Whether a transaction's end, or a confirmation, is written down.
     case ended(ErrorCode)
 }
 

@@ -131,6 +131,12 @@ extension GroupShard {
 
     // MARK: Reading
 
+    /// Shows by a write that this broker still leads; answers later, with `.ended`. No topic has the name in it.
+    package mutating func confirm(_ call: CallToken) {
+        let nothing = OffsetCommitKey(group: "", topic: "", partition: 0)
+        context.write([.offsetCommit(nothing, nil)], for: .removal([], .ended(.none), call))
+    }
+
     /// The partitions for which a transaction that is not decided may change the group's offset.
     package func undecided(of group: String) -> Set<TopicPartition> {
         let known = writers[group] ?? [:]

@@ -5,6 +5,7 @@ import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
+import Synchronization
 
 /// Tells how far groups have read.
 struct OffsetFetchHandler: APIHandler {
@@ -42,15 +43,27 @@ struct OffsetFetchHandler: APIHandler {
     func handle(_ request: OffsetFetchRequest, _ call: Call<OffsetFetchRequest>) {
         let wanted = call.version >= 8 ? request.groups.once(by: \.groupID) : [request.single]
         guard wanted.count == 1 else { return respond(to: request, wanted, call) }
-        groups.pace(call, at: wanted[0].groupID)
-        groups.inTurn(of: wanted[0].groupID, answering: call) { respond(to: request, wanted, call) }
+        let id = wanted[0].groupID
+        groups.pace(call, at: id)
+        guard request.requireStable, mayBeOutdated || partitions.standstill.isForsaken.load(ordering: .relaxed),
+            call.rights.allows(.group(.describe, id))
+        else { return groups.inTurn(of: id, answering: call) { respond(to: request, wanted, call) } }
+        // The group may have gone on at another coordinator, and would process its records twice.
+        groups.submit(id, for: call) { shard, token, _ in
+            shard.confirm(token)
+        } answer: { reply in
+            if case .ended(.none) = reply { return respond(to: request, wanted, call) }
+            respond(to: request, wanted, call, refusal: KafkaError(.coordinatorNotAvailable))
+        } refusal: {
+            respond(to: request, wanted, call, refusal: $0)
+        }
     }
 
     private func respond(
         to request: OffsetFetchRequest, _ wanted: [OffsetFetchRequest.OffsetFetchRequestGroup],
-        _ call: Call<OffsetFetchRequest>
+        _ call: Call<OffsetFetchRequest>, refusal: KafkaError? = nil
     ) {
-        let answers = wanted.map { answer($0, call, isStable: request.requireStable) }
+        let answers = wanted.map { answer($0, call, isStable: request.requireStable, refusal) }
         var response = OffsetFetchResponse()
         guard call.version < 8, let only = answers.first else {
             response.groups = answers
@@ -80,11 +93,13 @@ struct OffsetFetchHandler: APIHandler {
     }
 
     private func answer(
-        _ wanted: OffsetFetchRequest.OffsetFetchRequestGroup, _ call: Call<OffsetFetchRequest>, isStable: Bool
+        _ wanted: OffsetFetchRequest.OffsetFetchRequestGroup, _ call: Call<OffsetFetchRequest>, isStable: Bool,
+        _ failure: KafkaError?
     ) -> Group {
         var answer = Group(groupID: wanted.groupID)
         do throws(KafkaError) {
             try call.rights.check(.group(.describe, wanted.groupID))
+            if let failure { throw failure }
             let (stored, isUndecided, refusal) = try groups.ask(wanted.groupID) { shard, _ in
                 (
                     shard.offsets[wanted.groupID], isStable ? shard.isUndecided(in: wanted.groupID) : nil,
