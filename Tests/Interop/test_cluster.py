@@ -15,7 +15,8 @@ from clients import Confluent
 from command_line import CommandLine
 from conftest import REPORT
 from groups import COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR
-from messages import API_VERSIONS, CREATE_TOPICS, DELETE_TOPICS, FIND_COORDINATOR, METADATA, OFFSET_FETCH, PRODUCE
+from messages import (API_VERSIONS, CREATE_TOPICS, DELETE_TOPICS, DESCRIBE_QUORUM, FIND_COORDINATOR, INCREMENTAL_ALTER_CONFIGS, METADATA,
+                      OFFSET_FETCH, PRODUCE)
 from processor import Processor
 from records import Record, batch
 from test_restart import QUICK, Flow
@@ -461,3 +462,22 @@ def test_first_batches_do_not_each_wait_for_a_coordinator_that_stands_still(clus
         with wire:
             assert wire.receive(PRODUCE, 12)[1].topics[0].partitions[0].error != 0, "nobody has given out that producer id"
     assert time.monotonic() - begun < 30
+
+
+def test_a_controller_that_may_be_deposed_does_not_acknowledge_what_is_no_change_for_it(cluster):
+    same = [{"type": 2, "name": "t", "configs": [{"name": "retention.ms", "operation": 0, "value": "-1"}]}]
+    with cluster[1].connect() as wire:
+        wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "partitions": 1, "replication": 3}])
+        quorum = wire.call(DESCRIBE_QUORUM, 0, topics=[{"name": "__cluster_metadata", "partitions": [{"index": 0}]}])
+    active = cluster[quorum.topics[0].partitions[0].leader]
+    with active.connect() as wire:
+        assert wire.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=same).responses[0].error == 0
+        others = [node for node in cluster.values() if node is not active]
+        for node in others:
+            node.freeze()
+        time.sleep(2)  # when they would elect another
+        wire.send(INCREMENTAL_ALTER_CONFIGS, 1, resources=same)
+        answered = select.select([wire.socket], [], [], 1)[0]
+        for node in others:
+            node.process.send_signal(signal.SIGCONT)
+        assert not answered or wire.receive(INCREMENTAL_ALTER_CONFIGS, 1)[1].responses[0].error

@@ -377,7 +377,7 @@ def test_a_commit_that_the_network_has_held_up_does_not_end_the_next_transaction
         pytest.skip("KAFKA-17754")
     name, identity = topic(), fresh()
     with broker.connect() as old:
-        until(lambda: old.call(FIND_COORDINATOR, 3, key=identity, key_type=1).error == 0)
+        until(lambda: old.call(FIND_COORDINATOR, 3, key=identity, type=1).error == 0)
         given = until(lambda: (answer := old.call(INIT_PRODUCER_ID, 2, transactional_id=identity)).error == 0 and answer)
         producer = {"transactional_id": identity, "producer_id": given.producer_id, "epoch": given.producer_epoch}
 

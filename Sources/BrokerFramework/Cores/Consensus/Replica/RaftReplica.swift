@@ -78,6 +78,12 @@ package struct RaftReplica: Sendable {
         return exchange(&effects, with: [])
     }
 
+    /// Whether it leads, but most voters have been silent for so long that they may have elected another.
+    package func mayBeDeposed(at now: Int64) -> Bool {
+        guard case .leader(let leader) = role, let deadline = leader.checkQuorumDeadline else { return false }
+        return deadline - now < configuration.checkQuorumTimeoutMilliseconds / 2
+    }
+
     private mutating func handle(_ event: Event) {
         if event == .started { return start() }
         Invariant.startsOnce.require(hasStarted, "an event came before .started")

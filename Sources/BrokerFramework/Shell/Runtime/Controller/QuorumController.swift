@@ -417,7 +417,9 @@ final class QuorumController {
         }
         for remark in decision.remarks { remarks.log(.warning, "\(remark)", to: logger) }
         do {
-            try carryOut(decision.records, for: context)
+            // What is no change here may be one for its successor: the answer waits for a commit.
+            let isInDoubt = decision.records.isEmpty && context.client != nil && quorum.mayBeDeposed
+            try carryOut(isInDoubt ? [.noOp(NoOpRecord())] : decision.records, for: context)
             if let change = command as? any VoterChange, context.rights.allows(.cluster(.alter)) {
                 try carryOut(change)
             }
