@@ -5,7 +5,7 @@ import pytest
 from broker import partition_directory
 from command_line import CommandLine
 from conftest import create_topic
-from messages import API_VERSIONS, DELETE_RECORDS, DELETE_TOPICS, PRODUCE
+from messages import API_VERSIONS, INCREMENTAL_ALTER_CONFIGS, DELETE_RECORDS, DELETE_TOPICS, PRODUCE
 from records import Record, batch, read_batches
 from talk import (INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER, end_offset, fetch, produce, producer_id)
 
@@ -267,3 +267,15 @@ def test_other_records_of_franz_go_with_used_numbers_do_not_pass_for_a_repeat(co
     name, (identity, _) = topic(**config), producer_id(connection)
     stored, other = (batch([Record(timestamp=stamp)], producer_id=identity, epoch=0, sequence=0) for stamp in (1, 2))
     assert [produce(connection, name, sent).error for sent in (stored, stored, other)] == [0, 0, OUT_OF_ORDER_SEQUENCE_NUMBER]
+
+
+@pytest.mark.parametrize("mode", ["clients", "route"])
+def test_a_repeat_is_known_though_it_has_become_too_large(connection, topic, ours, mode):
+    if not ours:
+        pytest.skip("Kafka looks at the size first")
+    name, (identity, _) = topic(partitioner_mode=mode), producer_id(connection)
+    stored, following = numbered(identity, 0, 50), numbered(identity, 50, 50)
+    assert produce(connection, name, stored).error == 0
+    connection.call(INCREMENTAL_ALTER_CONFIGS, 1, resources=[
+        {"type": 2, "name": name, "configs": [{"name": "max.message.bytes", "operation": 0, "value": "200"}]}])
+    assert [produce(connection, name, sent).error for sent in (stored, following)] == [0, 10]

@@ -31,6 +31,13 @@ extension Peer {
             if library.load(ordering: .relaxed) == .other { return try partition.append(batch, room: &room) }
             return try appendInOrder(batch, to: partition, room: &room)
         } catch var error {
+            // The limits may have been others when it was stored: its parts would be stored again.
+            if [.messageTooLarge, .recordListTooLarge, .invalidTimestamp].contains(error.code), !batch.isTransactional,
+                let header = batch.header, let log = partition.takingLog,
+                let answer = partition.answer(toRepeated: header, in: log)
+            {
+                return answer
+            }
             // What is missing may be with the next leader, and a producer that hears otherwise gives up.
             if error.code == .outOfOrderSequenceNumber,
                 partition.standstill.mayBeOutdated(at: partition.world.monotonicNanoseconds())

@@ -87,11 +87,7 @@ extension Partition {
         _ header: RecordBatchHeader, in log: PartitionLog, after other: PartitionLog
     ) throws(PartitionError) -> AppendedBatch? {
         guard header.hasProducerID else { return nil }
-        if let known = other.answer(toRepeated: header) {
-            return AppendedBatch(
-                partition: self, baseOffset: other === self.log ? known.baseOffset : -1, end: known.lastOffset + 1,
-                logAppendTime: known.logAppendTime, logStartOffset: self.log.logStartOffset, isAcknowledged: false)
-        }
+        if let answer = answer(toRepeated: header, in: other) { return answer }
         // Clients take the answer to a batch for one to all before it, which holds only within one log.
         if other.hasUncommitted(of: header.producerID) {
             throw PartitionError(
@@ -114,6 +110,14 @@ extension Partition {
         guard isNext else { throw PartitionError(.outOfOrderSequenceNumber, "The producer has sent later batches.") }
         log.takeOver(header.producerID, from: other)
         return nil
+    }
+
+    /// - Parameter holder: this partition's log, or its intake's.
+    func answer(toRepeated header: RecordBatchHeader, in holder: PartitionLog) -> AppendedBatch? {
+        guard header.hasProducerID, let known = holder.answer(toRepeated: header) else { return nil }
+        return AppendedBatch(
+            partition: self, baseOffset: holder === log ? known.baseOffset : -1, end: known.lastOffset + 1,
+            logAppendTime: known.logAppendTime, logStartOffset: log.logStartOffset, isAcknowledged: false)
     }
 
     /// What brings records from here to other partitions.
