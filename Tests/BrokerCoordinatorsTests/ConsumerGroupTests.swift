@@ -160,6 +160,18 @@ import Testing
         #expect(consumers[0].owned == owned && group(bench)?.epoch == epoch)
     }
 
+    @Test func `a static member that leaves has nothing to let go of any more`() {
+        let bench = GroupBench()
+        var consumers = [BenchConsumer(id: "a", instance: "one")]
+        bench.reconcile(&consumers, topics)
+        var other = BenchConsumer(id: "b")
+        bench.heartbeat(&other, topics)
+        bench.heartbeat(&consumers[0], topics)
+        #expect(group(bench)?.members["a"]?.state == .unrevoked)
+        bench.leave(consumers[0], forGood: false)
+        #expect(group(bench)?.members["a"]?.state == .stable)
+    }
+
     @Test func `a member cannot take the place of another beside its own`() {
         let bench = GroupBench()
         var consumers = [BenchConsumer(id: "a", instance: "one"), BenchConsumer(id: "b", instance: "two")]

@@ -13,6 +13,13 @@ struct VirtualClockTests {
         }
     }
 
+    @Test func `megabytes of records are read back`() async throws {
+        try await withTestBroker(topics: ["t"]) { broker in
+            for _ in 0..<3 { try broker.produce(String(repeating: "a", count: 700_000), to: "t") }
+            #expect(try broker.records(in: "t").count == 3)
+        }
+    }
+
     @Test func `clients made here stamp records with the broker's time`() async throws {
         try await withTestBroker(topics: ["t"], clock: .virtual(startingAt: 1_700_000_000_000)) { broker in
             _ = try await broker.producer().send(ProducerRecord(topic: "t", value: "a"))

@@ -17,6 +17,7 @@ struct HalfReadFrame {
     private var budget: InFlightBudget
     private var held = 0
     /// How much of it the budget knows of. Not what is no burden: that is never given up, and would keep large frames out for good.
+    /// What is reserved for such counts, since that ends at half of the budget.
     private var counted = 0
     private var sinceSign = 0
     private var sinceWatch = 0

@@ -85,7 +85,7 @@ extension ConsumerGroup {
         }
         var away = member
         away.enter(ConsumerMember.awayEpoch)
-        away.revoked = []
+        (away.revoked, away.state) = ([], .stable)
         return ConsumerGroupDecision(records: [assignmentRecord(of: away)], response: response)
     }
 

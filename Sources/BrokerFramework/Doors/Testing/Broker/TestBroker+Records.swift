@@ -92,8 +92,7 @@ extension TestBroker {
                 while true {
                     let slice = try log.read(from: offset, maxBytes: 1 << 20, upperBound: log.logEndOffset)
                     guard !slice.isEmpty else { break }
-                    var batches = RecordBatchSequence(try slice.read())
-                    while let batch = try batches.next() {
+                    for batch in try slice.batches() {
                         records += try Self.records(in: batch, partition: number, from: offset)
                         offset = batch.header.nextOffset
                     }

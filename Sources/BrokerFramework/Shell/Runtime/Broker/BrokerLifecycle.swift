@@ -172,9 +172,12 @@ final class BrokerLifecycle: Sendable {
 
     /// - Parameter gives: whether others are to lead what this broker leads.
     private func heartbeat(leaves: Bool = false, gives: Bool = false) -> BrokerHeartbeatRequest {
-        BrokerHeartbeatRequest(
+        // Within the transaction that registers it the offset is ahead of the image.
+        let image = metadata.image
+        let offset = image.brokers[nodeID]?.epoch == brokerEpoch ? image.offset : min(image.offset, brokerEpoch - 1)
+        return BrokerHeartbeatRequest(
             brokerID: nodeID, brokerEpoch: brokerEpoch,
-            currentMetadataOffset: metadata.image.offset, wantFence: gives, wantShutDown: leaves)
+            currentMetadataOffset: offset, wantFence: gives, wantShutDown: leaves)
     }
 
     private func showLife() async throws(KafkaError) {

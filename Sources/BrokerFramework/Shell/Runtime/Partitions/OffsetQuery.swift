@@ -43,7 +43,8 @@ package enum OffsetQuery: Hashable, Sendable {
     /// The first version of ListOffsets that knows the query.
     package var firstVersion: Int16 {
         switch self {
-        case .latest, .logEnd, .earliest, .timestamp: 1
+        case .latest, .logEnd, .earliest: 1
+        case .timestamp(let time): time < 0 ? .max : 1
         case .maxTimestamp: 7
         case .earliestLocal: 8
         case .latestTiered: 9

@@ -279,7 +279,7 @@ package final class Partition: Sendable {
         }
         // Its topic may have decompressed it ten thousandfold, for disks and followers to take.
         let unpaid = admitted.bytes.readableBytes >> 3 &- (batch.bytes?.readableBytes ?? 0)
-        if unpaid > 0 { batch.sender.charge(produced: unpaid) }
+        if unpaid > 0, batch.verification == nil { batch.sender.charge(produced: unpaid) }
         if let placement = settings.plugins.placement { try verify(admitted.bytes, placement) }
         if settings.hasIntake, !batch.isPlaced {
             if settings.config.partitionerMode == .route {
