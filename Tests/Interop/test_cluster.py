@@ -90,8 +90,10 @@ def nodes_of(executable):
 
 
 @pytest.fixture
-def cluster(executable):
+def cluster(executable, request):
     nodes = nodes_of(executable)
+    for node in nodes.values():
+        node.overrides.update(getattr(request, "param", {}))
     start_together(nodes.values())
     yield nodes
     for node in nodes.values():
@@ -464,6 +466,7 @@ def test_first_batches_do_not_each_wait_for_a_coordinator_that_stands_still(clus
     assert time.monotonic() - begun < 30
 
 
+@pytest.mark.parametrize("cluster", [{"broker.session.timeout.ms": 300_000}], indirect=True)
 def test_a_controller_that_may_be_deposed_does_not_acknowledge_what_is_no_change_for_it(cluster):
     same = [{"type": 2, "name": "t", "configs": [{"name": "retention.ms", "operation": 0, "value": "-1"}]}]
     with cluster[1].connect() as wire:

@@ -29,6 +29,7 @@ final class OutboundHandler: ChannelInboundHandler {
     /// How much of the next answer had come when it was last overdue.
     private var overdueByteCount = 0
     private var needsFlush = false
+    private var hasSentUnanswered = false
     /// When to log in anew (KIP-368), in the timers' nanoseconds, and what does it.
     private var renewal: (due: Int64, begin: () -> Void)?
     /// Requests that wait for that.
@@ -56,6 +57,7 @@ final class OutboundHandler: ChannelInboundHandler {
         guard let context, failure == nil else { return written(.failure(failure ?? closedError())) }
         let promise = context.eventLoop.makePromise(of: Void.self)
         let closed = closedError()
+        hasSentUnanswered = true
         promise.futureResult.whenComplete { result in written(result.mapError { _ in closed }) }
         write(pieces, context, promise: promise)
     }
@@ -149,6 +151,10 @@ final class OutboundHandler: ChannelInboundHandler {
         guard failure == nil else { return }
         failure = error
         timer.take()?.task.cancel()
+        // What is given up must not arrive after what is sent in its place: an old commit would undo a newer one.
+        if error.reason == .timedOut || !pending.isEmpty && !hasSentUnanswered {
+            try? context?.pipeline.syncOperations.addHandler(AbruptClose(), position: .before(self))
+        }
         for (request, _) in exchange(&pending, with: []) { request.complete(.failure(error)) }
         for send in exchange(&held, with: []) { send() }
         context?.close(promise: nil)
