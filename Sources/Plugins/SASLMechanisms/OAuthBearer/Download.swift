@@ -53,6 +53,8 @@ final class Download: ChannelInboundHandler {
                 "connection": "close",
             ])
         var configuration = TLSConfiguration.makeClientConfiguration()
+        // It would be read on until it says farewell.
+        configuration.shutdownTimeout = .zero
         if !authoritiesPath.isEmpty { configuration.trustRoots = .file(authoritiesPath) }
         let tls = scheme == "https" ? try NIOSSLContext(configuration: configuration) : nil
         let loop = MultiThreadedEventLoopGroup.singleton.next()
@@ -93,10 +95,10 @@ final class Download: ChannelInboundHandler {
                 answer.fail(PluginError.retry("it answered \(head.status)"))
             }
         case .body(var part):
-            body.writeBuffer(&part)
-            if body.readableBytes > Self.maximumByteCount {
-                answer.fail(PluginError.retry("it is too large"))
+            guard body.readableBytes + part.readableBytes <= Self.maximumByteCount else {
+                return answer.fail(PluginError.retry("it is too large"))
             }
+            body.writeBuffer(&part)
         case .end: answer.succeed(body)
         }
     }
