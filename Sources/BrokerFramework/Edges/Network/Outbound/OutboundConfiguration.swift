@@ -25,6 +25,8 @@ package struct OutboundConfiguration: Sendable {
     package var closesAbruptly = false
     /// Whether a connection ends when the name that it was opened by turns out to lead elsewhere.
     package var followsNames = false
+    /// For how many milliseconds the other machine may leave bytes untaken (RFC 5482; on Linux); 0 leaves that to the system.
+    package var userTimeout: Int32 = 0
 
     package init(clientID: String, softwareName: String, softwareVersion: String) {
         self.clientID = clientID

@@ -58,6 +58,10 @@ final class OutboundLink: Sendable {
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try configuration.opened(channel)
+                    #if os(Linux)
+                        try? channel.syncOptions?.setOption(
+                            .tcpOption(.init(rawValue: TCP_USER_TIMEOUT)), value: .init(configuration.userTimeout))
+                    #endif
                     if let encryption = configuration.security.encryption {
                         guard let endpoint = encryption() else {
                             throw OutboundError(.notAuthenticated, "there is nothing to encrypt the connection with")

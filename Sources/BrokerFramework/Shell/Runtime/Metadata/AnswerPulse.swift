@@ -19,6 +19,9 @@ struct AnswerPulse {
     /// The longest time that an answer has taken, less and less as others come faster.
     private var usual: Int64 = 0
 
+    /// Whether a question has been open for long.
+    var isOverdue: Bool { isMissed || excused >= Self.shortestSilence }
+
     /// To be called about every `intervalMilliseconds`.
     mutating func beat(at now: Int64, longestSilence: Int64) -> Beat {
         defer { lastBeat = now }
@@ -42,7 +45,8 @@ struct AnswerPulse {
     /// - Returns: whether it is excused.
     mutating func heard(at now: Int64, longestSilence: Int64) -> Bool {
         guard let askedAt, excused < longestSilence else { return false }
-        excused += now - askedAt
+        // Not the time in which nothing was heard of it at all.
+        excused += min(now - askedAt, Self.shortestSilence)
         (self.askedAt, isMissed) = (now, false)
         return true
     }

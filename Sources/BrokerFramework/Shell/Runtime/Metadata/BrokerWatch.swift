@@ -140,11 +140,12 @@ package final class BrokerWatch: Sendable {
         let now = timers.now() / 1_000_000
         let (due, silent) = state.withLock { state in
             var (due, silent) = ([(Life, OutboundConnection)](), [Life]())
-            for (life, connection) in state.connections {
+            for life in Set(state.connections.keys).union(state.pulses.keys) {
+                let connection = state.connections[life]
                 switch state.pulses[life, default: AnswerPulse()].beat(at: now, longestSilence: longest) {
-                case .ask: due.append((life, connection))
+                case .ask: if let connection { due.append((life, connection)) }
                 case .wait: break
-                case .silent where connection.isLoggingIn.load(ordering: .relaxed): state.pulses[life] = nil
+                case .silent where connection?.isLoggingIn.load(ordering: .relaxed) == true: state.pulses[life] = nil
                 case .silent: silent.append(life)
                 }
             }
@@ -189,7 +190,7 @@ package final class BrokerWatch: Sendable {
             switch result {
             case .success(let connection):
                 note(life) { state in
-                    state.connections[life] = connection
+                    (state.connections[life], state.pulses[life]) = (connection, nil)
                     state.away[life] = nil
                     state.gone.remove(life)
                     state.reached.insert(life)
@@ -214,7 +215,8 @@ package final class BrokerWatch: Sendable {
         let isCurrent = state.withLock { state in
             guard state.connections[life].map(ObjectIdentifier.init) == connection else { return false }
             state.connections[life] = nil
-            state.pulses[life] = nil
+            // Its silence goes on until it takes another.
+            if state.pulses[life]?.isOverdue != true { state.pulses[life] = nil }
             return true
         }
         guard isCurrent else { return }

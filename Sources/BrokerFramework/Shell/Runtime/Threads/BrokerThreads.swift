@@ -86,6 +86,8 @@ struct BrokerThreads: Sendable {
         outbound.security = security[keyPath: party]
         outbound.group = loops ?? network
         outbound.followsNames = !areShared
+        // TCP doubles its pauses: after a cut it would stay silent for as long again.
+        outbound.userTimeout = areShared ? 0 : 8000
         // Only where nothing runs beside the clock can it not overtake an answer.
         if areShared { outbound.timers = timers }
         if let opened { outbound.opened = opened }
