@@ -43,6 +43,6 @@ import Testing
         #expect(Base64.decode(encoded) == Array(text.utf8))
     }
 
-    @Test(arguments: ["Z", "Zg=", "Z===", "Zg==Zg==", "Zm 9", "Zm9_"])
+    @Test(arguments: ["Z", "Zg=", "Z===", "====", "Zg==Zg==", "Zm 9", "Zm9_"])
     func `what is not base64 is refused`(text: String) { #expect(Base64.decode(text) == nil) }
 }

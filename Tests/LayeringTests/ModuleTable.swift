@@ -20,6 +20,7 @@ enum ModuleTable {
     /// Where Foundation may be used, and why.
     static let foundation = [
         "Sources/BrokerFramework/Tools/ProtocolGenerator/": "a tool that is run by hand and reads files",
+        "Sources/BrokerFramework/Doors/Admin/JSON/": "base64, in a module that has Foundation from ArgumentParser",
         "Sources/Plugins/Encryption/TLS/": "base64, in a module that has Foundation's Data from swift-crypto",
         "Sources/Plugins/SASLMechanisms/OAuthBearer/":
             "JSON and files, in a module that has Foundation from its libraries",
