@@ -47,7 +47,7 @@ struct Bench {
         return effects + step(.ticked)
     }
 
-    mutating func ask(_ request: RaftRequest) -> (reply: RaftReply?, effects: [Effect]) {
+    mutating func ask(_ request: RaftRequest) -> (reply: RaftResponse?, effects: [Effect]) {
         lastToken += 1
         let token = RequestToken(value: lastToken)
         let effects = step(.requestReceived(token, request))
@@ -68,7 +68,7 @@ struct Bench {
     mutating func fetch(
         from id: Int32 = 2, at offset: Int64, after epoch: Int32, leaderEpoch: Int32? = nil,
         highWatermark: Int64? = nil, wait: Int64 = 0
-    ) -> (reply: FetchReply?, effects: [Effect]) {
+    ) -> (reply: FetchResponse?, effects: [Effect]) {
         let request = FetchRequest(
             clusterID: "cluster", replica: Self.key(id), currentLeaderEpoch: leaderEpoch ?? replica.epoch,
             fetchOffset: offset, lastFetchedEpoch: epoch, highWatermark: highWatermark, maxWaitMilliseconds: wait,
@@ -103,7 +103,7 @@ struct Bench {
         return begin(leader, epoch: epoch).effects.sent.first?.correlation
     }
 
-    mutating func begin(_ leader: Int32, epoch: Int32) -> (reply: RaftReply?, effects: [Effect]) {
+    mutating func begin(_ leader: Int32, epoch: Int32) -> (reply: RaftResponse?, effects: [Effect]) {
         ask(
             .beginQuorumEpoch(
                 BeginQuorumEpochRequest(
@@ -138,12 +138,12 @@ extension [Effect] {
         }
     }
 
-    func reply(to token: RequestToken) -> RaftReply? {
+    func reply(to token: RequestToken) -> RaftResponse? {
         for case .reply(token, let reply) in self { return reply }
         return nil
     }
 
-    var fetchReplies: [FetchReply] {
+    var fetchReplies: [FetchResponse] {
         compactMap { if case .reply(_, .fetch(let reply)) = $0 { reply } else { nil } }
     }
 

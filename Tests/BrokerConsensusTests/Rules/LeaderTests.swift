@@ -60,7 +60,7 @@ import Testing
         #expect(bench.fetch(from: 3, at: 1, after: 1, highWatermark: 0, wait: 500).reply?.highWatermark == 1)
         #expect(bench.fetch(from: 3, at: 1, after: 1, highWatermark: 1, wait: 500).reply == nil)
         let effects = append(&bench)
-        #expect(effects.fetchReplies.map(\.content) == [.records(from: 1, upTo: 3, maxBytes: 1000)])
+        #expect(effects.fetchReplies.map(\.content) == [.range(from: 1, upTo: 3, maxBytes: 1000)])
         #expect(bench.fetch(from: 3, at: 3, after: 1, highWatermark: 1, wait: 500).reply == nil)
         #expect(bench.flush(effects).fetchReplies.map(\.highWatermark) == [3])
         #expect(bench.fetch(from: 3, at: 3, after: 1, highWatermark: 3, wait: 9000).reply == nil)
@@ -81,7 +81,7 @@ import Testing
         bench.lead()
         #expect(bench.fetch(at: 4, after: 2).reply?.content == .diverging(OffsetAndEpoch(offset: 3, epoch: 1)))
         #expect(bench.fetch(at: 9, after: 3).reply?.content == .diverging(OffsetAndEpoch(offset: 5, epoch: 3)))
-        #expect(bench.fetch(at: 3, after: 1).reply?.content == .records(from: 3, upTo: 6, maxBytes: 1000))
+        #expect(bench.fetch(at: 3, after: 1).reply?.content == .range(from: 3, upTo: 6, maxBytes: 1000))
     }
 
     @Test func `what is only in the snapshot is got from the snapshot`() {
@@ -94,7 +94,7 @@ import Testing
         #expect(bench.fetch(at: 0, after: 0).reply?.content == .snapshot(id))
         #expect(bench.fetch(at: 3, after: 2).reply?.content == .snapshot(id))
         #expect(bench.fetch(at: 4, after: 1).reply?.content == .snapshot(id))
-        #expect(bench.fetch(at: 4, after: 2).reply?.content == .records(from: 4, upTo: 7, maxBytes: 1000))
+        #expect(bench.fetch(at: 4, after: 2).reply?.content == .range(from: 4, upTo: 7, maxBytes: 1000))
 
         let request = { (id: OffsetAndEpoch, position: Int64) -> FetchSnapshotResponse? in
             let request = FetchSnapshotRequest(

@@ -90,7 +90,7 @@ final class Narrator {
         }
     }
 
-    private func tell(_ id: Int32, _ asker: Node.Asker, _ reply: RaftReply) {
+    private func tell(_ id: Int32, _ asker: Node.Asker, _ reply: RaftResponse) {
         let to = asker.node
         let header: ResponseHeader
         switch reply {
@@ -108,9 +108,9 @@ final class Narrator {
             switch reply.content {
             case .diverging(let end): return say(id, "tells \(to) that epoch \(end.epoch) ends at \(end.offset)")
             case .snapshot(let snapshot): return say(id, "tells \(to) to fetch the snapshot \(Self.text(snapshot))")
-            case .records(let from, let end, _):
+            case .range(let from, let end, _):
                 if tellsFetches { say(id, "sends \(to) records \(from)..<\(end), committed \(reply.highWatermark)") }
-            case .empty:
+            case .empty, .records:
                 if tellsFetches, header.error == .none {
                     say(id, "has nothing new for \(to), committed \(reply.highWatermark)")
                 }

@@ -21,31 +21,18 @@ struct Link: Hashable {
     let to: Int32
 }
 
-extension RaftReply {
+extension RaftResponse {
     /// The answer as the other side reads it, with the bytes added.
     func delivered(from disk: Disk) -> (RaftResponse, records: [Entry], digest: UInt64) {
         switch self {
-        case .vote(let reply): return (.vote(reply), [], 0)
-        case .beginQuorumEpoch(let reply): return (.beginQuorumEpoch(reply), [], 0)
-        case .endQuorumEpoch(let reply): return (.endQuorumEpoch(reply), [], 0)
-        case .fetch(let reply):
-            var records: [Entry] = []
-            let content: FetchResponse.Content
-            switch reply.content {
-            case .empty: content = .records([])
-            case .diverging(let end): content = .diverging(end)
-            case .snapshot(let id): content = .snapshot(id)
-            case .records(let offset, let limit, let maxBytes):
-                records = disk.log.read(from: offset, upTo: limit, count: Int(maxBytes) / bytesPerEntry)
-                content = .records(spans(of: records, at: offset))
-            }
-            let response = FetchResponse(header: reply.header, highWatermark: reply.highWatermark, content: content)
-            return (.fetch(response), records, 0)
+        case .vote, .beginQuorumEpoch, .endQuorumEpoch: return (self, [], 0)
+        case .fetch(var reply):
+            guard case .range(let offset, let limit, let maxBytes) = reply.content else { return (self, [], 0) }
+            let records = disk.log.read(from: offset, upTo: limit, count: Int(maxBytes) / bytesPerEntry)
+            reply.content = .records(spans(of: records, at: offset))
+            return (.fetch(reply), records, 0)
         case .fetchSnapshot(let reply):
-            let response = FetchSnapshotResponse(
-                header: reply.header, snapshotID: reply.snapshotID, sizeInBytes: reply.sizeInBytes,
-                position: reply.position, byteCount: reply.byteCount)
-            return (.fetchSnapshot(response), [], disk.snapshots.first { $0.id == reply.snapshotID }?.digest ?? 0)
+            return (self, [], disk.snapshots.first { $0.id == reply.snapshotID }?.digest ?? 0)
         }
     }
 

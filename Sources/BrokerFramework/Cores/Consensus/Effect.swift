@@ -28,7 +28,7 @@ package enum Effect: Hashable, Sendable {
     /// ``Event/requestFailed(_:)``.
     case send(CorrelationID, to: Int32, endpoints: [Endpoint], RaftRequest)
     /// Answer a request. Everything the answer promises is done by the effects before it.
-    case reply(RequestToken, RaftReply)
+    case reply(RequestToken, RaftResponse)
 
     // MARK: Snapshots
 

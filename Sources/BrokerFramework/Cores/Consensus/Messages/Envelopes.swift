@@ -7,16 +7,7 @@ package enum RaftRequest: Hashable, Sendable {
     case fetchSnapshot(FetchSnapshotRequest)
 }
 
-/// An answer to give.
-package enum RaftReply: Hashable, Sendable {
-    case vote(VoteResponse)
-    case beginQuorumEpoch(ResponseHeader)
-    case endQuorumEpoch(ResponseHeader)
-    case fetch(FetchReply)
-    case fetchSnapshot(FetchSnapshotResponse)
-}
-
-/// An answer that came in.
+/// An answer: one that came in, or one to give.
 package enum RaftResponse: Hashable, Sendable {
     case vote(VoteResponse)
     case beginQuorumEpoch(ResponseHeader)

@@ -26,13 +26,16 @@ package struct FetchRequest: Hashable, Sendable {
     }
 }
 
-/// A leader's answer to a fetch, on its way out: the driver adds the bytes.
-package struct FetchReply: Hashable, Sendable {
+/// A leader's answer to a fetch, without the bytes of the records: those are the driver's.
+package struct FetchResponse: Hashable, Sendable {
     package enum Content: Hashable, Sendable {
         /// No records: an error, or nothing new.
         case empty
-        /// Whole batches from `offset` on, at most up to `endOffset` and about `maxBytes` (the first batch always whole).
-        case records(from: Int64, upTo: Int64, maxBytes: Int32)
+        /// To be sent: the whole batches between two offsets, about `maxBytes` of them, and one at least.
+        case range(from: Int64, upTo: Int64, maxBytes: Int32)
+        /// The batches received, already checked (CRC, framing), in order. The driver keeps their bytes until the step returns;
+        /// ``Effect/appendFetched(_:baseOffset:endOffset:)`` tells what to take of them.
+        case records([BatchSpan])
         /// `DivergingEpoch`: the follower must cut its log.
         case diverging(OffsetAndEpoch)
         /// `SnapshotId`: the follower must fetch this snapshot first.
@@ -43,34 +46,12 @@ package struct FetchReply: Hashable, Sendable {
     /// -1 while the leader does not know it for its epoch.
     package let highWatermark: Int64
     package let logStartOffset: Int64
-    package let content: Content
+    package var content: Content
 
-    package init(header: ResponseHeader, highWatermark: Int64, logStartOffset: Int64, content: Content) {
+    package init(header: ResponseHeader, highWatermark: Int64, logStartOffset: Int64 = -1, content: Content) {
         self.header = header
         self.highWatermark = highWatermark
         self.logStartOffset = logStartOffset
-        self.content = content
-    }
-}
-
-/// A leader's answer to a fetch as it came in. The driver keeps the bytes of the records under the correlation id until
-/// the step that this is handed to returns; ``Effect/appendFetched(_:baseOffset:endOffset:)`` tells what to take of them.
-package struct FetchResponse: Hashable, Sendable {
-    package enum Content: Hashable, Sendable {
-        /// The batches received, already checked (CRC, framing), in order; may be empty.
-        case records([BatchSpan])
-        case diverging(OffsetAndEpoch)
-        case snapshot(OffsetAndEpoch)
-    }
-
-    package let header: ResponseHeader
-    /// Negative if the leader does not know it yet.
-    package let highWatermark: Int64
-    package let content: Content
-
-    package init(header: ResponseHeader, highWatermark: Int64, content: Content) {
-        self.header = header
-        self.highWatermark = highWatermark
         self.content = content
     }
 }

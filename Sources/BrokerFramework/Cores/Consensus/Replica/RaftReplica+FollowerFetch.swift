@@ -31,6 +31,8 @@ extension RaftReplica {
         guard response.header.error == .none else { return backOff(from: node) }
         let isUsable =
             switch response.content {
+            case .empty: append([], correlation, highWatermark: response.highWatermark)
+            case .range: false
             case .records(let spans): append(spans, correlation, highWatermark: response.highWatermark)
             case .diverging(let end): truncate(to: end)
             case .snapshot(let id): beginDownload(of: id)

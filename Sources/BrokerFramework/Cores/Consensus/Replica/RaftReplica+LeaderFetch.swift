@@ -10,11 +10,11 @@ extension RaftReplica {
     }
 
     mutating func replyFetch(
-        _ token: RequestToken, error: ErrorCode = .none, content: FetchReply.Content = .empty
+        _ token: RequestToken, error: ErrorCode = .none, content: FetchResponse.Content = .empty
     ) {
         var told: Int64 = -1
         if case .leader(let leader) = role, leader.isEstablished { told = highWatermark }
-        let reply = FetchReply(
+        let reply = FetchResponse(
             header: header(error), highWatermark: told, logStartOffset: log.startOffset, content: content)
         emit(.reply(token, .fetch(reply)))
     }
@@ -54,7 +54,7 @@ extension RaftReplica {
 
     private mutating func serve(_ request: FetchRequest, _ token: RequestToken) {
         if request.fetchOffset < log.endOffset {
-            let content = FetchReply.Content.records(
+            let content = FetchResponse.Content.range(
                 from: request.fetchOffset, upTo: log.endOffset, maxBytes: request.maxBytes)
             return replyFetch(token, content: content)
         }
@@ -84,9 +84,9 @@ extension RaftReplica {
         leader.parkedFetches.removeAll(where: isDue)
         role = .leader(leader)
         for fetch in due {
-            let content: FetchReply.Content =
+            let content: FetchResponse.Content =
                 fetch.offset < log.endOffset
-                ? .records(from: fetch.offset, upTo: log.endOffset, maxBytes: fetch.maxBytes) : .empty
+                ? .range(from: fetch.offset, upTo: log.endOffset, maxBytes: fetch.maxBytes) : .empty
             replyFetch(fetch.token, content: content)
         }
     }

@@ -167,10 +167,10 @@ package final class MetadataLog {
     }
 
     /// The bytes that go with an answer to another replica.
-    func bytes(for reply: RaftReply) throws -> ByteBuffer {
+    func bytes(for reply: RaftResponse) throws -> ByteBuffer {
         switch reply {
         case .fetch(let fetch):
-            guard case .records(let start, let end, let maxBytes) = fetch.content else { return ByteBuffer() }
+            guard case .range(let start, let end, let maxBytes) = fetch.content else { return ByteBuffer() }
             return try log.read(from: start, maxBytes: Int(maxBytes), upperBound: end).read()
         case .fetchSnapshot(let part) where part.byteCount > 0:
             return try snapshots.read(

@@ -19,10 +19,10 @@ package enum QuorumPeerFailure: Error, Sendable {
 
 /// An answer between replicas, with the records or the part of a snapshot that it brings.
 package struct QuorumReply: Sendable {
-    package let reply: RaftReply
+    package let reply: RaftResponse
     package let bytes: ByteBuffer
 
-    package init(_ reply: RaftReply, _ bytes: ByteBuffer = ByteBuffer()) {
+    package init(_ reply: RaftResponse, _ bytes: ByteBuffer = ByteBuffer()) {
         self.reply = reply
         self.bytes = bytes
     }
@@ -31,23 +31,11 @@ package struct QuorumReply: Sendable {
 extension RaftResponse {
     /// The answer as the core takes it; nil if its records are damaged.
     init?(_ reply: QuorumReply) {
-        switch reply.reply {
-        case .vote(let response): self = .vote(response)
-        case .beginQuorumEpoch(let response): self = .beginQuorumEpoch(response)
-        case .endQuorumEpoch(let response): self = .endQuorumEpoch(response)
-        case .fetch(let fetch):
-            let content: FetchResponse.Content
-            switch fetch.content {
-            case .empty: content = .records([])
-            case .diverging(let end): content = .diverging(end)
-            case .snapshot(let id): content = .snapshot(id)
-            case .records:
-                guard let spans = Self.spans(of: reply.bytes) else { return nil }
-                content = .records(spans)
-            }
-            self = .fetch(FetchResponse(header: fetch.header, highWatermark: fetch.highWatermark, content: content))
-        case .fetchSnapshot(let response): self = .fetchSnapshot(response)
-        }
+        self = reply.reply
+        guard case .fetch(var fetch) = self, case .range = fetch.content else { return }
+        guard let spans = Self.spans(of: reply.bytes) else { return nil }
+        fetch.content = .records(spans)
+        self = .fetch(fetch)
     }
 
     /// Where the whole batches lie that a fetch brought; it may end in the middle of one.

@@ -53,7 +53,7 @@ extension BrokerWire.FetchRequest: QuorumRequest {
         if version >= 12 {
             partition.currentLeader = .init(leaderID: header.leaderID ?? -1, leaderEpoch: header.leaderEpoch)
             switch fetch.content {
-            case .empty, .records: break
+            case .empty, .range, .records: break
             case .diverging(let end): partition.divergingEpoch = .init(epoch: end.epoch, endOffset: end.offset)
             case .snapshot(let id): partition.snapshotID = .init(endOffset: id.offset, epoch: id.epoch)
             }
@@ -74,20 +74,20 @@ extension BrokerWire.FetchRequest: QuorumRequest {
             epoch: partition.currentLeader.leaderEpoch,
             response.nodeEndpoints.map { (nodeID: $0.nodeID, host: $0.host, port: Int($0.port)) })
         let bytes = partition.records?.buffer ?? ByteBuffer()
-        let content: FetchReply.Content =
+        let content: BrokerConsensus.FetchResponse.Content =
             if partition.divergingEpoch != .init() {
                 .diverging(
                     OffsetAndEpoch(offset: partition.divergingEpoch.endOffset, epoch: partition.divergingEpoch.epoch))
             } else if partition.snapshotID != .init() {
                 .snapshot(OffsetAndEpoch(offset: partition.snapshotID.endOffset, epoch: partition.snapshotID.epoch))
             } else if bytes.readableBytes > 0 {
-                .records(from: 0, upTo: .max, maxBytes: .max)
+                .range(from: 0, upTo: .max, maxBytes: .max)
             } else {
                 .empty
             }
         return QuorumReply(
             .fetch(
-                FetchReply(
+                .init(
                     header: header, highWatermark: partition.highWatermark, logStartOffset: partition.logStartOffset,
                     content: content)), bytes)
     }
