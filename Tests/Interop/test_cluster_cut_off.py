@@ -14,7 +14,7 @@ from command_line import CommandLine
 from messages import (ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, FETCH, FIND_COORDINATOR, INIT_PRODUCER_ID,
                       METADATA, OFFSET_FETCH, PRODUCE)
 from records import Record, batch
-from talk import list_offset, place, produce
+from talk import fetch, list_offset, place, produce
 from test_cluster import start_together, until_known
 from test_cluster_replicas import create, end, put, under_one_controller
 from test_hostile_leftovers import ADD_PARTITIONS_TO_TXN
@@ -305,3 +305,14 @@ def test_a_coordinator_that_is_cut_off_tells_stable_offsets_only_if_it_can_write
         assert bool(select.select([wire.socket], [], [], 20 if is_told else 6)[0]) == is_told
         first.process.send_signal(signal.SIGCONT)
         assert wire.receive(OFFSET_FETCH, 7)[1].error == 0
+
+
+def test_a_leader_that_hears_of_no_controller_calls_no_position_out_of_range(executable):
+    with running(under_one_controller(executable, 2, more=PATIENT)) as (first, second), second.connect(30) as wire:
+        shared, own = (create({1: first, 2: second}, replicas, {}) for replicas in ([2, 1], [2]))
+        until(lambda: fetch(wire, shared, 20).error == 1, 20, what="OFFSET_OUT_OF_RANGE")
+        first.kill()
+        time.sleep(3)  # it knows that this is no passing silence
+        until(lambda: fetch(wire, shared, 20).error == 6, 10, what="NOT_LEADER_OR_FOLLOWER")
+        assert fetch(wire, shared, 20, 12, fields={"last_epoch": 5}).error == 6
+        assert fetch(wire, own, 20).error == 1

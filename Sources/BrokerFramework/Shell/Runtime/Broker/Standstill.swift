@@ -22,7 +22,7 @@ final class Standstill: Sendable {
     let isForsaken = Atomic(false)
 
     /// Whether it hears of no active controller, be there one or not.
-    let isLeaderless = Atomic(false)
+    private let isLeaderless = Atomic(false)
 
     /// How long it takes to catch up with the metadata, in milliseconds.
     private static let catchingUp: Int64 = 3000
@@ -37,6 +37,9 @@ final class Standstill: Sendable {
     func mayBeOutdated(at now: Int64) -> Bool {
         doubts(at: now) && times.withLock { $0.caughtUp < .max } || now < contact.withLock { $0.missedUntil }
     }
+
+    /// The same for however long no controller is heard of: what would make a client give up its position is not said meanwhile.
+    func mayBeDeposed(at now: Int64) -> Bool { isLeaderless.load(ordering: .relaxed) || mayBeOutdated(at: now) }
 
     /// Whether a loop has stood still until just now.
     func hasStood(at now: Int64) -> Bool { times.withLock { now >= $0.due || now < $0.caughtUp && $0.caughtUp < .max } }

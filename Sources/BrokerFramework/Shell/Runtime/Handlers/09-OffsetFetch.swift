@@ -5,7 +5,7 @@ import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
-import Synchronization
+import BrokerWorld
 
 /// Tells how far groups have read.
 struct OffsetFetchHandler: APIHandler {
@@ -45,15 +45,15 @@ struct OffsetFetchHandler: APIHandler {
         guard wanted.count == 1 else { return respond(to: request, wanted, call) }
         let id = wanted[0].groupID
         groups.pace(call, at: id)
-        guard request.requireStable, mayBeOutdated || partitions.standstill.isForsaken.load(ordering: .relaxed),
+        guard request.requireStable, partitions.standstill.mayBeDeposed(at: partitions.timers.now()),
             call.rights.allows(.group(.describe, id))
         else { return groups.inTurn(of: id, answering: call) { respond(to: request, wanted, call) } }
         // The group may have gone on at another coordinator, and would process its records twice.
         groups.submit(id, for: call) { shard, token, _ in
             shard.confirm(token)
         } answer: { reply in
-            if case .ended(.none) = reply { return respond(to: request, wanted, call) }
-            respond(to: request, wanted, call, refusal: KafkaError(.coordinatorNotAvailable))
+            let refusal: KafkaError? = if case .ended(.none) = reply { nil } else { .init(.coordinatorNotAvailable) }
+            groups.inTurn(of: id, answering: call) { respond(to: request, wanted, call, refusal: refusal) }
         } refusal: {
             respond(to: request, wanted, call, refusal: $0)
         }

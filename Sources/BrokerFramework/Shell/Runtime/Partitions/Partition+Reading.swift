@@ -41,10 +41,12 @@ extension Partition {
             guard end.epoch >= 0, end.endOffset >= 0 else {
                 // The log is about to hear of this leader's epoch: no reason for a follower to begin anew.
                 if wanted.follower != nil, wanted.currentLeaderEpoch >= 0 { throw PartitionError(.unknownLeaderEpoch) }
+                try checkLead()
                 throw PartitionError(.offsetOutOfRange, "The epoch \(wanted.lastFetchedEpoch) is not in this log.")
             }
             let agrees = end.epoch >= wanted.lastFetchedEpoch && end.endOffset >= wanted.offset
             if !agrees, wanted.follower != nil || !isHole(end.endOffset, upTo: wanted.offset) {
+                if wanted.follower == nil { try checkLead() }
                 fetched.diverging = end
                 return fetched
             }
@@ -103,16 +105,22 @@ extension Partition {
                 fetched.records = records
                 return fetched
             }
-            // Or the consumer would give up a position among the next leader's records.
-            if wanted.offset > limit, standstill.mayBeOutdated(at: world.monotonicNanoseconds()) {
-                throw PartitionError(.notLeaderOrFollower)
-            }
+            if wanted.offset > limit { try checkLead() }
             let failure = PartitionError(error)
             if failure.code == .kafkaStorageError { state.withLock { $0.traffic.failedFetchRequests &+= 1 } }
             throw failure
         }
         return fetched
     }
+
+    /// Whether another replica may lead without this one's knowing.
+    var mayBeDeposed: Bool {
+        standstill.mayBeDeposed(at: world.monotonicNanoseconds())
+            && state.withLock { $0.replica.partition.replicas.count > 1 }
+    }
+
+    /// Before a reader is told that its position is not in the log: it may be among the next leader's records.
+    private func checkLead() throws(PartitionError) { if mayBeDeposed { throw PartitionError(.notLeaderOrFollower) } }
 
     private func records(behindDamage wanted: FetchRead, below limit: Offset) -> FetchedPartition.Records? {
         guard let lost = log.recovery.damage.first(where: { $0.offsets.contains(wanted.offset) }),
@@ -257,6 +265,7 @@ extension Partition {
     ) throws(PartitionError) -> FetchedPartition.EpochEnd {
         try check(currentLeaderEpoch)
         let current = leaderEpoch
+        if epoch > current { try checkLead() }
         // The current epoch may have no record yet.
         if epoch == current { return (epoch: current, endOffset: log.logEndOffset) }
         let end = log.endOffset(for: epoch)

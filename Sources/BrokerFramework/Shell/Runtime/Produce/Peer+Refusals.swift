@@ -3,7 +3,6 @@ import BrokerModel
 import BrokerNetwork
 import BrokerPrimitives
 import BrokerWire
-import BrokerWorld
 import NIOCore
 import Synchronization
 
@@ -39,9 +38,7 @@ extension Peer {
                 return answer
             }
             // What is missing may be with the next leader, and a producer that hears otherwise gives up.
-            if error.code == .outOfOrderSequenceNumber,
-                partition.standstill.mayBeOutdated(at: partition.world.monotonicNanoseconds())
-            {
+            if error.code == .outOfOrderSequenceNumber, partition.mayBeDeposed {
                 error = PartitionError(.notLeaderOrFollower)
             }
             // Java's producer goes on at a new leader while batches wait for the old one, and repeats those any number later.

@@ -64,8 +64,7 @@ extension Partition {
 
     /// The same, or this broker would not have heard of it.
     var mayLackReplicas: Bool {
-        lacksReplicas || standstill.isLeaderless.load(ordering: .relaxed)
-            || standstill.mayBeOutdated(at: world.monotonicNanoseconds())
+        lacksReplicas || standstill.mayBeDeposed(at: world.monotonicNanoseconds())
     }
 
     /// Not counting replicas that are being added.
