@@ -18,7 +18,7 @@ from talk import fetch, list_offset, place, produce
 from test_cluster import start_together, until_known
 from test_cluster_replicas import create, end, put, under_one_controller
 from test_hostile_leftovers import ADD_PARTITIONS_TO_TXN
-from wire import Closed
+from wire import Closed, Connection
 
 PATIENT = "broker.session.timeout.ms=300000\nreplica.lag.time.max.ms=300000\n"
 
@@ -316,3 +316,18 @@ def test_a_leader_that_hears_of_no_controller_calls_no_position_out_of_range(exe
         until(lambda: fetch(wire, shared, 20).error == 6, 10, what="NOT_LEADER_OR_FOLLOWER")
         assert fetch(wire, shared, 20, 12, fields={"last_epoch": 5}).error == 6
         assert fetch(wire, own, 20).error == 1
+
+
+def test_who_asks_for_thousands_of_producer_ids_leaves_one_for_another(executable):
+    with running(under_one_controller(executable, 2, more=PATIENT)) as (first, second), contextlib.ExitStack() as held:
+        first.freeze()
+        for _ in range(14):
+            greedy = held.enter_context(second.connect())
+            for _ in range(400):
+                greedy.send(INIT_PRODUCER_ID, 2)
+        time.sleep(1)  # all are read
+        modest = held.enter_context(Connection(second.host, second.port, 30, source="127.0.0.2"))
+        modest.send(INIT_PRODUCER_ID, 2)
+        time.sleep(0.2)
+        first.process.send_signal(signal.SIGCONT)
+        assert modest.receive(INIT_PRODUCER_ID, 2)[1].error == 0

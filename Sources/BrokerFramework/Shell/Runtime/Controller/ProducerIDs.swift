@@ -8,8 +8,9 @@ package final class ProducerIDs: Sendable {
     private struct State {
         var next: ProducerID = 0
         var end: ProducerID = 0
-        /// The first of them has asked for a block.
-        var waiting: [@Sendable (ProducerID?) -> Void] = []
+        /// By owner. The first of them has asked for a block.
+        var waiting: [String: [@Sendable (ProducerID?) -> Void]] = [:]
+        var waitingCount = 0
     }
 
     private let controller: ControllerDriver
@@ -23,19 +24,22 @@ package final class ProducerIDs: Sendable {
         self.broker = broker
     }
 
-    /// So many wait for a block at most: their clients may have left long ago.
+    /// So many wait for a block at most, and a few more of each owner: their clients may have left long ago.
     private static let mostWaiting = 5_000
 
     /// Calls `then` with an id that nobody else ever gets, or nil if there is none now; perhaps later, on any thread.
-    package func next(then: @escaping @Sendable (ProducerID?) -> Void) {
+    package func next(for owner: String, then: @escaping @Sendable (ProducerID?) -> Void) {
         let (id, place) = state.withLock { state -> (ProducerID?, Int?) in
             if state.next < state.end {
                 defer { state.next += 1 }
                 return (state.next, nil)
             }
-            guard state.waiting.count < Self.mostWaiting else { return (nil, nil) }
-            state.waiting.append(then)
-            return (nil, state.waiting.count)
+            guard state.waitingCount < Self.mostWaiting || state.waiting[owner, default: []].count < 64 else {
+                return (nil, nil)
+            }
+            state.waiting[owner, default: []].append(then)
+            state.waitingCount += 1
+            return (nil, state.waitingCount)
         }
         guard let place else { return then(id) }
         if place == 1 { ask() }
@@ -54,10 +58,12 @@ package final class ProducerIDs: Sendable {
                 state.next = block.producerIDStart
                 state.end = block.producerIDStart + ProducerID(block.producerIDLen)
             }
-            return exchange(&state.waiting, with: [])
+            state.waitingCount = 0
+            return exchange(&state.waiting, with: [:])
         }
-        for then in waiting {
-            if block == nil { then(nil) } else { next(then: then) }
+        // Who wants fewest goes first.
+        for (owner, all) in waiting.sorted(by: { ($0.value.count, $0.key) < ($1.value.count, $1.key) }) {
+            for then in all { if block == nil { then(nil) } else { next(for: owner, then: then) } }
         }
     }
 }

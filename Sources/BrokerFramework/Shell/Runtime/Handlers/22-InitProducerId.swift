@@ -29,7 +29,7 @@ struct InitProducerIdHandler: APIHandler {
     }
 
     private func withFreshID(_ call: Call<InitProducerIdRequest>, then: @escaping @Sendable (ProducerID) -> Void) {
-        producerIDs.next { fresh in
+        producerIDs.next(for: call.owner) { fresh in
             guard let fresh else { return call.respond(.failure(.coordinatorNotAvailable)) }
             then(fresh)
         }

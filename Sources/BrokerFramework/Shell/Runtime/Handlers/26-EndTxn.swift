@@ -23,7 +23,7 @@ struct EndTxnHandler: APIHandler {
         coordinator.pace(call, at: request.transactionalID)
         // Only where the epochs are used up somebody else goes on.
         guard request.producerEpoch >= .max - 1 else { return end(request, fresh: -1, call) }
-        producerIDs.next { [self] fresh in
+        producerIDs.next(for: call.owner) { [self] fresh in
             guard let fresh else { return call.respond(.failure(.coordinatorNotAvailable)) }
             end(request, fresh: fresh, call)
         }
