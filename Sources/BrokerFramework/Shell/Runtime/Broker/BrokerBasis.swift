@@ -34,7 +34,7 @@ struct BrokerBasis: Sendable {
     func server(
         _ handlers: HandlerTable, _ authorizer: ContainedAuthorizer, _ quotas: ClientQuotas,
         on loops: MultiThreadedEventLoopGroup, aside: any WorkThreads, interceptor: (any RequestInterceptor)?,
-        refusal: @escaping @Sendable (_ host: String) -> Int64? = { _ in nil },
+        mostInFlight: Int = .max, refusal: @escaping @Sendable (_ host: String) -> Int64? = { _ in nil },
         whenDisconnected: @escaping @Sendable (Peer) -> Void = { _ in }
     ) -> NetworkServer {
         let dispatcher = Dispatcher(
@@ -43,6 +43,7 @@ struct BrokerBasis: Sendable {
         let identification = Identification(
             plugins.policies, use: use(of: .principalBuilder), world: world, logger: logger)
         var inbound = NetworkConfig(config)
+        inbound.maximumInFlightByteCount = min(inbound.maximumInFlightByteCount, mostInFlight)
         inbound.opened = hooks.opened
         return NetworkServer(
             group: loops, handler: dispatcher, config: inbound, timers: threads.timers,
