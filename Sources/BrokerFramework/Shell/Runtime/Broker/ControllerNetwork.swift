@@ -48,7 +48,7 @@ struct ControllerNetwork: Sendable {
         envelopes.add(ListPartitionReassignmentsRequest.self) { [metadata] request, _, rights, then in
             then(ListPartitionReassignmentsHandler.answer(request, rights, metadata.image))
         }
-        envelopes.add(DescribeQuorumRequest.self, describeQuorum.answer)
+        envelopes.add(DescribeQuorumRequest.self) { describeQuorum.answer($0, $1, $2, $3) }
         table.add(envelopes)
         table.add(DescribeConfigsHandler(metadata: metadata, config: basis.config))
         table.add(DescribeAclsHandler(metadata: metadata, keepsAcls: basis.keepsAcls))

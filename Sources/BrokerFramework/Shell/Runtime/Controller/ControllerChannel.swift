@@ -70,17 +70,19 @@ package final class ControllerChannel: Sendable {
     ///
     /// - Parameter then: gets the answer on any thread; nil if there is none.
     func ask<Request: WireRequest>(
-        _ request: Request, of leader: KnownLeader?, then: @escaping @Sendable (Request.Response?) -> Void
+        _ request: Request, of leader: KnownLeader?, for payer: (any Payer)?,
+        then: @escaping @Sendable (Request.Response?) -> Void
     ) {
         connect(.clients, to: leader) { [self] connection in
             guard let connection else { return then(nil) }
-            ask(request, over: connection, inTurnOf: "\(Request.apiKey.rawValue)", then: then)
+            let turn = "\(Request.apiKey.rawValue) \(payer?.owner ?? "")"
+            ask(request, over: connection, inTurnOf: turn, unless: { payer?.isAbandoned == true }, then: then)
         }
     }
 
     private func ask<Request: WireRequest>(
         _ request: Request, over connection: OutboundConnection, inTurnOf name: String,
-        unless isAbandoned: @escaping @Sendable () -> Bool = { false },
+        unless isAbandoned: @escaping @Sendable () -> Bool,
         then: @escaping @Sendable (Request.Response?) -> Void
     ) {
         turns.wait(for: "\(connection.address) \(name)") { [configuration] turn in

@@ -202,9 +202,11 @@ package final class ControllerDriver: Sendable {
     /// Asks the active controller something, where that is another node.
     ///
     /// - Parameter then: gets the answer on any thread; nil if there is none.
-    func ask<Request: WireRequest>(_ request: Request, then: @escaping @Sendable (Request.Response?) -> Void) {
+    func ask<Request: WireRequest>(
+        _ request: Request, for payer: (any Payer)?, then: @escaping @Sendable (Request.Response?) -> Void
+    ) {
         guard let channel else { return then(nil) }
-        eventLoop.execute { [controller] in channel.ask(request, of: controller.value.leader, then: then) }
+        eventLoop.execute { [controller] in channel.ask(request, of: controller.value.leader, for: payer, then: then) }
     }
 
     /// Takes what another replica of the metadata log asks. `reply` is called at most once, on the controller's thread.

@@ -21,7 +21,7 @@ struct ListPartitionReassignmentsHandler: APIHandler {
         let own = Self.answer(request, call.rights, metadata.image)
         guard own.errorCode == .none, let controller, controller.standing != .active else { return call.respond(own) }
         // A move that this node has not heard of yet would pass for one that is over.
-        controller.ask(ListPartitionReassignmentsRequest(topics: nil)) { all in
+        controller.ask(ListPartitionReassignmentsRequest(topics: nil), for: call) { all in
             guard let all, all.errorCode == .none else { return call.respond(own) }
             call.respond(all.only(request.topics))
         }

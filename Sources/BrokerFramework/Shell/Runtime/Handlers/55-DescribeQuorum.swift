@@ -18,11 +18,11 @@ struct DescribeQuorumHandler: APIHandler {
     func actions(for request: DescribeQuorumRequest) -> [AuthorizableAction] { [.cluster(.describe)] }
 
     func handle(_ request: DescribeQuorumRequest, _ call: Call<DescribeQuorumRequest>) {
-        answer(request, call.version, call.rights) { call.respond($0) }
+        answer(request, call.version, call.rights, for: call) { call.respond($0) }
     }
 
     func answer(
-        _ request: DescribeQuorumRequest, _ version: Int16, _ rights: Rights,
+        _ request: DescribeQuorumRequest, _ version: Int16, _ rights: Rights, for payer: (any Payer)? = nil,
         _ then: @escaping @Sendable (DescribeQuorumResponse) -> Void
     ) {
         guard rights.allows(.cluster(.describe)) else {
@@ -40,7 +40,7 @@ struct DescribeQuorumHandler: APIHandler {
             guard isForClients, quorum.description.role != .leader, asked.count == 1,
                 asked[0] == (TopicName.clusterMetadata, 0)
             else { return respond(own) }
-            controller.ask(DescribeQuorumRequest.aboutMetadata) { respond($0 ?? own) }
+            controller.ask(DescribeQuorumRequest.aboutMetadata, for: payer) { respond($0 ?? own) }
         }
     }
 

@@ -128,7 +128,7 @@ final class QuorumJoining: Sendable {
 
     /// The same node before it lost its directory; or another one, which must not lose its vote by that.
     private func takePlace(of former: Voter) {
-        controller.ask(DescribeQuorumRequest.aboutMetadata) { [self] answer in
+        controller.ask(DescribeQuorumRequest.aboutMetadata, for: nil) { [self] answer in
             guard let quorum = answer?.topics.first?.partitions.first, quorum.errorCode == .none else { return again() }
             let voter = quorum.currentVoters.first { $0.replicaID == key.id }
             let newest = quorum.currentVoters.map(\.lastFetchTimestamp).max() ?? 0
