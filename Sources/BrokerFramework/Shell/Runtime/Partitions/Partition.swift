@@ -277,9 +277,7 @@ package final class Partition: Sendable {
             if error.code == .invalidRecord { refusal.logStartOffset = log.logStartOffset }
             throw refusal
         }
-        // Its topic may have decompressed it ten thousandfold, for disks and followers to take.
-        let unpaid = admitted.bytes.readableBytes >> 3 &- (batch.bytes?.readableBytes ?? 0)
-        if unpaid > 0, batch.verification == nil { batch.sender.charge(produced: unpaid) }
+        if admitted.surcharge > 0, batch.verification == nil { batch.sender.charge(produced: admitted.surcharge) }
         if let placement = settings.plugins.placement { try verify(admitted.bytes, placement) }
         if settings.hasIntake, !batch.isPlaced {
             if settings.config.partitionerMode == .route {

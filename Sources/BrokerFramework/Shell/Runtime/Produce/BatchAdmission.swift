@@ -14,6 +14,8 @@ package struct BatchAdmission: Sendable {
     package struct Admitted: Sendable {
         package var bytes: ByteBuffer
         package var header: RecordBatchHeader
+        /// How many more bytes than were sent count against a quota: its topic may have decompressed it ten thousandfold.
+        var surcharge = 0
     }
 
     /// The most that one batch may decompress to. Kafka has no such limit, and so no defence.
@@ -275,6 +277,8 @@ package struct BatchAdmission: Sendable {
         header.attributes = header.attributes.with(compression: kept).subtracting(.logAppendTime)
         header.batchLength = Int32(
             truncatingIfNeeded: RecordBatchHeader.byteCount - RecordBatchHeader.overhead + stored.readableBytes)
-        return Admitted(bytes: RecordBatchBuilder.assemble(header: header, payload: stored), header: header)
+        return Admitted(
+            bytes: RecordBatchBuilder.assemble(header: header, payload: stored), header: header,
+            surcharge: stored.readableBytes / 8 - batch.buffer.readableBytes)
     }
 }
