@@ -430,7 +430,10 @@ def test_a_compacted_replica_keeps_no_record_whose_tombstone_it_has_to_cut_off(c
                                      "min.cleanable.dirty.ratio": 0})
 
     def has(node, value):
-        return any(value in file.read_bytes() for file in cluster[node].data.glob(f"{topic}-0/*.log"))
+        try:
+            return any(value in file.read_bytes() for file in cluster[node].data.glob(f"{topic}-0/*.log"))
+        except FileNotFoundError:  # the cleaner has come between
+            return has(node, value)
 
     def clean(away, by):
         until(lambda: put(cluster[1], topic, by, b"hot") or not has(1, away), 30, what=f"the end of {away}")
