@@ -112,7 +112,7 @@ struct SlowDiskTests {
             await clock.advance(by: .seconds(seconds))
             return standstill.doubts(at: clock.timers.now())
         }
-        _ = standstill.watch(loops, clock.timers, isCutOff: { false }, hasLeader: { true }, while: { true })
+        _ = standstill.watch(loops, clock.timers, isCutOff: { false }, isInformed: { true }, while: { true })
         #expect(await !doubts(after: 5, running: loops))
         let disk = DispatchSemaphore(value: 0)
         loops[1].execute { disk.wait() }
@@ -128,7 +128,7 @@ struct SlowDiskTests {
         let (clock, standstill) = (VirtualClock(start: 0), Standstill())
         let isCutOff = Atomic(false)
         _ = standstill.watch(
-            [], clock.timers, isCutOff: { isCutOff.load(ordering: .relaxed) }, hasLeader: { true }, while: { true })
+            [], clock.timers, isCutOff: { isCutOff.load(ordering: .relaxed) }, isInformed: { true }, while: { true })
         for (cut, seconds, expected) in [(false, 5, false), (true, 3, true), (false, 2, false), (true, 15, false)] {
             isCutOff.store(cut, ordering: .relaxed)
             await clock.advance(by: .seconds(seconds))

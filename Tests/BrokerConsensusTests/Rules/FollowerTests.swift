@@ -38,6 +38,18 @@ import Testing
         #expect(bench.flush(effects).fetchRequests.map(\.fetchOffset) == [3])
     }
 
+    @Test func `a follower is behind until it has what its leader says is committed`() {
+        var bench = Bench()
+        var fetch = bench.follow()
+        for offset: Int64 in [0, 3] {
+            #expect(bench.replica.isBehind)
+            let effects = bench.answer(
+                fetch, .records([BatchSpan(baseOffset: offset, endOffset: offset + 3, epoch: 1)]), highWatermark: 6)
+            fetch = bench.flush(effects).sent.first?.correlation
+        }
+        #expect(!bench.replica.isBehind)
+    }
+
     @Test func `the high watermark is never beyond the log, and never goes back`() {
         var bench = Bench()
         let fetch = bench.follow()

@@ -38,13 +38,13 @@ extension RaftReplica {
             case .snapshot(let id): beginDownload(of: id)
             }
         guard isUsable else { return backOff(from: node) }
-        heardFromLeader()
+        heardFromLeader(isBehind: response.highWatermark < 0 || highWatermark < response.highWatermark)
     }
 
-    private mutating func heardFromLeader() {
+    private mutating func heardFromLeader(isBehind: Bool = true) {
         guard case .follower(var follower) = role else { return }
         follower.fetchDeadline = now + configuration.fetchTimeoutMilliseconds
-        follower.hasFetchedFromLeader = true
+        (follower.hasFetchedFromLeader, follower.isBehind) = (true, isBehind)
         role = .follower(follower)
     }
 

@@ -78,6 +78,9 @@ package struct RaftReplica: Sendable {
         return exchange(&effects, with: [])
     }
 
+    /// Whether it follows, and has yet to copy what is committed.
+    package var isBehind: Bool { if case .follower(let follower) = role { follower.isBehind } else { false } }
+
     /// Whether it leads, but most voters have been silent for so long that they may have elected another.
     package func mayBeDeposed(at now: Int64) -> Bool {
         guard case .leader(let leader) = role, let deadline = leader.checkQuorumDeadline else { return false }

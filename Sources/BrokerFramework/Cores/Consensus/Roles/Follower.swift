@@ -7,6 +7,8 @@ struct Follower: Hashable, Sendable {
     var fetchDeadline: Int64
     /// Whether a fetch from this leader succeeded: as long as not, a pre-vote may be granted to others.
     var hasFetchedFromLeader = false
+    /// Whether it may lack something that was committed when its leader last answered.
+    var isBehind = true
     var download: SnapshotDownload?
 }
 

@@ -108,7 +108,7 @@ struct BrokerAssembly {
             let controller = quorum.controller
             let watch = data.partitions.standstill.watch(
                 threads.loops, threads.timers, isCutOff: { controller.isCutOff },
-                hasLeader: { controller.leader != -1 },
+                isInformed: { controller.isInformed },
                 while: { [weak partitions = data.partitions] in partitions?.hasSuccessors == true })
             shutdown.add {
                 await data.partitions.handover.run(data.partitions, on: threads.network, leave: life.leave)

@@ -21,8 +21,8 @@ final class Standstill: Sendable {
     /// Whether it has been cut off for so long that others will have given it up, if they can decide anything.
     let isForsaken = Atomic(false)
 
-    /// Whether it hears of no active controller, be there one or not.
-    private let isLeaderless = Atomic(false)
+    /// Whether it hears of no active controller, be there one or not, or has yet to catch up with it.
+    private let isUninformed = Atomic(false)
 
     /// How long it takes to catch up with the metadata, in milliseconds.
     private static let catchingUp: Int64 = 3000
@@ -39,7 +39,7 @@ final class Standstill: Sendable {
     }
 
     /// The same for however long no controller is heard of: what would make a client give up its position is not said meanwhile.
-    func mayBeDeposed(at now: Int64) -> Bool { isLeaderless.load(ordering: .relaxed) || mayBeOutdated(at: now) }
+    func mayBeDeposed(at now: Int64) -> Bool { isUninformed.load(ordering: .relaxed) || mayBeOutdated(at: now) }
 
     /// Whether a loop has stood still until just now.
     func hasStood(at now: Int64) -> Bool { times.withLock { now >= $0.due || now < $0.caughtUp && $0.caughtUp < .max } }
@@ -72,10 +72,10 @@ final class Standstill: Sendable {
     ///   - matters: whether another broker could lead.
     func watch(
         _ loops: [any EventLoop], _ timers: Timers, isCutOff: @escaping @Sendable () -> Bool,
-        hasLeader: @escaping @Sendable () -> Bool, while matters: @escaping @Sendable () -> Bool
+        isInformed: @escaping @Sendable () -> Bool, while matters: @escaping @Sendable () -> Bool
     ) -> Timers.Timer {
         timers.every(milliseconds: AnswerPulse.intervalMilliseconds) { [self] in
-            isLeaderless.store(!hasLeader(), ordering: .relaxed)
+            isUninformed.store(!isInformed(), ordering: .relaxed)
             var isForsaken = false
             defer { self.isForsaken.store(isForsaken, ordering: .relaxed) }
             guard matters() else { return cameRound(timers, nextWithin: .max) }

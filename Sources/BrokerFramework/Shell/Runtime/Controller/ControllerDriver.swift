@@ -53,6 +53,7 @@ package final class ControllerDriver: Sendable {
     var isLeftBehind: Bool { standing == .failed && status.hasSurvivors.load(ordering: .sequentiallyConsistent) }
     /// Who leads the quorum, as far as this node knows; −1 if nobody.
     package var leader: NodeID { status.leader.load(ordering: .relaxed) }
+    var isInformed: Bool { status.isInformed.load(ordering: .relaxed) }
     var isCutOff: Bool { status.isCutOff.load(ordering: .relaxed) }
 
     /// The finalized level of kraft.version, which is not in the metadata but in the quorum's control records.

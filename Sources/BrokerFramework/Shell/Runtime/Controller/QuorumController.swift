@@ -140,6 +140,7 @@ final class QuorumController {
         } catch { return fail(error) }
         let leader = quorum.leader.flatMap { quorum.silent.contains($0.id) ? nil : $0 }
         status.isCutOff.store(leader == nil && quorum.mayHaveMajority, ordering: .relaxed)
+        status.isInformed.store(leader != nil && !quorum.isBehind, ordering: .relaxed)
         if status.leader.exchange(leader?.id ?? -1, ordering: .relaxed) != leader?.id, let leader {
             channel?.turn(to: leader, timers)
         }
@@ -262,6 +263,7 @@ final class QuorumController {
         timer?.cancel()
         status.hasSurvivors.store(!isAlone, ordering: .sequentiallyConsistent)
         status.isCutOff.store(!isAlone, ordering: .relaxed)
+        status.isInformed.store(isAlone, ordering: .relaxed)
         status.set(.failed)
         let error = KafkaError(.kafkaStorageError, "The metadata log failed: \(error)")
         resign(error)

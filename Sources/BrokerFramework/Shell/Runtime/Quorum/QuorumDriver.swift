@@ -112,6 +112,7 @@ package final class QuorumDriver {
     var isForeign: Bool { strangers.count > voters.ids.count { $0 != replica.local.id } / 2 }
     /// Whether enough voters may be running to decide anything.
     var mayHaveMajority: Bool { voters.ids.count { !gone.contains($0) } > voters.ids.count / 2 }
+    var isBehind: Bool { replica.isBehind }
     var mayBeDeposed: Bool { replica.mayBeDeposed(at: world.monotonicMilliseconds) }
     /// Whether something waits for `flush`.
     package var awaitsFlush: Bool { unflushed != nil }
