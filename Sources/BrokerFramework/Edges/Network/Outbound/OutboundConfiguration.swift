@@ -25,7 +25,7 @@ package struct OutboundConfiguration: Sendable {
     package var closesAbruptly = false
     /// Whether a connection ends when the name that it was opened by turns out to lead elsewhere.
     package var followsNames = false
-    /// For how many milliseconds the other machine may leave bytes untaken (RFC 5482; on Linux); 0 leaves that to the system.
+    /// For how many milliseconds the other machine may be silent, or take no bytes (RFC 5482; on Linux); 0 leaves that to the system.
     package var userTimeout: Int32 = 0
 
     package init(clientID: String, softwareName: String, softwareVersion: String) {

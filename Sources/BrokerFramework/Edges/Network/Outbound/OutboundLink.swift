@@ -49,8 +49,11 @@ final class OutboundLink: Sendable {
             .connectTimeout(.milliseconds(timeout))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.socketOption(.so_keepalive), value: 1)
-            // Firewalls forget idle connections after minutes, and tell nobody.
-            .channelOption(.tcpOption(.init(rawValue: keepAliveSecondsOption)), value: 60)
+            // Firewalls forget idle connections after minutes, and tell nobody. And who waits for an answer has no bytes under way.
+            .channelOption(
+                .tcpOption(.init(rawValue: keepAliveSecondsOption)), value: configuration.userTimeout > 0 ? 2 : 60
+            )
+            .channelOption(.tcpOption(.init(rawValue: TCP_KEEPINTVL)), value: configuration.userTimeout > 0 ? 1 : 10)
             .channelOption(
                 .recvAllocator,
                 value: AdaptiveRecvByteBufferAllocator(minimum: 4096, initial: 16_384, maximum: 1 << 20)
