@@ -34,7 +34,7 @@ struct BrokerBasis: Sendable {
     func server(
         _ handlers: HandlerTable, _ authorizer: ContainedAuthorizer, _ quotas: ClientQuotas,
         on loops: MultiThreadedEventLoopGroup, aside: any WorkThreads, interceptor: (any RequestInterceptor)?,
-        mostInFlight: Int = .max, refusal: @escaping @Sendable (_ host: String) -> Int64? = { _ in nil },
+        isOfControllers: Bool = false, refusal: @escaping @Sendable (_ host: String) -> Int64? = { _ in nil },
         whenDisconnected: @escaping @Sendable (Peer) -> Void = { _ in }
     ) -> NetworkServer {
         let dispatcher = Dispatcher(
@@ -42,8 +42,7 @@ struct BrokerBasis: Sendable {
             logger: logger, interceptor: interceptor, whenDisconnected: whenDisconnected)
         let identification = Identification(
             plugins.policies, use: use(of: .principalBuilder), world: world, logger: logger)
-        var inbound = NetworkConfig(config)
-        inbound.maximumInFlightByteCount = min(inbound.maximumInFlightByteCount, mostInFlight)
+        var inbound = NetworkConfig(config, isOfControllers: isOfControllers)
         inbound.opened = hooks.opened
         return NetworkServer(
             group: loops, handler: dispatcher, config: inbound, timers: threads.timers,

@@ -16,10 +16,7 @@ struct ControllerNetwork: Sendable {
         server = basis.server(
             Self.table(basis, data, quorum, authorizer), authorizer, data.quotas,
             on: basis.config.isBroker ? basis.threads.controlPlane : basis.threads.network,
-            aside: basis.threads.controlSide, interceptor: quorum.formerLogins,
-            // No records come here: the memory is for those of the clients.
-            mostInFlight: basis.config.isBroker ? 64 << 20 : .max)
-        server.limitConnections(to: ConnectionMaximum(basis.config, isOfControllers: true))
+            aside: basis.threads.controlSide, interceptor: quorum.formerLogins, isOfControllers: true)
     }
 
     private static func table(

@@ -5,7 +5,8 @@ import BrokerWorld
 import NIOCore
 
 extension NetworkConfig {
-    init(_ config: BrokerConfig) {
+    /// - Parameter isOfControllers: no records come there, so a broker's memory is not for it, nor need its sockets hold little.
+    init(_ config: BrokerConfig, isOfControllers: Bool = false) {
         let idle = config.long("connections.max.idle.ms")
         let inFlight = config.long("queued.max.request.bytes")
         let memory = min(Machine.memoryByteCount, Machine.memoryLimitByteCount ?? .max)
@@ -16,11 +17,12 @@ extension NetworkConfig {
                 maximumFrameByteCount: config.int("socket.request.max.bytes"),
                 maximumUnansweredRequests: config.int("queued.max.requests"),
                 idleMilliseconds: idle < 0 ? nil : idle),
-            maximumConnections: ConnectionMaximum(config),
-            maximumInFlightByteCount: inFlight <= 0 ? memory / 12 : Int(inFlight),
+            maximumConnections: ConnectionMaximum(config, isOfControllers: isOfControllers),
+            maximumInFlightByteCount: min(
+                inFlight <= 0 ? memory / 12 : Int(inFlight), isOfControllers && config.isBroker ? 64 << 20 : .max),
             backlog: config.int("socket.listen.backlog.size"),
             sendBufferByteCount: sending < 0 ? nil : sending,
-            receiveBufferByteCount: receiving < 0 ? nil : receiving)
+            receiveBufferByteCount: receiving < 0 || isOfControllers ? nil : receiving)
     }
 }
 
