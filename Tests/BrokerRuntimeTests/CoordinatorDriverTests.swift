@@ -23,7 +23,8 @@ struct CoordinatorDriverTests {
 
     private func load(
         _ broker: Broker, timers: Timers? = nil, memory: CoordinatorMemory? = nil,
-        threads: Workers = Workers(execute: { $0() }), workers: Workers = Workers(execute: { $0() }),
+        threads: any WorkThreads = BorrowedThreads(execute: { $0() }),
+        workers: any WorkThreads = BorrowedThreads(execute: { $0() }),
         perform: @escaping @Sendable (CoordinatorErrand<TransactionShard>) -> Void = { _ in }
     ) -> TransactionCoordinator {
         let coordinator = TransactionCoordinator(
@@ -64,7 +65,7 @@ struct CoordinatorDriverTests {
     @Test func `loading takes none of the workers, which followers need`() async throws {
         let broker = try await start()
         for id in ["x", "y"] {
-            let coordinator = load(broker, workers: Workers(execute: { _ in }))
+            let coordinator = load(broker, workers: BorrowedThreads(execute: { _ in }))
             try begin(id, at: coordinator)
             coordinator.stop()
         }
@@ -76,7 +77,7 @@ struct CoordinatorDriverTests {
         let before = load(broker)
         try begin("x", at: before)
         before.stop()
-        let coordinator = load(broker, threads: Workers(execute: { _ in }))
+        let coordinator = load(broker, threads: BorrowedThreads(execute: { _ in }))
         let told = Mutex(0)
         coordinator.whenReady("x") { told.withLock { $0 += 1 } }
         #expect(told.withLock { $0 } == 0)
@@ -89,7 +90,7 @@ struct CoordinatorDriverTests {
 
     @Test func `topics that are deleted while a shard is busy cost it one step`() async throws {
         let broker = try await start()
-        let threads = Workers(execute: { $0() })
+        let threads = BorrowedThreads(execute: { $0() })
         let coordinator = load(broker, threads: threads)
         coordinator.inTurn(of: "x", for: nil) {
             var delta = MetadataDelta()

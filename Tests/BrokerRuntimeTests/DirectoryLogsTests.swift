@@ -18,7 +18,7 @@ import Testing
 @Suite(.timeLimit(.minutes(2)))
 struct DirectoryLogsTests {
     private let storage = WatchedStorage()
-    private let workers = Workers(count: 4)
+    private let workers = SideThreads(count: 4)
     private static let topic = TopicImage(
         name: "t", id: id(1),
         partitions: Array(repeating: PartitionImage(replicas: [1], leader: 1, directories: []), count: 3))

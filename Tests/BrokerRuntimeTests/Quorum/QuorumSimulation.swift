@@ -140,7 +140,7 @@ final class QuorumSimulation: @unchecked Sendable {
                 },
             policyReview: TopicPolicyReview([], containment: containment, timers: timers, world: world, logger: logger),
             // Much may happen while a snapshot is encoded.
-            workers: Workers { [self] work in
+            workers: BorrowedThreads { [self] work in
                 _ = timers.schedule(afterMilliseconds: chance(20) ? Int64(random.number(1...5000)) : 0, work)
             },
             world: world, timers: timers, logger: logger)

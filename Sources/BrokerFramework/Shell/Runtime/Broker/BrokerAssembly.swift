@@ -75,7 +75,7 @@ struct BrokerAssembly {
             directory: directory, config: config, plugins: plugins, threads: threads, hooks: hooks, world: world,
             logger: logger)
         let data = BrokerData(basis)
-        data.config.onChange { threads.workers.resize(to: $0.int("background.threads")) }
+        data.config.onChange { (threads.workers as? SideThreads)?.resize(to: BrokerThreads.workerCount($0)) }
         let quorum = try await BrokerQuorum.start(basis, data)
         let controllers = ControllerNetwork(basis, listeners, data, quorum)
         // Other nodes need to hear from this one until it has handed everything over.

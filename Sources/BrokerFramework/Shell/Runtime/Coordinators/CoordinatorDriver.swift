@@ -25,7 +25,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     private let compression: CompressionType
     private let partitions: ReplicaManager
     private let threads: any WorkThreads
-    private let workers: Workers
+    private let workers: any WorkThreads
     private let world: World
     private let timers: Timers
     private let logger: Logger
@@ -49,7 +49,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
 
     package init(
         topic: String, compression: CompressionType = .none, partitions: ReplicaManager, threads: any WorkThreads,
-        workers: Workers, world: World, timers: Timers, logger: Logger,
+        workers: any WorkThreads, world: World, timers: Timers, logger: Logger,
         perform: @escaping @Sendable (CoordinatorErrand<Shard>) -> Void = { _ in },
         makeShard: @escaping @Sendable () -> Shard
     ) {

@@ -6,7 +6,7 @@ internal import Synchronization
 
 /// Flushes partitions' logs to the disk, one flush for all appends that wait for it, and lets the partitions know.
 package final class Flusher: Sendable {
-    private let workers: Workers
+    private let workers: any WorkThreads
     /// By partition: how far its next flush must go, 0 for no other, and since when one is under way, in milliseconds; `.max` while it waits in a lane.
     private let pending = UnfairMutex<[ObjectIdentifier: (end: Offset, since: Int64)]>([:])
     private let turns = TurnsByName()
@@ -18,7 +18,7 @@ package final class Flusher: Sendable {
     /// How long flushes took.
     package let durations = LatencyHistogram()
 
-    package init(workers: Workers, world: World) {
+    package init(workers: any WorkThreads, world: World) {
         self.workers = workers
         self.world = world
         lanes = (0..<4).map { _ in SideLane(workers) }

@@ -171,7 +171,8 @@ package final class LogManager: Sendable {
     ///
     /// - Returns: the logs that may have lost records which clients have seen.
     package func start(
-        _ image: MetadataImage, workers: Workers, progress: StartProgress, isCompacted: @Sendable (TopicImage) -> Bool,
+        _ image: MetadataImage, workers: any WorkThreads, progress: StartProgress,
+        isCompacted: @Sendable (TopicImage) -> Bool,
         configuration: @escaping @Sendable (TopicImage) -> LogConfiguration
     ) async -> [RecoveredLog] {
         main.sweep(image) { self.chosen(by: $0) == nil && self.isReplica($1) }
@@ -222,7 +223,7 @@ package final class LogManager: Sendable {
     /// Flushes and closes every log. None waits for another's storage.
     ///
     /// - Parameter brokerEpoch: nil if the broker has never served.
-    package func close(brokerEpoch: Int64?, workers: Workers) async {
+    package func close(brokerEpoch: Int64?, workers: any WorkThreads) async {
         await withTaskGroup(of: Void.self) { group in
             for logs in open {
                 group.addTask { await logs.close(brokerEpoch: brokerEpoch, threads: logs.threads ?? workers) }

@@ -14,7 +14,7 @@ struct BrokerThreads: Sendable {
     let controlPlane: MultiThreadedEventLoopGroup
     let timers: Timers
     /// For everything that may block: flushing, deleting, recovering.
-    let workers: Workers
+    let workers: any WorkThreads
     /// For requests that take long.
     let side: any WorkThreads
     /// For those of the controllers' listeners: heartbeats must not wait behind what waits for a log.
@@ -47,21 +47,27 @@ struct BrokerThreads: Sendable {
         self.security = security
         let count = config.text("num.network.threads").flatMap { Int($0) } ?? max(1, System.coreCount)
         network =
-            hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: min(count, Workers.maximumCount))
+            hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: min(count, Self.maximumCount))
         controller = hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: 1)
         controlPlane = hooks.eventLoop ?? MultiThreadedEventLoopGroup(numberOfThreads: 1)
         timers = hooks.timers ?? .eventLoops(network, now: world.monotonicNanoseconds, until: end)
-        workers =
-            hooks.eventLoop.map { loops in Workers { work in hooks.beforeWork { loops.next().execute(work) } } }
-            ?? Workers(count: config.int("background.threads"))
-        let make: (Int) -> any WorkThreads = { [workers] in
-            hooks.eventLoop == nil ? SideThreads(count: $0) as any WorkThreads : workers
+        let borrowed: (any WorkThreads)? = hooks.eventLoop.map { loops in
+            BorrowedThreads { work in hooks.beforeWork { loops.next().execute(work) } }
         }
+        func make(_ count: Int) -> any WorkThreads { borrowed ?? SideThreads(count: count) }
+        workers = make(Self.workerCount(config))
         (side, groups, transactions, inquiries) = (make(4), make(4), make(4), make(4))
         (controlSide, copying, replicas, cleaning) = (make(4), make(4), make(4), make(4))
         (metadata, longRequests, cleanupRequests) = (make(4), make(8), make(8))
         areShared = hooks.eventLoop != nil
         opened = hooks.opened
+    }
+
+    /// Of a kind, whatever the configuration says: the system has only so many, and a broker that does not get one ends.
+    private static let maximumCount = 1_000
+
+    static func workerCount(_ config: BrokerConfig) -> Int {
+        min(max(1, config.int("background.threads")), maximumCount)
     }
 
     /// All but the event loops and the workers.
@@ -116,9 +122,10 @@ struct BrokerThreads: Sendable {
 
     func stop() async {
         for threads in pools { await threads.stop() }
-        await workers.stop()
         guard !areShared else { return }
-        for threads in awaitedPools { await threads.idle() }
+        await workers.idle()
+        await workers.stop()
+        for threads in awaitedPools + [workers] { await threads.idle() }
         end.come()
         for loops in [controller, controlPlane, network] { try? await loops.shutdownGracefully() }
     }

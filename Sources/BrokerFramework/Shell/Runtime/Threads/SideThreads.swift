@@ -19,6 +19,8 @@ package final class SideThreads: WorkThreads {
         var longQueue: Deque<@Sendable () -> Void> = []
         var longCount = 0
         var runnerCount = 0
+        /// So many work at a time.
+        var runnerLimit: Int
         /// How many runners are held up and do not count.
         var stuckCount = 0
         var begunCount = 0
@@ -26,14 +28,16 @@ package final class SideThreads: WorkThreads {
         var isStopped = false
     }
 
-    /// So many work at a time, and so many may be held up beside them.
-    private let runnerLimit: Int
+    /// So many may be held up beside those who work.
     private static let stuckLimit = 28
     /// Of those who work, so many do what takes long.
     private static let longLimit = 2
-    private let state = UnfairMutex(State())
+    private let state: UnfairMutex<State>
 
-    package init(count: Int = 4) { runnerLimit = count }
+    package init(count: Int = 4) { state = UnfairMutex(State(runnerLimit: count)) }
+
+    /// From the next work on, so many work at a time.
+    func resize(to count: Int) { state.withLock { $0.runnerLimit = count } }
 
     /// Runs `work` soon, on one of the threads; at once if they have ended.
     package func run(_ work: @escaping @Sendable () -> Void) { add(work, to: \.queue) }
@@ -98,7 +102,7 @@ package final class SideThreads: WorkThreads {
 
     private func addRunnerIfThereIsRoom(_ state: inout State) {
         let spare = state.firstQueue.isEmpty ? 0 : 1
-        guard !state.isStopped, state.runnerCount < runnerLimit + state.stuckCount + spare else { return }
+        guard !state.isStopped, state.runnerCount < state.runnerLimit + state.stuckCount + spare else { return }
         state.runnerCount += 1
         let thread = state.idle.popLast() ?? Self.start(&state)
         thread.submit { _ in self.work(on: thread) }
@@ -125,14 +129,14 @@ package final class SideThreads: WorkThreads {
         return state.withLock { state in
             if kind == .first { state.firstCount -= 1 } else if kind == .long { state.longCount -= 1 }
             // The last runner is for other nodes, unless one is at their work already.
-            let room = runnerLimit + state.stuckCount - (state.runnerCount - state.firstCount)
+            let room = state.runnerLimit + state.stuckCount - (state.runnerCount - state.firstCount)
             let isSpare = room < 0
             if !isSpare, state.longCount < Self.longLimit + state.stuckCount, let work = state.longQueue.popFirst() {
                 (state.longCount, kind) = (state.longCount + 1, .long)
                 return work
             }
             // Clients can make other nodes ask for much, so those do not get all threads either.
-            if isSpare || state.firstCount < runnerLimit - 1 || state.queue.isEmpty,
+            if isSpare || state.firstCount < state.runnerLimit - 1 || state.queue.isEmpty,
                 let work = state.firstQueue.popFirst()
             {
                 (state.firstCount, kind) = (state.firstCount + 1, .first)
