@@ -903,13 +903,13 @@ def test_no_leader_is_named_that_lacks_the_client_s_listener(cluster):
     assert [(each.partitions[0].error, each.partitions[0].leader) for each in told] == [(72, -1)] * 2
 
 
-def test_idle_connections_between_nodes_are_kept_alive_within_a_minute(cluster):
-    """Firewalls forget them after four."""
+def test_idle_connections_between_nodes_are_probed_within_seconds(cluster):
+    """Firewalls forget them, and after a cut TCP may be silent for long."""
     def timers():
         told = subprocess.run(["ss", "-tno", "dst", cluster[1].address], capture_output=True, text=True, check=True).stdout
         return re.findall(r"keepalive,([^,]+)", told)
 
-    assert all(re.match(r"1min|[\d.]+(sec|ms)", left) for left in until(timers, what="a connection"))
+    assert all(re.match(r"[\d.]+ms|[12]sec", left) for left in until(timers, what="a connection"))
 
 
 def test_few_wait_for_a_coordinator_s_topic_while_no_controller_is_there(cluster):

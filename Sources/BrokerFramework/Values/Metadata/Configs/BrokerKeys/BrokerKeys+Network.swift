@@ -25,7 +25,7 @@ extension BrokerKeys {
             .range(-1...Int64(Int32.max))),
         key(
             "socket.receive.buffer.bytes", .int, "102400",
-            "SO_RCVBUF of the connections. -1 lets it grow, which is faster with large batches and over long distances; "
+            "SO_RCVBUF of brokers' listeners. -1 lets it grow, which is faster with large batches and over long distances; "
                 + "but the requests of a producer that is held back may then lie there until it sends them again.",
             .range(-1...Int64(Int32.max))),
         key("socket.listen.backlog.size", .int, "50", "How many connections may wait to be accepted.", .positive),
