@@ -68,13 +68,13 @@ extension Consumer {
         let deadline = now.later(by: cluster.configuration.operationTimeoutMilliseconds)
         let before = group?.lastCommit
         // A later generation must not commit what an earlier one has read.
-        let identity = group?.committer
+        let (identity, begun) = (group?.committer, lastGeneration)
         let ids = topicIDs(of: offsets.keys)
         let commit = Task { () async -> Result<Void, ClientError> in
             _ = await before?.value
             guard let identity else { return .success(()) }
             do throws(ClientError) {
-                try await self.send(offsets, in: ids, as: identity, until: deadline)
+                try await self.send(offsets, in: ids, as: identity, since: begun, until: deadline)
                 return .success(())
             } catch { return .failure(error) }
         }
@@ -89,7 +89,7 @@ extension Consumer {
 
     private func send(
         _ offsets: [TopicPartition: CommittedOffset], in ids: [TopicPartition: TopicID],
-        as identity: GroupMember.Identity, until deadline: Int64
+        as identity: GroupMember.Identity, since begun: Int, until deadline: Int64
     ) async throws(ClientError) {
         guard let group, !offsets.isEmpty else { return }
         if identity.generation < 0, group.choice != nil {
@@ -107,7 +107,9 @@ extension Consumer {
                 break
             } catch {
                 guard error.server == .rebalanceInProgress || error.server == .illegalGeneration, now < deadline,
-                    let next = await identityAfterRebalance(holding: offsets.keys, until: deadline)
+                    let next = await identityAfterRebalance(holding: offsets.keys, until: deadline),
+                    // Another member may have had one of them in between.
+                    offsets.keys.allSatisfy({ partitions[$0]?.firstGeneration ?? .max <= begun })
                 else { throw error }
                 // Once this member is through, the coordinator is a moment later.
                 guard next != identity || error.server == .rebalanceInProgress else { throw error }

@@ -27,7 +27,7 @@ public actor Consumer {
     var group: GroupSession?
     /// Taken from the partitions, and given out one by one.
     private var handout = Handout([])
-    private var lastGeneration = 0
+    private(set) var lastGeneration = 0
     private var waiters: [Int: CheckedContinuation<Void, Never>] = [:]
     private var nextWaiter = 0
     /// The partition that was given out last, so that all get their turn.
@@ -73,7 +73,9 @@ public actor Consumer {
 
     /// A partition that begins where the group or the policy says.
     func newReading() -> PartitionReading {
-        PartitionReading(position: group == nil ? resetPosition : .committed, generation: nextGeneration())
+        PartitionReading(
+            position: group == nil ? resetPosition : .committed, generation: nextGeneration(),
+            firstGeneration: lastGeneration)
     }
 
     func nextGeneration() -> Int {

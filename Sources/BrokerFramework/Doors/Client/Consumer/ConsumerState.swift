@@ -19,6 +19,8 @@ struct PartitionReading: Sendable {
     var position: Position
     /// Another one with every seek, so that what was fetched before it is known as stale.
     private(set) var generation: Int
+    /// The one with which the consumer was given the partition.
+    let firstGeneration: Int
     /// Of the batch that led to the position, by which a leader tells that its log was cut (KIP-320); -1 after a seek.
     var lastEpoch: LeaderEpoch = -1
     var isPaused = false
