@@ -7,11 +7,7 @@ package final class AbruptClose: ChannelOutboundHandler {
 
     package init() {}
 
-    package func handlerAdded(context: ChannelHandlerContext) {
-        let linger: (isOn: CInt, seconds: CInt) = (1, 0)
-        _ = (context.channel as? any SocketOptionProvider)?.unsafeSetSocketOption(
-            level: .socket, name: .so_linger, value: linger)
-    }
+    package func handlerAdded(context: ChannelHandlerContext) { context.channel.dropUnsentAtClose(true) }
 
     package func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
         context.channel.closeAbruptly(mode: mode, promise: promise)
@@ -19,6 +15,12 @@ package final class AbruptClose: ChannelOutboundHandler {
 }
 
 extension Channel {
+    /// Also where it is the end of the process that closes.
+    func dropUnsentAtClose(_ drops: Bool) {
+        let linger: (isOn: CInt, seconds: CInt) = (drops ? 1 : 0, 0)
+        _ = (self as? any SocketOptionProvider)?.unsafeSetSocketOption(level: .socket, name: .so_linger, value: linger)
+    }
+
     /// Closes past TLS, whose farewell would keep the connection for seconds. On its event loop.
     func closeAbruptly(mode: CloseMode = .all, promise: EventLoopPromise<Void>? = nil) {
         _channelCore.close0(error: ChannelError.ioOnClosedChannel, mode: mode, promise: promise)

@@ -21,8 +21,6 @@ package struct OutboundConfiguration: Sendable {
     package var timers: Timers?
     package var opened: ChannelHook = { _ in }
     package var security = OutboundSecurity()
-    /// Whether what has not been sent when a connection is closed must never arrive.
-    package var closesAbruptly = false
     /// Whether a connection ends when the name that it was opened by turns out to lead elsewhere.
     package var followsNames = false
     /// For how many milliseconds the other machine may be silent, or take no bytes (RFC 5482; on Linux); 0 leaves that to the system.

@@ -14,7 +14,8 @@ struct PendingRequest {
 /// One connection's requests in flight. A broker answers in the order it was asked, so answers meet a queue.
 ///
 /// Whatever is not as it must be ends the connection: after a timeout or an answer to something else, nothing that
-/// follows can be trusted to belong to what waits for it.
+/// follows can be trusted to belong to what waits for it. And what is given up must not arrive after what is sent in its place: a
+/// marker would end the next transaction, a deletion take the topic that was made anew, a commit undo a later one.
 final class OutboundHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
@@ -57,7 +58,7 @@ final class OutboundHandler: ChannelInboundHandler {
         guard let context, failure == nil else { return written(.failure(failure ?? closedError())) }
         let promise = context.eventLoop.makePromise(of: Void.self)
         let closed = closedError()
-        hasSentUnanswered = true
+        if !exchange(&hasSentUnanswered, with: true) { context.channel.dropUnsentAtClose(false) }
         promise.futureResult.whenComplete { result in written(result.mapError { _ in closed }) }
         write(pieces, context, promise: promise)
     }
@@ -151,13 +152,11 @@ final class OutboundHandler: ChannelInboundHandler {
         guard failure == nil else { return }
         failure = error
         timer.take()?.task.cancel()
-        // What is given up must not arrive after what is sent in its place: an old commit would undo a newer one.
-        if error.reason == .timedOut || !pending.isEmpty && !hasSentUnanswered {
-            try? context?.pipeline.syncOperations.addHandler(AbruptClose(), position: .before(self))
-        }
+        let givesUp = error.reason == .timedOut || !pending.isEmpty && !hasSentUnanswered
+        context?.channel.dropUnsentAtClose(givesUp)
         for (request, _) in exchange(&pending, with: []) { request.complete(.failure(error)) }
         for send in exchange(&held, with: []) { send() }
-        context?.close(promise: nil)
+        if givesUp { context?.channel.closeAbruptly() } else { context?.close(promise: nil) }
     }
 
     private func closedError() -> OutboundError {

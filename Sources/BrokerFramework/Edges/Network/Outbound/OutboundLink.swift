@@ -71,7 +71,7 @@ final class OutboundLink: Sendable {
                         }
                         try endpoint.protect(channel, host: host)
                     }
-                    if configuration.closesAbruptly { try channel.pipeline.syncOperations.addHandler(AbruptClose()) }
+                    channel.dropUnsentAtClose(true)
                     try channel.pipeline.syncOperations.addHandler(
                         OutboundHandler(
                             address: address, maximumResponseByteCount: configuration.maximumResponseByteCount,

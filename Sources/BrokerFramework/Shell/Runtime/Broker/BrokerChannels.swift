@@ -36,11 +36,7 @@ package final class BrokerChannels: Sendable {
     package init(metadata: MetadataCache, listener: String?, configuration: OutboundConfiguration) {
         self.metadata = metadata
         self.listener = listener
-        var abrupt = configuration
-        // A marker that arrives after the one that was sent in its place ends its producer's next transaction, unless that has an
-        // epoch of its own.
-        abrupt.closesAbruptly = true
-        self.configuration = abrupt
+        self.configuration = configuration
     }
 
     /// Leaves most of what other brokers allow this one to its followers, supposing that they have the same limits.

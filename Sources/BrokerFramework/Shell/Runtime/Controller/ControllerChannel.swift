@@ -34,10 +34,7 @@ package final class ControllerChannel: Sendable {
         heartbeatTimeout: Int64
     ) {
         self.controlPlane = controlPlane
-        var abrupt = configuration
-        // A deletion that was given up must not arrive when the topic has been made anew.
-        abrupt.closesAbruptly = true
-        (self.configuration, self.named, self.heartbeatTimeout) = (abrupt, named, heartbeatTimeout)
+        (self.configuration, self.named, self.heartbeatTimeout) = (configuration, named, heartbeatTimeout)
     }
 
     private func endpoint(of leader: KnownLeader) -> Endpoint? {
