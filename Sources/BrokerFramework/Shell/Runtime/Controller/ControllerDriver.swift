@@ -172,7 +172,9 @@ package final class ControllerDriver: Sendable {
             }
             eventLoop.execute { [self] in
                 guard !controller.value.isAlone else { return then(result) }
-                channel.send(command, for: context, to: controller.value.leader) { [self] answer in
+                // A deletion waits until this node would know that its topic is another by now.
+                let leader = isInformed || Command.apiKey != .deleteTopics ? controller.value.leader : nil
+                channel.send(command, for: context, to: leader) { [self] answer in
                     if let answer { return then(.success(answer)) }
                     guard standing != .stopped else { return then(.failure(Self.noController)) }
                     // It has not been decided, or nobody has heard of it: whoever leads next decides it.

@@ -1,4 +1,5 @@
 import BrokerController
+import BrokerMetadata
 import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
@@ -52,6 +53,14 @@ struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
         // Where this controller is not the active one, it goes on with this node's own rights.
         if comesFromNodes, call.rights.allows(.cluster(.clusterAction)), call.rights.allows(.cluster(.create)) {
             context.client = nil
+        }
+        if let deletion = request as? DeleteTopicsRequest {
+            // It is sent again where its answer is lost, and must not take a topic that was made anew meanwhile.
+            let topics = metadata.image.topics
+            let meant = (deletion.topicNames + deletion.topics.compactMap(\.name)).compactMap { topics[$0] }.map {
+                ($0.name, $0.id)
+            }
+            context.isAbandoned = { call.isAbandoned || meant.contains { (metadata.image.topics[$0]?.id ?? $1) != $1 } }
         }
         controller.submit(request, for: context, within: wait) { result in
             switch result {
