@@ -145,13 +145,16 @@ package final class ControllerDriver: Sendable {
         // One at a time, by turns of their owners, and with a pause in which all small ones get through.
         turns.wait(for: "large \(client.owner)") { [self] own in
             turns.wait(for: "large") { [self] only in
-                inTurn { [timers] in
+                inTurn { [self] in
+                    // An owner sets 4 MiB of configs a second at most: a far broker copies one MiB in a round trip.
+                    let pace =
+                        controller.value.metadata.image.brokers.count > 1 ? min(16, context.byteCount >> 16) * 16 : 0
                     let begun = timers.now()
-                    work { result in
+                    work { [timers] result in
                         then(result)
-                        _ = timers.schedule(afterMilliseconds: (timers.now() - begun) / 4_000_000) {
-                            [own, only].forEach { $0.end() }
-                        }
+                        let pause = (timers.now() - begun) / 4_000_000
+                        _ = timers.schedule(afterMilliseconds: pause) { only.end() }
+                        _ = timers.schedule(afterMilliseconds: max(pause, Int64(pace))) { own.end() }
                     }
                 }
             }
