@@ -1,5 +1,6 @@
 """The commands of the executable, as a person or a script calls them."""
 import json
+import socket
 import subprocess
 
 import pytest
@@ -242,3 +243,16 @@ def test_an_ephemeral_broker_leaves_nothing_behind(executable, tmp_path):
         assert process.wait(5) == 0
         process.stdout.close()
     assert list(tmp_path.iterdir()) == []
+
+
+def test_a_command_that_ends_while_it_waits_takes_its_request_back(executable):
+    """A reset in place of a farewell: the system would go on sending what the network holds up."""
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        command = subprocess.Popen([executable, "topics", "list", "-b", f"127.0.0.1:{silent.getsockname()[1]}"])
+        silent.settimeout(20)
+        with silent.accept()[0] as asked:
+            asked.recv(4096)
+            command.kill()
+            command.wait()
+            with pytest.raises(ConnectionResetError):
+                asked.recv(4096)
