@@ -146,7 +146,7 @@ package final class ControllerDriver: Sendable {
         turns.wait(for: "large \(client.owner)") { [self] own in
             turns.wait(for: "large") { [self] only in
                 inTurn { [self] in
-                    // An owner sets 4 MiB of configs a second at most: a far broker copies one MiB in a round trip.
+                    // About 4 MiB of configs a second for an owner: a far broker copies one MiB in a round trip.
                     let pace =
                         controller.value.metadata.image.brokers.count > 1 ? min(16, context.byteCount >> 16) * 16 : 0
                     let begun = timers.now()
