@@ -51,10 +51,11 @@ struct BrokerChannelsTests {
         let channels = BrokerChannels(
             metadata: broker.metadata, listener: broker.parts.data.config.file.interBrokerListener,
             configuration: configuration)
-        await withCheckedContinuation { continuation in
-            channels.ask(MetadataRequest(topics: []), of: broker.nodeID, about: ["other"]) { _ in continuation.resume()
-            }
-        }
+        try await TestClient(broker).create("t")
+        var fetch = TestClient.fetchRequest("t", offset: 0, maxWait: 100_000)
+        fetch.topics[0].topicID = try #require(broker.metadata.image.topics["t"]).id
+        channels.ask(fetch, of: broker.nodeID, about: ["t"]) { _ in }
+        while broker.waitingFetchCount == 0, !Task.isCancelled { await Task.yield() }
         let socket = try #require(opened.withLock { $0 } as? any SocketOptionProvider)
         let linger: (isOn: CInt, seconds: CInt) = try await socket.unsafeGetSocketOption(
             level: .socket, name: .so_linger
