@@ -32,6 +32,7 @@ package struct FetchResponse: Hashable, Sendable {
         /// No records: an error, or nothing new.
         case empty
         /// To be sent: the whole batches between two offsets, about `maxBytes` of them, and one at least.
+        /// Also stands for bytes that came, until the driver has checked them.
         case range(from: Int64, upTo: Int64, maxBytes: Int32)
         /// The batches received, already checked (CRC, framing), in order. The driver keeps their bytes until the step returns;
         /// ``Effect/appendFetched(_:baseOffset:endOffset:)`` tells what to take of them.

@@ -121,6 +121,7 @@ package final class ControllerChannel: Sendable {
         guard let endpoint = leader.flatMap(endpoint(of:)) else { return then(nil) }
         var configuration = configuration
         if asker == .broker { configuration.group = controlPlane }
+        // The controller may read nothing for long while such take their turns.
         if case .large = asker { configuration.userTimeout = 0 }
         connections.withLock { connections in
             if connections[asker] == nil { connections[asker] = KeptConnection() }
