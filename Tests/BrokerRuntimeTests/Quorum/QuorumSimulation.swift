@@ -52,6 +52,8 @@ final class QuorumSimulation: @unchecked Sendable {
     var random: SplitMix
     var lossPercent = 0
     var splitsChanges = false
+    /// A node to which each message takes half a second.
+    var far: NodeID?
     /// A node that has registered as one that could not take those.
     var older: NodeID?
     var blocked: Set<Link> = []
@@ -191,7 +193,8 @@ final class QuorumSimulation: @unchecked Sendable {
 
     private func travel(_ link: Link, _ arrive: @escaping @Sendable () -> Void) {
         guard !blocked.contains(link), !chance(lossPercent) else { return }
-        loop.scheduleTask(in: .milliseconds(Int64(random.number(1...(chance(5) ? 700 : 20)))), arrive)
+        let delay = far.map { link.to == $0 ? 500 : 1 } ?? random.number(1...(chance(5) ? 700 : 20))
+        loop.scheduleTask(in: .milliseconds(Int64(delay)), arrive)
     }
 
     // MARK: Topics

@@ -1,8 +1,11 @@
 import BrokerCommitLog
+import BrokerController
 import BrokerModel
 import BrokerPluginAPI
 import BrokerTestKit
 import BrokerWire
+import NIOEmbedded
+import Synchronization
 import Testing
 
 @testable import BrokerConsensus
@@ -41,6 +44,34 @@ struct QuorumTests {
         simulation.addTopic(1)
         #expect(simulation.run(seconds: 1) { simulation.acknowledged.count == 1 })
         #expect(simulation.lives[1]?.topics == Set(simulation.acknowledged.keys))
+    }
+
+    @Test func `an owner changes the metadata no faster than a far node copies them`() throws {
+        let simulation = try QuorumSimulation(nodeCount: 3, seed: 1)
+        for node in simulation.nodes { try simulation.start(node) }
+        _ = simulation.run(seconds: 10) { false }
+        let leader = try #require(simulation.active.flatMap { simulation.lives[$0] })
+        let far = try #require(simulation.lives[leader.node % 3 + 1])
+        simulation.far = far.node
+        simulation.addTopic(leader.node)
+        let answered = Mutex<[String: Int]>([:])
+        func change(to value: String, by user: String) {
+            var context = ControllerRequestContext.broker
+            context.client = RequestContext(principal: "User:\(user)", host: "", listener: "", clientID: nil)
+            let request = IncrementalAlterConfigsRequest(resources: [
+                .init(resourceType: 2, resourceName: "topic-1", configs: [.init(name: "retention.ms", value: value)])
+            ])
+            leader.controller?.submit(request, for: context) { _ in answered.withLock { $0[user, default: 0] += 1 } }
+        }
+        for number in 1...60 { change(to: String(repeating: "0", count: 30_000) + "\(number)", by: "greedy") }
+        _ = simulation.run(seconds: 1) { false }
+        #expect(answered.withLock { $0["greedy", default: 0] } < 30)
+        change(to: "1", by: "modest")
+        simulation.loop.advanceTime(by: .milliseconds(20))
+        #expect(answered.withLock { $0["modest"] } == 1)
+        // One that has gone is not waited for.
+        simulation.kill(far.node, cutsPower: false)
+        #expect(simulation.run(seconds: 4) { answered.withLock { $0["greedy"] } == 60 })
     }
 
     @Test func `the last snapshot but one stays, with the records behind it`() throws {

@@ -139,30 +139,30 @@ package final class ControllerDriver: Sendable {
         }
         guard let client = context.client else { return eventLoop.execute { work(then: then) } }
         guard context.isLarge else {
-            return turns.hand(
-                { work(then: then) }, of: "\(Command.apiKey.rawValue) \(line) \(client.owner)", to: inTurn)
+            let name = "\(Command.apiKey.rawValue) \(line) \(client.owner)"
+            return turns.hand({ work(then: then) }, of: name) { self.inTurn(of: client.owner, $0) }
         }
         // One at a time, by turns of their owners, and with a pause in which all small ones get through.
         turns.wait(for: "large \(client.owner)") { [self] own in
-            turns.wait(for: "large") { [self] only in
-                inTurn { [self] in
-                    // About 4 MiB of configs a second for an owner: a far broker copies one MiB in a round trip.
-                    let pace =
-                        controller.value.metadata.image.brokers.count > 1 ? min(16, context.byteCount >> 16) * 16 : 0
-                    let begun = timers.now()
-                    work { [timers] result in
-                        then(result)
-                        let pause = (timers.now() - begun) / 4_000_000
-                        _ = timers.schedule(afterMilliseconds: pause) { only.end() }
-                        _ = timers.schedule(afterMilliseconds: max(pause, Int64(pace))) { own.end() }
+            inTurn(of: client.owner) { [self] in
+                turns.wait(for: "large") { [self] only in
+                    inTurn(of: nil) { [self] in
+                        let begun = timers.now()
+                        work { [timers] result in
+                            then(result)
+                            _ = timers.schedule(afterMilliseconds: (timers.now() - begun) / 4_000_000) {
+                                only.end()
+                                own.end()
+                            }
+                        }
                     }
                 }
             }
         }
     }
 
-    @Sendable private func inTurn(_ work: @escaping TurnsByName.Work) {
-        eventLoop.execute { [controller] in controller.value.inTurn(work) }
+    private func inTurn(of owner: String?, _ work: @escaping TurnsByName.Work) {
+        eventLoop.execute { [controller] in controller.value.inTurn(of: owner, work) }
     }
 
     private func submit<Command: ControllerCommand>(

@@ -35,11 +35,13 @@ final class QuorumController {
     /// What clients want decided.
     private var turns: Deque<() -> Void> = []
     private var isTakingTurns = false
+    private var window = AppendWindow()
     /// Whether a large request is being decided on another thread. The others wait, or it would be decided in vain.
     private var isDecidingAside = false
     /// Where the log ended after the last change that a client's request could depend on: producer ids are none.
     private var changedUntil: Offset = 0
     private var timer: Timers.Timer?
+    private var warningDue = Int64.max
     private var isStopped = false
     /// Whether this node has had everything that was committed when it came.
     private var hasJoined = false
@@ -153,15 +155,32 @@ final class QuorumController {
                     "The controllers that this node is to ask belong to another cluster than its directory, whose id is "
                         + "\(settings.clusterID ?? ""). Correct their addresses, or begin with an empty directory."))
         }
+        advanceWindow(to: quorum.copiedOffset(ofThoseHeardWithin: AppendWindow.patience))
+        warnIfUninformed()
         scheduleFlush()
         armTimer()
+    }
+
+    private func advanceWindow(to copied: @autoclosure () -> Offset) {
+        for work in window.advance(to: copied(), now: now()) { inTurn(work) }
+    }
+
+    private func warnIfUninformed() {
+        guard hasJoined, whenStopped == nil, !status.isInformed.load(ordering: .relaxed) else {
+            return warningDue = now() + 15_000
+        }
+        guard now() >= warningDue else { return }
+        warningDue = now() + 60_000
+        logger.warning(
+            "this node does not get the cluster's metadata; are most controllers up and in reach? On a slow link raise controller.quorum.fetch.timeout.ms and controller.quorum.request.timeout.ms"
+        )
     }
 
     private func armTimer() {
         timer?.cancel()
         // One node alone is never due.
         guard !isStopped,
-            let deadline = [quorum.nextDeadline, active?.nextDeadline].compactMap(\.self).min()
+            let deadline = [quorum.nextDeadline, active?.nextDeadline, window.end?.deadline].compactMap(\.self).min()
         else { return }
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
         timer = timers.schedule(at: deadline * 1_000_000) { bound.eventLoop.execute { bound.value.tick() } }
@@ -301,11 +320,13 @@ final class QuorumController {
     private func resign(_ reason: KafkaError) {
         active?.fail(reason)
         active = nil
+        advanceWindow(to: .max)
         status.set(.inactive)
     }
 
     /// Does soon what a client wants. However much of that waits, the quorum and the brokers are heard in between.
-    func inTurn(_ work: @escaping () -> Void) {
+    func inTurn(of owner: String? = nil, _ work: @escaping () -> Void) {
+        if let owner, window.holds(work, of: owner) { return }
         turns.append(work)
         if !exchange(&isTakingTurns, with: true) { eventLoop.assumeIsolated().execute(takeTurns) }
     }
@@ -451,13 +472,16 @@ final class QuorumController {
         if !intakes.isEmpty { try next.decided(intakes) }
         try active?.controller.checkRoom(for: records, leadingTo: next.controller.image)
         try quorum.checkReserve(for: records + intakes, isOperators: context.rights.allows(.cluster(.alterConfigs)))
-        let image = next.controller.image
+        let (image, before) = (next.controller.image, quorum.byteCount)
         let end = try quorum.append(
             records + intakes, metadataVersion: image.features["metadata.version"] ?? Controller.latestMetadataVersion,
             maySplit: (quorum.voters.ids + image.brokers.keys).allSatisfy {
                 image.featureNames(of: $0).contains(BrokerFeatures.splitChanges.name)
             })
         next.appended(to: end)
+        if let client = context.client {
+            window.add(quorum.byteCount - before, of: client.owner, endingAt: end, now: now())
+        }
         active = next
         if records.contains(where: { if case .producerIDs = $0 { false } else { true } }) { changedUntil = end }
         for case .partitionChange(let change) in records where change.leaderRecoveryState == 1 {

@@ -98,6 +98,7 @@ package final class QuorumDriver {
     private var log: PartitionLog { metadataLog.log }
     /// The offset that the next record will have.
     package var endOffset: Offset { log.logEndOffset }
+    var byteCount: Int { Int(log.byteCount) }
     /// The finalized level of the feature kraft.version. A node that began with an empty log learns it from the voters there.
     package var kraftVersion: Int16 { max(firstKraftVersion, namesVotersInLog ? 1 : 0) }
     /// When `tick` is due, in monotonic milliseconds; nil if never.
@@ -123,6 +124,14 @@ package final class QuorumDriver {
             description: replica.description(now: now), voters: voters, kraftVersion: kraftVersion,
             monotonicMilliseconds: now,
             wallTime: world.wallTime())
+    }
+
+    /// The offset below which all nodes have this leader's log that have fetched within so many milliseconds.
+    func copiedOffset(ofThoseHeardWithin milliseconds: Int64) -> Offset {
+        let now = world.monotonicMilliseconds
+        let all = replica.description(now: now)
+        return (all.voters + all.observers).filter { $0.lastFetchAt ?? .min > now - milliseconds }.map(\.logEndOffset)
+            .min() ?? .max
     }
 
     /// The next of what happened; nil if that was all.
