@@ -66,6 +66,20 @@ struct FaultTests {
         }
     }
 
+    @Test func `a deletion that is repeated spares the topic that was made anew`() async throws {
+        try await withTestBroker(topics: ["t"]) { broker in
+            let answer = broker.faults.hold(.deleteTopics, times: 1)
+            async let deletion = broker.admin.deleteTopics(["t"])
+            while answer.heldCount == 0 { await Task.yield() }
+            _ = try await connect(broker).send(
+                CreateTopicsRequest(topics: [.init(name: "t", numPartitions: 2, replicationFactor: 1)]))
+            try await broker.faults.disconnectClients()
+            _ = try await deletion
+            #expect(broker.requests.count(of: .deleteTopics) == 2)
+            #expect(try await broker.admin.describeTopic("t").partitions.count == 2)
+        }
+    }
+
     @Test func `a consumer lives through failures`() async throws {
         try await withTestBroker(topics: ["t"]) { broker in
             try broker.produce("1", "2", "3", to: "t")

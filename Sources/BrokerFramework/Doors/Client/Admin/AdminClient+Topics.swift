@@ -70,25 +70,31 @@ extension AdminClient {
         }
     }
 
-    /// Deletes topics by name; one result for each, in order.
+    /// Deletes topics by name; one result for each, in order. A request that has to be repeated spares a topic that was made anew meanwhile.
     public func deleteTopics(_ names: [String]) async throws(ClientError) -> [Result<Void, ClientError>] {
+        try await cluster.retrying { () async throws(ClientError) in
+            try await cluster.fetchMetadata(names, mayCreate: false)
+        }
+        let ids = await cluster.metadata.topics.mapValues(\.id).filter { $0.value != .zero }
+        // At first by name: who has told the ids may be behind.
+        var topics = names.map { DeleteTopicsRequest.DeleteTopicState(name: $0) }
         let response = try await cluster.retrying { () async throws(ClientError) in
-            // From version 6 on the names stand beside ids.
-            if await cluster.metadata.brokers.isEmpty { try await cluster.refresh([]) }
             let newest = try await cluster.anyConnection().version(of: DeleteTopicsRequest.self)
             let request =
                 newest >= 6
-                ? DeleteTopicsRequest(topics: names.map { .init(name: $0) }, timeoutMs: timeoutMilliseconds)
+                ? DeleteTopicsRequest(topics: topics, timeoutMs: timeoutMilliseconds)
                 : DeleteTopicsRequest(topicNames: names, timeoutMs: timeoutMilliseconds)
+            topics = names.map { .init(name: ids[$0] == nil ? $0 : nil, topicID: ids[$0] ?? .zero) }
             let response = try await sendToController(request, within: newest >= 6 ? 6...6 : 1...5)
             try Self.checkController(response.responses.map(\.errorCode))
             return response
         }
         return names.map { name in
-            guard let answer = response.responses.first(where: { $0.name == name }) else {
+            guard let answer = response.responses.first(where: { $0.name == name || $0.topicID == ids[name] }) else {
                 return .failure(Self.unanswered(name))
             }
-            return answer.errorCode.result((), "topic '\(name)'", answer.errorMessage)
+            let code = answer.errorCode == .unknownTopicId ? .unknownTopicOrPartition : answer.errorCode
+            return code.result((), "topic '\(name)'", answer.errorMessage)
         }
     }
 
