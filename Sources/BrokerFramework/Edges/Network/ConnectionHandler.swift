@@ -1,3 +1,4 @@
+import BrokerCLibrary
 import BrokerPluginAPI
 import BrokerWorld
 import NIOCore
@@ -203,6 +204,10 @@ final class ConnectionHandler: ChannelInboundHandler {
             let reason = (error as? PluginError)?.message ?? "\(error)"
             turnedAway("the TLS handshake failed: \(reason)", session.facts)
             isClosing = true
+        } else if (error as? IOError)?.errnoCode == EIO {
+            turnedAway(
+                "the records of its fetch cannot be read; if this goes on, stop this broker and check its disk",
+                session.facts)
         }
         context.close(promise: nil)
     }

@@ -1,3 +1,4 @@
+import BrokerCLibrary
 import NIOCore
 
 /// Reads ranges of files for a connection that encrypts, and so cannot leave them to sendfile: piece by piece, as the client takes
@@ -64,7 +65,7 @@ final class RegionReader: ChannelDuplexHandler, NIOOutboundByteBufferingChannelH
                 readByteCount += piece?.readableBytes ?? 0
                 if readByteCount >= Self.turnByteCount { awaitTurn(context) }
             }
-            guard let piece else { return context.close(promise: nil) }
+            guard let piece else { return context.fireErrorCaught(IOError(errnoCode: EIO, reason: "pread")) }
             rest.moveReaderIndex(forwardBy: piece.readableBytes)
             let isLast = rest.readableBytes == 0
             if isLast { waiting.removeFirst() } else { waiting[waiting.startIndex].data = rest }

@@ -1,3 +1,4 @@
+import BrokerCLibrary
 import BrokerPluginAPI
 import BrokerWire
 import BrokerWorld
@@ -137,9 +138,12 @@ final class ReplyWriter {
         guard let context else { return done() }
         needsFlush = true
         queuedCount += 1
-        context.write(NIOAny(data)).assumeIsolated().whenComplete { [self] _ in
+        context.write(NIOAny(data)).assumeIsolated().whenComplete { [self] result in
             queuedCount -= 1
             done()
+            if case .failure(let error as IOError) = result, error.errnoCode == EIO {
+                self.context?.pipeline.fireErrorCaught(error)
+            }
             guard queuedCount == Self.mostQueued - 1, let context = self.context else { return }
             context.eventLoop.execute { [pipeline = context.pipeline] in pipeline.fireChannelWritabilityChanged() }
         }
