@@ -42,13 +42,15 @@ struct OffsetFetchHandler: APIHandler {
 
     func handle(_ request: OffsetFetchRequest, _ call: Call<OffsetFetchRequest>) {
         let wanted = call.version >= 8 ? request.groups.once(by: \.groupID) : [request.single]
-        guard wanted.count == 1 else { return respond(to: request, wanted, call) }
+        // A group may have gone on at another coordinator, and would process its records twice.
+        let isInDoubt = request.requireStable && partitions.standstill.mayBeDeposed(at: partitions.timers.now())
+        guard wanted.count == 1 else {
+            return respond(to: request, wanted, call, refusal: isInDoubt ? .init(.coordinatorNotAvailable) : nil)
+        }
         let id = wanted[0].groupID
         groups.pace(call, at: id)
-        guard request.requireStable, partitions.standstill.mayBeDeposed(at: partitions.timers.now()),
-            call.rights.allows(.group(.describe, id))
+        guard isInDoubt, call.rights.allows(.group(.describe, id))
         else { return groups.inTurn(of: id, answering: call) { respond(to: request, wanted, call) } }
-        // The group may have gone on at another coordinator, and would process its records twice.
         groups.submit(id, for: call) { shard, token, _ in
             shard.confirm(token)
         } answer: { reply in
