@@ -9,14 +9,14 @@ struct HostNamesTests {
         await withCheckedContinuation { continuation in names.lookUp(host) { continuation.resume(returning: $0) } }
     }
 
-    @Test func `a name that took long is not waited for again`() async {
+    @Test func `a name that is known is not waited for`() async {
         let answers = DispatchSemaphore(value: 0)
-        let names = HostNames(long: .zero) { _ in
+        let names = HostNames { _ in
             answers.wait()
             return ["10.0.0.1"]
         }
         answers.signal()
-        for _ in 0..<2 { #expect(await names.listeningAddress(of: "far") == "10.0.0.1") }
+        for _ in 0..<3 { #expect(await names.listeningAddress(of: "far") == "10.0.0.1") }
         answers.signal()
     }
 
@@ -41,11 +41,11 @@ struct HostNamesTests {
         for await addresses in heard.prefix(100) { #expect(addresses == ["slow"]) }
     }
 
-    @Test func `a name keeps its address while name servers are silent`() async {
-        let count = Mutex(0)
-        let names = HostNames(long: .zero) { _ in
-            count.withLock { exchange(&$0, with: $0 + 1) } == 0 ? ["10.0.0.1"] : []
-        }
-        while count.withLock({ $0 }) < 4 { #expect(await addresses(of: "far", names) == ["10.0.0.1"]) }
+    @Test func `a name keeps its address while name servers fail, until they say that it is gone`() async {
+        let answer = Mutex<[String]?>(["10.0.0.1"])
+        let names = HostNames { _ in answer.withLock { $0.take() } }
+        for _ in 0..<3 { #expect(await addresses(of: "far", names) == ["10.0.0.1"]) }
+        answer.withLock { $0 = [] }
+        while await addresses(of: "far", names) != [] {}
     }
 }

@@ -18,39 +18,36 @@ package final class HostNames: Sendable {
         return whole.hasPrefix(short + ".") ? whole : short
     }()
 
-    private let find: @Sendable (String) -> [String]
+    private let find: @Sendable (String) -> [String]?
+    /// Has each name that is being looked up.
     private let waiting = Mutex<[String: [@Sendable ([String]) -> Void]]>([:])
-    /// What was found last for each name, and whether it took long.
-    private let remembered = Mutex<[String: (addresses: [String], isSlow: Bool)]>([:])
-    private let long: Duration
+    private let remembered = Mutex<[String: [String]]>([:])
 
-    /// - Parameter find: may block.
-    package init(long: Duration = .seconds(1), _ find: @escaping @Sendable (String) -> [String]) {
-        (self.long, self.find) = (long, find)
-    }
+    /// - Parameter find: may block; nil if the name servers have failed.
+    package init(_ find: @escaping @Sendable (String) -> [String]?) { self.find = find }
 
-    /// A name that took long is answered as the last time, while it is looked up again: where one name server is down, each answer
-    /// would come just after its connection was given up.
+    /// Where name servers fail, or take more than 200 ms, a name is answered as the last time (RFC 8767): a failover needs new
+    /// connections, and the machine that has failed may be theirs, too.
     ///
     /// - Parameter then: gets the addresses as text, on any thread; none if the name does not resolve.
     package func lookUp(_ host: String, then: @escaping @Sendable ([String]) -> Void) {
-        let known = remembered.withLock { $0[host] }.flatMap { $0.isSlow ? $0.addresses : nil }
-        known.map(then)
-        let isFirst = waiting.withLock { waiting in
-            defer { waiting[host, default: []] += known == nil ? [then] : [] }
-            return waiting[host] == nil
+        let count = waiting.withLock { waiting in
+            defer { waiting[host, default: []].append(then) }
+            return waiting[host]?.count
         }
-        guard isFirst else { return }
         // Unlike the global queues, one of its own always gets a thread.
-        DispatchQueue(label: "names").async { [self] in
-            let begun = ContinuousClock.now
-            let addresses = find(host)
-            let isSlow = begun.duration(to: .now) >= long
-            // Name servers that are silent have not said that the name is gone.
-            remembered.withLock { all in
-                let kept = addresses.isEmpty && isSlow ? all[host]?.addresses ?? [] : addresses
-                all[host] = kept.isEmpty ? nil : (kept, isSlow)
+        if count ?? 0 == 0 {
+            DispatchQueue(label: "names").asyncAfter(deadline: .now() + .milliseconds(200)) { [self] in
+                guard let known = remembered.withLock({ $0[host] }) else { return }
+                for tell in waiting.withLock({ $0[host] == nil ? nil : $0.updateValue([], forKey: host) }) ?? [] {
+                    tell(known)
+                }
             }
+        }
+        guard count == nil else { return }
+        DispatchQueue(label: "names").async { [self] in
+            let addresses = find(host) ?? remembered.withLock { $0[host] } ?? []
+            remembered.withLock { $0[host] = addresses.isEmpty ? nil : addresses }
             for tell in waiting.withLock({ $0.removeValue(forKey: host) }) ?? [] { tell(addresses) }
         }
     }
@@ -62,11 +59,13 @@ package final class HostNames: Sendable {
         return all.first { !$0.contains(":") } ?? host
     }
 
-    private static func addresses(of host: String) -> [String] {
+    private static func addresses(of host: String) -> [String]? {
         var hints = addrinfo()
         hints.ai_protocol = CInt(IPPROTO_TCP)
         var list: UnsafeMutablePointer<addrinfo>?
-        guard getaddrinfo(host, nil, &hints, &list) == 0, let list else { return [] }
+        let status = getaddrinfo(host, nil, &hints, &list)
+        // The address of a name that is gone may be a stranger's by now.
+        guard status == 0, let list else { return [EAI_AGAIN, EAI_FAIL, EAI_SYSTEM].contains(status) ? nil : [] }
         defer { freeaddrinfo(list) }
         let all = sequence(first: list.pointee) { $0.ai_next?.pointee }.compactMap { entry -> String? in
             var text = [CChar](repeating: 0, count: 128)
