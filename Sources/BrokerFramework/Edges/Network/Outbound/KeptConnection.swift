@@ -26,8 +26,17 @@ package final class KeptConnection: Sendable {
         OutboundConnection.open(host: endpoint.host, port: endpoint.port, configuration: configuration) { result in
             let opened = try? result.get()
             if let opened { self.state.withLock { $0?.current = opened } }
-            for use in self.state.withLock({ $0?.waiting.removeValue(forKey: address) }) ?? [] { use(opened) }
+            self.tell(address, opened)
         }
+    }
+
+    /// Who waits for a connection to any other address gets none.
+    package func giveUp(allBut address: String?) {
+        for other in state.withLock({ $0?.waiting.keys.filter { $0 != address } }) ?? [] { tell(other, nil) }
+    }
+
+    private func tell(_ address: String, _ connection: OutboundConnection?) {
+        for use in state.withLock({ $0?.waiting.removeValue(forKey: address) }) ?? [] { use(connection) }
     }
 
     /// For good; what waits fails.

@@ -111,8 +111,10 @@ package final class ControllerChannel: Sendable {
     /// Another node leads now: the one before it may still answer what it has decided, but not for long. It may be cut off, or stand
     /// still, and whoever waits for it asks the new one.
     func turn(to leader: KnownLeader, _ timers: Timers) {
-        for former in connections.withLock({ $0 }).values.compactMap(\.current)
-        where former.address != endpoint(of: leader)?.address {
+        let address = endpoint(of: leader)?.address
+        for kept in connections.withLock({ $0 }).values {
+            kept.giveUp(allBut: address)
+            guard let former = kept.current, former.address != address else { continue }
             _ = timers.schedule(afterMilliseconds: 500) { former.close() }
         }
     }
