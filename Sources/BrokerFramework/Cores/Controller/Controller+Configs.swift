@@ -120,10 +120,13 @@ extension Controller {
                     .invalidConfig, "Only a list can grow or shrink, and '\(change.name)' is none: set it instead.")
             }
             let named = ConfigDefinition.items(of: change.value ?? "")
-            let seen = Set(named)
             var items = ConfigDefinition.items(of: base[change.name] ?? fallback(definition, of: resource) ?? "")
-                .filter { !seen.contains($0) }
-            if operation == .append { items += named }
+            let seen = Set(operation == .append ? items : named)
+            if operation == .append {
+                items += named.filter { !seen.contains($0) }
+            } else {
+                items.removeAll(where: seen.contains)
+            }
             next[change.name] = items.joined(separator: ",")
         }
         return next

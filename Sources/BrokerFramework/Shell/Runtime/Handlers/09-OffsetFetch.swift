@@ -166,7 +166,10 @@ struct OffsetFetchHandler: APIHandler {
     }
 
     private func storedTopics(of group: String) -> [String] {
-        (try? groups.ask(group) { shard, _ in shard.offsets[group]?.topicNames ?? [] }) ?? []
+        do { return try groups.ask(group) { shard, _ in shard.offsets[group]?.topicNames ?? [] } } catch {
+            // It may be loaded by the time of the answer, which leaves out what the authorizer was not asked about.
+            return error.code == .coordinatorLoadInProgress ? metadata.image.topics.all.map(\.name) : []
+        }
     }
 }
 

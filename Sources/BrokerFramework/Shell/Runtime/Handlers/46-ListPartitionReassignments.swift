@@ -51,12 +51,11 @@ extension ListPartitionReassignmentsResponse {
     /// - Parameter wanted: nil for all.
     fileprivate func only(_ wanted: [ListPartitionReassignmentsRequest.ListPartitionReassignmentsTopics]?) -> Self {
         guard let wanted else { return self }
-        let moving = Dictionary(topics.map { ($0.name, $0.partitions) }) { first, _ in first }
+        let named = Dictionary(grouping: wanted, by: \.name)
         var response = self
-        response.topics = wanted.once(by: \.name).compactMap { topic in
-            guard let all = moving[topic.name] else { return nil }
-            let numbers = Set(topic.partitionIndexes)
-            let partitions = all.filter { numbers.contains($0.partitionIndex) }
+        response.topics = topics.compactMap { topic in
+            let numbers = Set(named[topic.name, default: []].flatMap(\.partitionIndexes))
+            let partitions = topic.partitions.filter { numbers.contains($0.partitionIndex) }
             return partitions.isEmpty ? nil : .init(name: topic.name, partitions: partitions)
         }
         return response

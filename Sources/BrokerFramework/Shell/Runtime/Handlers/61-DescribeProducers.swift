@@ -38,9 +38,13 @@ struct DescribeProducersHandler: APIHandler {
         var response = DescribeProducersResponse()
 
         init(_ request: DescribeProducersRequest) {
+            let named = Dictionary(grouping: request.topics, by: \.name)
             response.topics = request.topics.once(by: \.name).map { topic in
                 .init(
-                    name: topic.name, partitions: topic.partitionIndexes.once { $0 }.map { .init(partitionIndex: $0) })
+                    name: topic.name,
+                    partitions: named[topic.name, default: []].flatMap(\.partitionIndexes).once { $0 }.map {
+                        .init(partitionIndex: $0)
+                    })
             }
         }
 
