@@ -45,7 +45,7 @@ struct AlterConfigsTests {
 
     @Test func `a list grows and shrinks from what holds now, be it a default`() throws {
         var cluster = try cluster()
-        _ = try alter(&cluster, resource(.topic, "t", (.append, "cleanup.policy", "compact")))
+        _ = try alter(&cluster, resource(.topic, "t", (.append, "cleanup.policy", "compact,delete")))
         #expect(cluster.controller.image.config(of: topic)["cleanup.policy"] == "delete,compact")
         _ = try alter(&cluster, resource(.topic, "t", (.subtract, "cleanup.policy", " delete ,nothing")))
         #expect(cluster.controller.image.config(of: topic)["cleanup.policy"] == "compact")

@@ -220,6 +220,19 @@ import Testing
         }
     }
 
+    @Test func `closing waits for a commit that is under way`() async throws {
+        try await GroupBroker.with(partitions: 1) { bench in
+            try await bench.fill(0..<8, partitions: 1)
+            let consumer = bench.consumer { $0.autoCommitIntervalMilliseconds = nil }
+            try await consumer.subscribe(["t"])
+            try await poll([consumer]) { $0.count == 8 }
+            bench.broker.faults.fail(.offsetCommit, with: .coordinatorLoadInProgress, times: 3)
+            try await consumer.enqueueCommit()
+            await consumer.close()
+            #expect(try await bench.admin.listGroupOffsets("g")[partition()]?.offset == 8)
+        }
+    }
+
     @Test func `a consumer without a group says what it lacks`() async throws {
         try await GroupBroker.with { bench in
             let consumer = Consumer(cluster: bench.cluster)

@@ -15,7 +15,8 @@ struct GroupLagCommand: AsyncParsableCommand {
               caught up   everything is read
               advancing   reads at least as fast as records come
               behind      reads, but more comes than it reads: add members, or make them faster
-              stalled     has members, and none has committed anything for 6 s
+              stalled     has members, and none has committed anything for 6 s;
+                          also where only a transaction's marker is left
               unknown     a partition has no leader, is gone, or ends before the group's offset
               unread      has no members
 

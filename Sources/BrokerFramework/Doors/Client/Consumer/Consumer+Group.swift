@@ -133,9 +133,9 @@ extension Consumer {
     }
 
     func commitBeforeRevoking(_ partitions: [TopicPartition]) async {
-        guard group?.configuration.autoCommitIntervalMilliseconds != nil else { return }
-        let offsets = uncommitted(partitions)
-        if !offsets.isEmpty { _ = await startCommit(offsets).value }
+        let offsets = group?.configuration.autoCommitIntervalMilliseconds == nil ? [:] : uncommitted(partitions)
+        // One that is under way would be refused once the partitions have gone.
+        _ = await (offsets.isEmpty ? group?.lastCommit : startCommit(offsets))?.value
     }
 
     func tell(_ rebalance: Rebalance) async {

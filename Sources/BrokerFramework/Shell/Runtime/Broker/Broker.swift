@@ -22,6 +22,7 @@ public final class Broker: Sendable {
     let isStopped = Mutex(false)
 
     private let shutdown: Shutdown
+    private let stops = TurnsByName()
 
     /// What it is made of, in the order in which it was started.
     struct Parts: Sendable {
@@ -123,10 +124,11 @@ public final class Broker: Sendable {
     /// Ends the broker in order: no more connections, every request under way answered, every log on the disk.
     /// What was acknowledged is there after the next start. May be called more than once.
     public func stop() async {
-        let isFirst = isStopped.withLock { !exchange(&$0, with: true) }
-        guard isFirst else { return }
-        parts.operations.progress.enter(.stopping)
-        await shutdown.run()
+        await stops.run {
+            guard isStopped.withLock({ !exchange(&$0, with: true) }) else { return }
+            parts.operations.progress.enter(.stopping)
+            await shutdown.run()
+        }
     }
 }
 
