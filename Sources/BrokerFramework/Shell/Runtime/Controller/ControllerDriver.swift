@@ -167,7 +167,7 @@ package final class ControllerDriver: Sendable {
 
     private func submit<Command: ControllerCommand>(
         _ command: Command, for context: ControllerRequestContext, by deadline: Int64, _ channel: ControllerChannel,
-        _ then: @escaping @Sendable (Result<Command.Response, KafkaError>) -> Void
+        isRepeat: Bool = false, _ then: @escaping @Sendable (Result<Command.Response, KafkaError>) -> Void
     ) {
         decide(command, for: context) { [self] result in
             guard case .failure(let error) = result, error.code == .notController, standing != .stopped else {
@@ -175,15 +175,16 @@ package final class ControllerDriver: Sendable {
             }
             eventLoop.execute { [self] in
                 guard !controller.value.isAlone else { return then(result) }
-                // A deletion waits until this node would know that its topic is another by now.
-                let leader = isInformed || Command.apiKey != .deleteTopics ? controller.value.leader : nil
+                // A deletion is repeated only when this node would know that its topic is another by now.
+                let maySend = Command.apiKey != .deleteTopics || (isRepeat ? isInformed : self.leader >= 0)
+                let leader = maySend ? controller.value.leader : nil
                 channel.send(command, for: context, to: leader) { [self] answer in
                     if let answer { return then(.success(answer)) }
                     guard standing != .stopped else { return then(.failure(Self.noController)) }
                     // It has not been decided, or nobody has heard of it: whoever leads next decides it.
                     _ = timers.schedule(afterMilliseconds: Self.retryMilliseconds) { [self] in
                         guard timers.now() < deadline else { return then(.failure(Self.noController)) }
-                        submit(command, for: context, by: deadline, channel, then)
+                        submit(command, for: context, by: deadline, channel, isRepeat: true, then)
                     }
                 }
             }

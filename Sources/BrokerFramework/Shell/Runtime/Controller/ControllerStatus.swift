@@ -16,7 +16,7 @@ package final class ControllerStatus: Sendable {
     let leader = Atomic<Int32>(-1)
     /// Whether a quorum may be at work of which this node hears nothing.
     let isCutOff = Atomic(true)
-    /// Whether it hears the leader, and has caught up since it last did not.
+    /// Whether it hears the leader, and has all that it last told to be committed.
     let isInformed = Atomic(false)
     /// Whether other voters went on when this node failed.
     let hasSurvivors = Atomic(false)

@@ -142,8 +142,7 @@ final class QuorumController {
         } catch { return fail(error) }
         let leader = quorum.leader.flatMap { quorum.silent.contains($0.id) ? nil : $0 }
         status.isCutOff.store(leader == nil && quorum.mayHaveMajority, ordering: .relaxed)
-        // Falling behind does not end it: any user can bring that about.
-        if leader == nil || !quorum.isBehind { status.isInformed.store(leader != nil, ordering: .relaxed) }
+        status.isInformed.store(leader != nil && !quorum.isBehind, ordering: .relaxed)
         if status.leader.exchange(leader?.id ?? -1, ordering: .relaxed) != leader?.id, let leader {
             channel?.turn(to: leader, timers)
         }
