@@ -61,6 +61,21 @@ import Testing
         #expect(bench.shard.consumerGroups["g"]?.state == .stable && crowd.owned.reduce(0, +) == 6)
     }
 
+    @Test(arguments: [false, true])
+    func `a classic member that was expelled within a rebalance comes back as another`(forgetsID: Bool) {
+        let bench = GroupBench()
+        var crowd = Crowd(old: [ClassicConsumer(isCooperative: true)], new: [BenchConsumer(id: "a")])
+        settle(&crowd, bench)
+        crowd.new.append(BenchConsumer(id: "b"))
+        while crowd.old[0].isStable { settle(&crowd, bench, rounds: 1) }
+        let id = crowd.old[0].id
+        bench.leave(crowd.old[0])
+        if forgetsID { crowd.old[0].id = "" }
+        for _ in 0..<10 { crowd.act(bench, topics) }
+        settle(&crowd, bench)
+        #expect(crowd.old[0].id != id && crowd.owned == [2, 2, 2])
+    }
+
     @Test func `who joins in the classic way while an empty group of the newer one is deleted is answered`() {
         let bench = GroupBench()
         var consumer = BenchConsumer(id: "a")

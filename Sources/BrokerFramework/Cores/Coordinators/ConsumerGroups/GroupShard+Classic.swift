@@ -8,11 +8,17 @@ extension GroupShard {
     mutating func join(_ join: GroupJoin, _ group: ConsumerGroup) {
         let (id, request) = (group.id, join.request)
         do throws(KafkaError) {
-            if request.memberID.isEmpty, request.groupInstanceID == nil, join.mustKnowItsID {
+            let heartbeat = try group.heartbeat(for: join)
+            // Ids that are given out are not remembered: who came back with one and with partitions would pass for expelled.
+            let hasPartitions = heartbeat.request.topicPartitions?.isEmpty == false
+            if request.memberID.isEmpty, request.groupInstanceID == nil, join.mustKnowItsID, !hasPartitions {
                 return context.reply(
                     join.call, .join(.failure(.memberIdRequired, memberID: join.newMemberID, version: join.version)))
             }
-            let heartbeat = try group.heartbeat(for: join)
+            // One that was expelled has to hear of that, or it goes on from its old positions.
+            if hasPartitions, !request.memberID.isEmpty, group.members[request.memberID] == nil {
+                throw KafkaError(.unknownMemberId)
+            }
             let decision = try group.heartbeat(
                 heartbeat, assignors: assignors, maximumSize: context.settings.maximumConsumerGroupSize,
                 pause: group.pause(of: context.settings.assignmentInterval, at: context.now.monotonic))
