@@ -31,7 +31,7 @@ struct GroupContext: Sendable {
         /// A group of the newer protocol changes. It does so once that is written down: then the records are replayed.
         case change(group: String, [Change])
         /// Offsets in a transaction. They count once that is committed.
-        case transactionalCommit(ProducerID, [GroupCoordinatorRecord], GroupReply, CallToken)
+        case transactionalCommit(group: String, ProducerID, [GroupCoordinatorRecord], GroupReply, CallToken)
         /// The end of a transaction.
         case end(ProducerID, commits: Bool, CallToken)
         /// Offsets or groups that go, likewise; nobody need have asked for that.
@@ -112,7 +112,7 @@ struct GroupContext: Sendable {
     /// Tells whoever has asked for a write what has become of it.
     mutating func answerCalls(of write: Write, _ failure: ErrorCode?) {
         switch write {
-        case .commit(_, _, let reply, let call), .transactionalCommit(_, _, let reply, let call),
+        case .commit(_, _, let reply, let call), .transactionalCommit(_, _, _, let reply, let call),
             .removal(_, let reply?, let call?):
             self.reply(call, failure.map { reply.failed($0) } ?? reply)
         case .end(_, _, let call): reply(call, .ended(failure ?? .none))
@@ -188,20 +188,16 @@ struct GroupContext: Sendable {
     /// The groups that have offsets on their way to the log in transactions.
     var groupsWithTransactionalOffsetsUnderWay: [String] {
         writes.values.compactMap { write in
-            guard case .transactionalCommit(_, let records, _, _) = write,
-                case .offsetCommit(let key, _)? = records.first
-            else { return nil }
-            return key.group
+            guard case .transactionalCommit(let group, _, _, _, _) = write else { return nil }
+            return group
         }
     }
 
     /// The partitions for which offsets of a group are on their way to the log in transactions.
     func transactionalOffsetsUnderWay(of group: String) -> [TopicPartition] {
         var partitions: [TopicPartition] = []
-        for case .transactionalCommit(_, let records, _, _) in writes.values {
+        for case .transactionalCommit(let id, _, let records, _, _) in writes.values where id == group {
             for case .offsetCommit(let key, _) in records {
-                // The records of a write are all of one group.
-                guard key.group == group else { break }
                 partitions.append(TopicPartition(topic: key.topic, partition: key.partition))
             }
         }

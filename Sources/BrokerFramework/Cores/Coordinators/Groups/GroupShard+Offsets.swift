@@ -27,9 +27,10 @@ extension GroupShard {
             response.topics.append(.init(name: wanted.name, topicID: wanted.topicID, partitions: answers))
         }
         if records.count > 1_000 { records = Self.lastOfEach(records) }
-        guard !records.isEmpty else { return context.reply(call, .offsetCommit(response)) }
+        let reply = GroupReply.offsetCommit(response)
+        guard !records.isEmpty else { return context.reply(call, reply) }
         if let code = self.refusal(of: records, for: request.groupID, isTransactional: transaction != nil) {
-            return context.reply(call, GroupReply.offsetCommit(response).failed(code))
+            return context.reply(call, reply.failed(code))
         }
         if let index = groups.index(forKey: request.groupID) {
             groups.values[index].committed(request.memberID, &context)
@@ -37,9 +38,9 @@ extension GroupShard {
         if let transaction {
             return context.write(
                 records, in: transaction,
-                for: .transactionalCommit(transaction.producerID, records, .offsetCommit(response), call))
+                for: .transactionalCommit(group: request.groupID, transaction.producerID, records, reply, call))
         }
-        context.write(records, for: .commit(group: request.groupID, records, .offsetCommit(response), call))
+        context.write(records, for: .commit(group: request.groupID, records, reply, call))
     }
 
     /// A request may name one partition 500,000 times.

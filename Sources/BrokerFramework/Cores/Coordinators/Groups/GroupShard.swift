@@ -250,7 +250,7 @@ package struct GroupShard: CoordinatorShard {
             } else {
                 consumerGroups[group]?.checkedVersion = -1
             }
-        case .transactionalCommit(let producer, let records, _, _):
+        case .transactionalCommit(_, let producer, let records, _, _):
             if failure == nil { for record in records { replay(record, ofTransactionBy: producer) } }
         case .end(let producer, let commits, _):
             if failure == nil { replayEnd(ofTransactionBy: producer, commits: commits) }
