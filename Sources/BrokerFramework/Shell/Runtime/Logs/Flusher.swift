@@ -32,19 +32,19 @@ package final class Flusher: Sendable {
             pending[key] = (max(pending[key]?.end ?? 0, end), pending[key]?.since ?? world.monotonicMilliseconds)
             return begins
         }
-        if begins { runInTurn(partition, key) }
+        if begins { runInTurn(partition) }
     }
 
     /// Topics take turns: followers wait for their flushes, and must not wait for the thousands of a wide topic.
-    private func runInTurn(_ partition: Partition, _ key: ObjectIdentifier) {
-        turns.hand({ [self] in begin(partition, key) }, of: partition.topic.topic, to: threads(of: partition).run)
+    private func runInTurn(_ partition: Partition) {
+        turns.hand({ [self] in begin(partition) }, of: partition.topic.topic, to: threads(of: partition).run)
     }
 
     /// Each segment takes several fsyncs, and clients can make many: such flushes leave most workers to others.
-    private func begin(_ partition: Partition, _ key: ObjectIdentifier) {
-        guard partition.logs.threads == nil, partition.log.unflushedSegmentCount > 2 else { return run(partition, key) }
-        pending.withLock { $0[key]?.since = .max }
-        lanes.min { $0.load < $1.load }?.inTurn { [self] in run(partition, key) }
+    private func begin(_ partition: Partition) {
+        guard partition.logs.threads == nil, partition.log.unflushedSegmentCount > 2 else { return run(partition) }
+        pending.withLock { $0[ObjectIdentifier(partition)]?.since = .max }
+        lanes.min { $0.load < $1.load }?.inTurn { [self] in run(partition) }
     }
 
     /// The same where nobody waits, and the caller asks again: thousands may be due together, and leave most workers to others.
@@ -67,7 +67,8 @@ package final class Flusher: Sendable {
         return world.monotonicMilliseconds - milliseconds > since && partition.unflushedEnd != nil
     }
 
-    private func run(_ partition: Partition, _ key: ObjectIdentifier) {
+    private func run(_ partition: Partition) {
+        let key = ObjectIdentifier(partition)
         let end = pending.withLock { exchange(&$0[key], with: (0, world.monotonicMilliseconds))?.end ?? 0 }
         if end > 0 { secure(partition, upTo: end) }
         let isMore = pending.withLock { pending in
@@ -76,7 +77,7 @@ package final class Flusher: Sendable {
             return end > 0
         }
         // Behind others: a partition that is always written would keep its thread for good.
-        if isMore { runInTurn(partition, key) }
+        if isMore { runInTurn(partition) }
     }
 
     private func secure(_ partition: Partition, upTo end: Offset) {

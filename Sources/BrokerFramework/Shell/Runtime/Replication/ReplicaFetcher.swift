@@ -33,7 +33,8 @@ final class ReplicaFetcher: Sendable {
         return silence / 1_000_000 < Int64(surroundings.limits.quietWaitMilliseconds) + 2000
     }
 
-    func add(_ partition: Partition, _ key: Key) {
+    func add(_ partition: Partition) {
+        let key = partition.key
         let waiting = state.withLock { state -> Int? in
             state.stirred.insert(key)
             // Who is in sync changes all the time, and nothing that is asked with it.
@@ -93,34 +94,36 @@ final class ReplicaFetcher: Sendable {
 
     /// Brings to the disk what has to be there, and asks then: by asking it says that its records are safe.
     private func next() {
-        let due = state.withLock { state -> [(Key, Partition, Offset)] in
+        let due = state.withLock { state -> [(partition: Partition, end: Offset)] in
             let keys = state.unflushed.filter { !state.isLeftOut($0) }
             state.unflushed.subtract(keys)
             return keys.compactMap { key in
-                state.partitions[key].flatMap { partition in partition.unflushedEnd.map { (key, partition, $0) } }
+                state.partitions[key].flatMap { partition in
+                    partition.unflushedEnd.map { (partition: partition, end: $0) }
+                }
             }
         }
         // A storage that a topic has chosen takes as long as its users like.
-        flush(due.filter { $0.1.logs.threads != nil }, isAside: true)
-        let own = due.filter { $0.1.logs.threads == nil }
+        flush(due.filter { $0.partition.logs.threads != nil }, isAside: true)
+        let own = due.filter { $0.partition.logs.threads == nil }
         let isAside = own.isEmpty || own.count > Self.awaitedFlushCount
         flush(own, isAside: isAside)
         if isAside { ask() }
     }
 
-    private func flush(_ due: [(Key, Partition, Offset)], isAside: Bool) {
+    private func flush(_ due: [(partition: Partition, end: Offset)], isAside: Bool) {
         guard !due.isEmpty else { return }
-        state.withLock { $0.set(due.map(\.0), aside: true) }
+        state.withLock { $0.set(due.map(\.partition.key), aside: true) }
         let (gathering, goingOn) = (Gathering((), left: due.count), Once())
         // One log may have a thousand segments to flush.
         if !isAside { later(250) { if goingOn.claim() { $0.next() } } }
-        for (key, partition, end) in due {
+        for (partition, end) in due {
             partition.whenAcknowledged(below: end, by: .leader, within: .max) { [self] error in
                 if error != nil {
-                    backOff(key)
-                    _ = state.withLock { $0.unflushed.insert(key) }
+                    backOff(partition.key)
+                    _ = state.withLock { $0.unflushed.insert(partition.key) }
                 }
-                state.withLock { $0.set([key], aside: false) }
+                state.withLock { $0.set([partition.key], aside: false) }
                 if !isAside, gathering.settle({ _ in }) != nil, goingOn.claim() { next() } else { begin() }
             }
             partition.flusher.flush(partition, upTo: end)

@@ -83,7 +83,8 @@ package final class ReplicaFetchers: Sendable {
     }
 
     /// From now on copies a partition from `leader`.
-    func follow(_ partition: Partition, _ key: ReplicaFetcher.Key, from leader: NodeID) {
+    func follow(_ partition: Partition, from leader: NodeID) {
+        let key = partition.key
         let fetcher = state.withLock { state -> ReplicaFetcher? in
             guard !state.isStopped else { return nil }
             if state.sources[key] != leader { state.forget(key) }
@@ -92,7 +93,7 @@ package final class ReplicaFetchers: Sendable {
             state.fetchers[leader] = fetcher
             return fetcher
         }
-        fetcher?.add(partition, key)
+        fetcher?.add(partition)
     }
 
     /// Whether a partition's leader has answered lately. A broker that is cut off does not hear that it is out of sync.

@@ -154,7 +154,7 @@ extension ReplicaManager {
             endFollowing(key)
             return storages.deleteMoved(metadata.image.topics[key.topic] ?? topic)
         }
-        fetchers.follow(partition, key, from: leader)
+        fetchers.follow(partition, from: leader)
         // That may have taken the place of what a faster thread had told the fetchers.
         if partition.isGone || source(of: key) != leader { keepCopiesSoon(of: key.topic) }
     }
