@@ -60,7 +60,7 @@ public final class Producer: Sendable {
         driver.start()
     }
 
-    deinit { driver.stop(.closed) }
+    deinit { driver.stop() }
 
     /// Sends a record and waits until it is delivered.
     public func send(_ record: ProducerRecord) async throws(ClientError) -> RecordMetadata {
@@ -132,6 +132,6 @@ public final class Producer: Sendable {
     public func close() async {
         driver.refuse()
         await driver.flush()
-        driver.stop(.closed)
+        driver.stop()
     }
 }

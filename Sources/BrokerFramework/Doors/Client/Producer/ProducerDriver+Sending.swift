@@ -8,7 +8,7 @@ import Synchronization
 
 extension ProducerDriver {
     /// Asks the core what to do and does it.
-    func step() async {
+    func step() {
         let now = now
         let (plan, connections, topics) = state.withLock { state in
             let plan = state.core.plan(now: now)

@@ -96,7 +96,7 @@ final class ProducerDriver: Sendable {
 
     func start() {
         let wakeUps = wakeUps
-        Task { for await _ in wakeUps { await self.step() } }
+        Task { for await _ in wakeUps { self.step() } }
     }
 
     func wake() { wakeUp.yield() }
@@ -331,13 +331,13 @@ final class ProducerDriver: Sendable {
     }
 
     /// Gives up what is left and ends the loop.
-    func stop(_ error: ClientError) {
+    func stop() {
         let deliveries: [BatchDelivery<Waiter>] = state.withLock { state in
             guard !state.isStopped else { return [] }
-            state.refusal = error
+            state.refusal = .closed
             state.isStopped = true
             state.timer?.cancel()
-            return state.abandon(error)
+            return state.abandon(.closed)
         }
         wakeUp.finish()
         settle(deliveries)

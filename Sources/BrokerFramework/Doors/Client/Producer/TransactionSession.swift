@@ -45,7 +45,7 @@ final class TransactionSession: Sendable {
             return state.driver
         }
         let producer = Producer(driver)
-        defer { withExtendedLifetime(producer) { driver.stop(.closed) } }
+        defer { withExtendedLifetime(producer) { driver.stop() } }
         let (value, hasContent): (Value, Bool)
         do {
             value = try await body(producer, transaction)
