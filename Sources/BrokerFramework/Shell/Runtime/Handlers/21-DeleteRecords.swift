@@ -66,13 +66,15 @@ struct DeleteRecordsHandler: APIHandler {
     /// What was told to be deleted must not be back after a crash, be it that an earlier request deleted it.
     private func secure(_ answers: Answers, by checkpoint: Checkpoint, _ call: Call<DeleteRecordsRequest>) {
         var round = PartitionRound(SecuredAnswers(response: answers.response))
-        for (index, partition) in answers.touched.enumerated() {
-            round.ask(for: index) { () throws(PartitionError) in
+        // One partition of each log directory.
+        for (_, partition, _) in answers.deleted.once(by: { ObjectIdentifier($0.partition.logs) }) {
+            round.ask(for: ()) { () throws(PartitionError) in
                 (checkpoint, try partitions.place(of: partition.id, partition.topic.partition))
             }
         }
         round.finish(partitions.timers, for: call) { secured in
-            call.respond(secured.response) { answers.changed.map { "topic \($0)" } }
+            // Also where the answer is that followers were too slow: the records are gone.
+            call.respond(secured.response) { answers.deleted.map { "topic \($0.partition.topic.topic)" } }
         }
     }
 
@@ -93,10 +95,6 @@ struct DeleteRecordsHandler: APIHandler {
         typealias Work = Deletion
 
         var response: DeleteRecordsResponse
-        /// A partition of each log directory in which something was deleted.
-        var touched: [Partition] = []
-        /// The topics whose records are gone, also where the answer is that followers were too slow.
-        var changed: Set<String> = []
         /// What followers may still have.
         var deleted: [(position: RequestPosition, partition: Partition, logStart: Offset)] = []
 
@@ -105,9 +103,7 @@ struct DeleteRecordsHandler: APIHandler {
             switch result {
             case .success(let (partition, logStart)):
                 answer.lowWatermark = logStart
-                changed.insert(partition.topic.topic)
                 deleted.append((position, partition, logStart))
-                if !touched.contains(where: { $0.logs === partition.logs }) { touched.append(partition) }
             case .failure(let error): (answer.errorCode, answer.lowWatermark) = (error.code, -1)
             }
             response.topics[position.topic].partitions[position.partition] = answer
@@ -133,7 +129,7 @@ struct DeleteRecordsHandler: APIHandler {
         var response: DeleteRecordsResponse
 
         /// Without the checkpoint, nothing was deleted for certain.
-        mutating func note(_ result: Result<Void, PartitionError>, at position: Int) {
+        mutating func note(_ result: Result<Void, PartitionError>, at position: Void) {
             guard case .failure(let error) = result else { return }
             for topic in response.topics.indices {
                 for partition in response.topics[topic].partitions.indices
