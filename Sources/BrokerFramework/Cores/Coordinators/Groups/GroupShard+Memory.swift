@@ -54,8 +54,7 @@ extension GroupShard {
         memory.add((new.map(key.byteCount) ?? 0) - (old.map(key.byteCount) ?? 0))
         // Its topic has one more, or one less.
         guard (old == nil) != (new == nil) else { return }
-        let count = offsetCounts[key.topic, default: 0] + (new == nil ? -1 : 1)
-        offsetCounts[key.topic] = count > 0 ? count : nil
+        offsetCounts.add(new == nil ? -1 : 1, to: key.topic)
         offsetCounts.trim()
     }
 

@@ -50,7 +50,7 @@ public struct AdminClient: Sendable {
             leader, _ async throws(ClientError) -> PartitionAnswers<Request.Response> in
             let response = try await leader.send(request, timeoutMilliseconds: timeoutMilliseconds)
             let (code, message) = error(response)
-            guard code == .none else { throw .server(code, "partition \(partition)", message: message) }
+            try code.check("partition \(partition)", message)
             return [partition: .success(response)]
         }
         guard let answer = answers[partition] else { throw .server(.unknownTopicOrPartition, "partition \(partition)") }

@@ -40,8 +40,7 @@ extension LogLoader {
         var all: [LeaderEpochs.Entry] = []
         for segment in state.segments where segment.size > 0 {
             var scan = makeScan(Segment(baseOffset: segment.baseOffset, created: 0), verifying: false)
-            let file = files.storage.file(files.path(segment.baseOffset, .log))
-            try scan.runPastDamage(file, of: segment)
+            try scan.runPastDamage(files.log(of: segment), of: segment)
             all += scan.epochs.entries
             earliestStarts.merge(scan.earliestStarts) { $1 }
         }

@@ -22,12 +22,9 @@ struct CleanupRequestHandler<Request: CleanupRequest>: APIHandler {
     func handle(_ request: Request, _ call: Call<Request>) {
         // What plug-ins say of one record, or under configs of one's own choice, tells what is in records.
         let reads = request is ExplainCleanupRequest || !request.tried.isEmpty
-        guard call.rights.allows(.topic(request.operation, request.topicName)),
-            !reads || call.rights.allows(.topic(.read, request.topicName))
-        else {
-            return refuse(PartitionError(.topicAuthorizationFailed), call)
-        }
         do throws(PartitionError) {
+            try call.rights.checkTopic(request.operation, request.topicName)
+            if reads { try call.rights.checkTopic(.read, request.topicName) }
             try partitions.place(of: request.topicName, request.partitionIndex).run(for: .asTheyAre) { result in
                 do throws(PartitionError) { try wait(with: request, result.get(), call) } catch { refuse(error, call) }
             }

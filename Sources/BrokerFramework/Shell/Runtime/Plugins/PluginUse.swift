@@ -146,7 +146,7 @@ package final class PluginUse: Sendable {
     func stalled() { failed("a call has not come back for \(monitor.budget.stall / 1_000_000) ms", isSevere: true) }
 
     private func failed(_ problem: String, isSevere: Bool) {
-        let now = monitor.world.monotonicNanoseconds() / 1_000_000
+        let now = monitor.world.monotonicMilliseconds
         guard breaker.withLock({ $0.failed(isSevere: isSevere, now: now) }) else { return }
         isInTrouble.store(true, ordering: .relaxed)
         containment.opened(self, because: problem)
