@@ -70,7 +70,6 @@ extension TransactionShard {
         guard producer.id >= 0 else { return refuse(call, .unknownProducerId) }
         if known.state == .ongoing {
             wait(for: id, .begin(request, fresh: fresh, call))
-            // Whoever waits needs an id of its own, should this one take the fresh one.
             return abort(id, known)
         }
         let next = known.begun(by: producer, timeout: request.transactionTimeoutMs, at: now.wall)

@@ -22,7 +22,6 @@ struct BootstrapServers {
         servers = named.filter { $0 != own }.compactMap { Endpoint("CONTROLLER://\($0)") }
         hasVoters = !voters.isEmpty
         outbound = OutboundConfiguration(config, requestTimeout: 2000)
-        outbound.connectTimeoutMilliseconds = 2000
         outbound.security = security
     }
 
