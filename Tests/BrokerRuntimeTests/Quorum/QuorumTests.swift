@@ -54,24 +54,25 @@ struct QuorumTests {
         let far = try #require(simulation.lives[leader.node % 3 + 1])
         simulation.far = far.node
         simulation.addTopic(leader.node)
-        let answered = Mutex<[String: Int]>([:])
-        func change(to value: String, by user: String) {
+        func changes(_ number: Int, by user: String) -> Bool {
+            let (value, isDone) = (String(repeating: "0", count: 30_000) + "\(number)", Atomic(false))
             var context = ControllerRequestContext.broker
             context.client = RequestContext(principal: "User:\(user)", host: "", listener: "", clientID: nil)
             let request = IncrementalAlterConfigsRequest(resources: [
                 .init(resourceType: 2, resourceName: "topic-1", configs: [.init(name: "retention.ms", value: value)])
             ])
-            leader.controller?.submit(request, for: context) { _ in answered.withLock { $0[user, default: 0] += 1 } }
+            leader.controller?.submit(request, for: context) {
+                isDone.store((try? $0.get()) != nil, ordering: .relaxed)
+            }
+            simulation.loop.advanceTime(by: .milliseconds(10))
+            return isDone.load(ordering: .relaxed)
         }
-        for number in 1...60 { change(to: String(repeating: "0", count: 30_000) + "\(number)", by: "greedy") }
-        _ = simulation.run(seconds: 1) { false }
-        #expect(answered.withLock { $0["greedy", default: 0] } < 30)
-        change(to: "1", by: "modest")
-        simulation.loop.advanceTime(by: .milliseconds(20))
-        #expect(answered.withLock { $0["modest"] } == 1)
+        #expect((9...18).contains((1...40).count { changes($0, by: "greedy") }))
+        #expect(changes(41, by: "modest"))
         // One that has gone is not waited for.
         simulation.kill(far.node, cutsPower: false)
-        #expect(simulation.run(seconds: 4) { answered.withLock { $0["greedy"] } == 60 })
+        _ = simulation.run(seconds: 3) { false }
+        #expect((1...40).allSatisfy { changes($0, by: "greedy") })
     }
 
     @Test func `the last snapshot but one stays, with the records behind it`() throws {

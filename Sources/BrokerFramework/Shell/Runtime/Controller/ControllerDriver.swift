@@ -135,25 +135,27 @@ package final class ControllerDriver: Sendable {
     ) {
         @Sendable func work(then: @escaping @Sendable (Result<Command.Response, KafkaError>) -> Void) {
             if context.client != nil, context.isAbandoned() { return then(.failure(KafkaError(.requestTimedOut))) }
+            // Its broker asks again. To wait here would hold up others' on that one's connection.
+            if let client = context.client, !controller.value.admits(client.owner) {
+                return then(.failure(KafkaError(.notController)))
+            }
             controller.value.process(command, context, TopicPolicyReview.Verdicts(), then)
         }
         guard let client = context.client else { return eventLoop.execute { work(then: then) } }
         guard context.isLarge else {
             let name = "\(Command.apiKey.rawValue) \(line) \(client.owner)"
-            return turns.hand({ work(then: then) }, of: name) { self.inTurn(of: client.owner, $0) }
+            return turns.hand({ work(then: then) }, of: name, to: inTurn)
         }
         // One at a time, by turns of their owners, and with a pause in which all small ones get through.
         turns.wait(for: "large \(client.owner)") { [self] own in
-            inTurn(of: client.owner) { [self] in
-                turns.wait(for: "large") { [self] only in
-                    inTurn(of: nil) { [self] in
-                        let begun = timers.now()
-                        work { [timers] result in
-                            then(result)
-                            _ = timers.schedule(afterMilliseconds: (timers.now() - begun) / 4_000_000) {
-                                only.end()
-                                own.end()
-                            }
+            turns.wait(for: "large") { [self] only in
+                inTurn { [self] in
+                    let begun = timers.now()
+                    work { [timers] result in
+                        then(result)
+                        _ = timers.schedule(afterMilliseconds: (timers.now() - begun) / 4_000_000) {
+                            only.end()
+                            own.end()
                         }
                     }
                 }
@@ -161,8 +163,8 @@ package final class ControllerDriver: Sendable {
         }
     }
 
-    private func inTurn(of owner: String?, _ work: @escaping TurnsByName.Work) {
-        eventLoop.execute { [controller] in controller.value.inTurn(of: owner, work) }
+    @Sendable private func inTurn(_ work: @escaping TurnsByName.Work) {
+        eventLoop.execute { [controller] in controller.value.inTurn(work) }
     }
 
     private func submit<Command: ControllerCommand>(
@@ -174,7 +176,7 @@ package final class ControllerDriver: Sendable {
                 return then(result)
             }
             eventLoop.execute { [self] in
-                guard !controller.value.isAlone else { return then(result) }
+                guard !controller.value.isAlone || standing == .active else { return then(result) }
                 // A deletion is repeated only when this node would know that its topic is another by now.
                 let maySend = Command.apiKey != .deleteTopics || (isRepeat ? isInformed : self.leader >= 0)
                 let leader = maySend ? controller.value.leader : nil

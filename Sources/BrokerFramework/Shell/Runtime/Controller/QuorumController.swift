@@ -154,14 +154,14 @@ final class QuorumController {
                     "The controllers that this node is to ask belong to another cluster than its directory, whose id is "
                         + "\(settings.clusterID ?? ""). Correct their addresses, or begin with an empty directory."))
         }
-        advanceWindow(to: quorum.copiedOffset(ofThoseHeardWithin: AppendWindow.patience))
         warnIfUninformed()
         scheduleFlush()
         armTimer()
     }
 
-    private func advanceWindow(to copied: @autoclosure () -> Offset) {
-        for work in window.advance(to: copied(), now: now()) { inTurn(work) }
+    /// Whether a change of this owner may be decided now.
+    func admits(_ owner: String) -> Bool {
+        window.admits(owner, copied: quorum.copiedOffset(ofThoseHeardWithin: AppendWindow.patience), now: now())
     }
 
     private func warnIfUninformed() {
@@ -179,7 +179,7 @@ final class QuorumController {
         timer?.cancel()
         // One node alone is never due.
         guard !isStopped,
-            let deadline = [quorum.nextDeadline, active?.nextDeadline, window.end?.deadline].compactMap(\.self).min()
+            let deadline = [quorum.nextDeadline, active?.nextDeadline].compactMap(\.self).min()
         else { return }
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
         timer = timers.schedule(at: deadline * 1_000_000) { bound.eventLoop.execute { bound.value.tick() } }
@@ -319,13 +319,11 @@ final class QuorumController {
     private func resign(_ reason: KafkaError) {
         active?.fail(reason)
         active = nil
-        advanceWindow(to: .max)
         status.set(.inactive)
     }
 
     /// Does soon what a client wants. However much of that waits, the quorum and the brokers are heard in between.
-    func inTurn(of owner: String? = nil, _ work: @escaping () -> Void) {
-        if let owner, window.holds(work, of: owner) { return }
+    func inTurn(_ work: @escaping () -> Void) {
         turns.append(work)
         if !exchange(&isTakingTurns, with: true) { eventLoop.assumeIsolated().execute(takeTurns) }
     }
