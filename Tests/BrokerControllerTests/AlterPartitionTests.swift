@@ -67,7 +67,10 @@ struct AlterPartitionTests {
             try alter(&cluster, to: [1, 2]) { _, partition in partition.newIsrWithEpochs[1].brokerEpoch = 19 }
                 == .ineligibleReplica)
         try cluster.commit([.fenceBroker(FenceBrokerRecord(id: 2, epoch: 20))])
-        #expect(try alter(&cluster, to: [1, 2]) == .ineligibleReplica)
+        var epoch: Int32 = -1
+        #expect(try alter(&cluster, to: [1, 2]) { epoch = $1.partitionEpoch } == .ineligibleReplica)
+        try cluster.commit([.unfenceBroker(UnfenceBrokerRecord(id: 2, epoch: 20))])
+        #expect(try alter(&cluster, to: [1, 2]) { $1.partitionEpoch = epoch } == .invalidUpdateVersion, "a late copy")
         #expect(try alter(&cluster, to: [1, 3]) == .none)
     }
 }

@@ -34,6 +34,11 @@ extension Controller {
                     answer.leaderRecoveryState = partition.leaderRecoveryState
                     answer.partitionEpoch = partition.partitionEpoch
                 } catch { answer.errorCode = error.code }
+                // The leader waits no longer for that replica, so a copy of this request that comes late must find another epoch.
+                if answer.errorCode == .ineligibleReplica {
+                    decision.records.append(
+                        .partitionChange(.init(partitionID: wanted.partitionIndex, topicID: topic.topicID)))
+                }
                 answers.append(answer)
             }
             decision.reply.topics.append(.init(topicID: topic.topicID, partitions: answers))
