@@ -28,6 +28,8 @@ spec:
   serviceName: broker
   replicas: 3
   podManagementPolicy: Parallel
+  # The next pod hands its partitions to one whose new address the DNS may keep from others for 30 s.
+  minReadySeconds: 35
   selector: {matchLabels: {app: broker}}
   template:
     metadata: {labels: {app: broker}}

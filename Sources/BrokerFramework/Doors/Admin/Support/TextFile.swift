@@ -41,12 +41,15 @@ enum TextFile {
 
     /// Others may wait for the file: it appears with all of its content, or not at all.
     static func write(_ text: String, to path: String) throws(CommandFailure) {
-        let draft = "\(path).\(getpid()).tmp"
+        var found = stat()
+        // A pipe, a device or a link is written to, not replaced.
+        let isPlain = lstat(path, &found) != 0 || found.st_mode & S_IFMT == S_IFREG
+        let draft = isPlain ? "\(path).\(getpid()).tmp" : path
         guard let file = fopen(draft, "w") else { throw unwritable(path) }
         let bytes = Array(text.utf8)
         let count = fwrite(bytes, 1, bytes.count, file)
-        guard fclose(file) == 0, count == bytes.count, rename(draft, path) == 0 else {
-            defer { unlink(draft) }
+        guard fclose(file) == 0, count == bytes.count, !isPlain || rename(draft, path) == 0 else {
+            defer { if isPlain { unlink(draft) } }
             throw unwritable(path)
         }
     }
