@@ -3,6 +3,7 @@ import BrokerMetadata
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
+import Synchronization
 import Testing
 
 struct AlterClientQuotasTests {
@@ -111,33 +112,29 @@ struct AlterClientQuotasTests {
     @Test func `topics and partitions beyond the quota are refused one by one`() throws {
         var cluster = try Cluster(brokers: 1)
         let error = KafkaError(.throttlingQuotaExceeded, "")
-        var left = 5
-        func charge(_: String, _ count: Int) -> KafkaError? {
-            guard left > 0 else { return error }
-            left -= count
-            return nil
+        let left = Atomic(5)
+        @Sendable func charge(_: String, _ count: Int) -> KafkaError? {
+            left.subtract(count, ordering: .relaxed).oldValue > 0 ? nil : error
         }
         let request = CreateTopicsRequest(topics: [
             .automatic("bad name", partitions: 9), .automatic("a", partitions: 3), .automatic("b", partitions: 4),
             .automatic("c", partitions: 1),
         ])
         let created = try cluster.decide {
-            $0.createTopics(request, describes: { _ in true }, charge: charge, generator: &$1)
+            $0.createTopics(request, for: .asker(charge: charge), generator: &$1)
         }
         #expect(
             created.topics.map(\.errorCode) == [.invalidTopicException, .none, .none, .throttlingQuotaExceeded],
             "what is refused costs nothing, and the last may go beyond")
         let deleted = try cluster.decide { controller, _ in
             controller.deleteTopics(
-                DeleteTopicsRequest(topics: [.init(name: "a")]), version: 6, charge: charge
-            ) { _ in (mayDescribe: true, mayDelete: true) }
+                DeleteTopicsRequest(topics: [.init(name: "a")]), for: .asker(charge: charge))
         }
         #expect(deleted.responses.map(\.errorCode) == [.throttlingQuotaExceeded])
         let grown = try cluster.decide {
             $0.createPartitions(
                 CreatePartitionsRequest(topics: [.init(name: "a", count: 9, assignments: nil)]),
-                mayAlter: { _ in true },
-                charge: charge, generator: &$1)
+                for: .asker(charge: charge), generator: &$1)
         }
         #expect(grown.results.map(\.errorCode) == [.throttlingQuotaExceeded])
         #expect(try cluster.topic("a").partitions.count == 3)

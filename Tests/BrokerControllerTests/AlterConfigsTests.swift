@@ -1,5 +1,6 @@
 import BrokerController
 import BrokerMetadata
+import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 import Testing
@@ -18,11 +19,11 @@ struct AlterConfigsTests {
 
     private func alter(
         _ cluster: inout Cluster, _ resources: Resource..., validateOnly: Bool = false,
-        refusal: (ConfigResource) -> KafkaError? = { _ in nil }
+        may: @escaping @Sendable (AuthorizableAction) -> Bool = { _ in true }
     ) throws -> [ErrorCode] {
         let request = IncrementalAlterConfigsRequest(resources: resources, validateOnly: validateOnly)
         return try cluster.decide { controller, _ in
-            controller.alterConfigs(request, refusal: refusal)
+            controller.alterConfigs(request, for: .asker(may: may))
         }.responses.map(\.errorCode)
     }
 
@@ -61,7 +62,7 @@ struct AlterConfigsTests {
         for name in names { _ = try cluster.create(.automatic(name, configs: [("cleanup.policy", long)])) }
         let request = IncrementalAlterConfigsRequest(
             resources: names.map { resource(.topic, $0, (.set, "segment.ms", "7")) } + [resource(.topic, "t")])
-        let codes = cluster.controller.alterConfigs(request) { _ in nil }.reply.responses.map(\.errorCode)
+        let codes = cluster.controller.alterConfigs(request, for: .broker).reply.responses.map(\.errorCode)
         #expect(codes.first == ErrorCode.none && codes.last == .policyViolation)
     }
 
@@ -78,7 +79,7 @@ struct AlterConfigsTests {
         let request = IncrementalAlterConfigsRequest(resources: [
             resource(.topic, "t", (.set, "retention.ms", "5"), (.delete, "flush.ms", nil), (.set, "segment.ms", "9"))
         ])
-        let decision = cluster.controller.alterConfigs(request) { _ in nil }
+        let decision = cluster.controller.alterConfigs(request, for: .broker)
         #expect(decision.records == [.config(.setting("segment.ms", to: "9", of: topic))])
         _ = try alter(&cluster, request.resources[0])
     }
@@ -193,9 +194,7 @@ struct AlterConfigsTests {
         let before = cluster.controller.image.records
         let change = resource(.topic, "t", (.set, "flush.ms", "1"))
         #expect(try alter(&cluster, change, validateOnly: true) == [.none])
-        #expect(
-            try alter(&cluster, change) { _ in KafkaError(.topicAuthorizationFailed, "no") }
-                == [.topicAuthorizationFailed])
+        #expect(try alter(&cluster, change) { _ in false } == [.topicAuthorizationFailed])
         #expect(cluster.controller.image.records == before)
     }
 
@@ -206,7 +205,7 @@ struct AlterConfigsTests {
                 .topic, "t", (.set, "segment.ms", "x"), (.set, "flush.ms", "x"), (.set, "retention.bytes", "x"),
                 (.set, "delete.retention.ms", "x"), (.set, "preallocate", "x"))
         ])
-        let reply = cluster.controller.alterConfigs(request) { _ in nil }.reply
+        let reply = cluster.controller.alterConfigs(request, for: .broker).reply
         #expect(reply.responses[0].errorMessage?.contains("'delete.retention.ms'") == true)
     }
 
@@ -290,7 +289,7 @@ struct AlterConfigsTests {
                     .init(
                         resourceType: 2, resourceName: "t", configs: configs.map { .init(name: $0.0, value: $0.1) })
                 ], validateOnly: validateOnly)
-            return try cluster.decide { controller, _ in controller.alterConfigs(request) { _ in nil } }
+            return try cluster.decide { controller, _ in controller.alterConfigs(request, for: .broker) }
                 .responses[0].errorCode
         }
         #expect(try replace([("flush.ms", "1"), ("segment.ms", "2")], validateOnly: true) == .none)

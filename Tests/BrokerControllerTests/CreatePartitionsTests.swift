@@ -18,7 +18,7 @@ struct CreatePartitionsTests {
     ) throws -> [CreatePartitionsResponse.CreatePartitionsTopicResult] {
         let request = CreatePartitionsRequest(topics: topics, validateOnly: validateOnly)
         return try cluster.decide {
-            $0.createPartitions(request, mayAlter: { _ in mayAlter }, generator: &$1)
+            $0.createPartitions(request, for: .asker(may: { _ in mayAlter }), generator: &$1)
         }.results
     }
 

@@ -156,7 +156,7 @@ struct CreateTopicsTests {
         }
         let reply = try cluster.decide { controller, generator in
             controller.createTopics(
-                CreateTopicsRequest(topics: topics), describes: { _ in true }, generator: &generator)
+                CreateTopicsRequest(topics: topics), for: .broker, generator: &generator)
         }
         #expect(reply.topics.allSatisfy { $0.errorCode == .policyViolation })
     }

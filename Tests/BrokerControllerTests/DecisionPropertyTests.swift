@@ -1,6 +1,7 @@
 import BrokerController
 import BrokerMetadata
 import BrokerModel
+import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerTestKit
 import BrokerWire
@@ -24,7 +25,7 @@ struct DecisionPropertyTests {
             case 0, 1:
                 let wanted = (0..<random.number(1...3)).map { _ in Self.topic(&random) }
                 let request = CreateTopicsRequest(topics: wanted, validateOnly: random.number(0...4) == 0)
-                let reply = try cluster.decide { $0.createTopics(request, describes: { _ in true }, generator: &$1) }
+                let reply = try cluster.decide { $0.createTopics(request, for: .broker, generator: &$1) }
                 for result in reply.topics where result.errorCode == .none && !request.validateOnly {
                     #expect(cluster.controller.image.topics[result.name]?.id == result.topicID)
                 }
@@ -32,9 +33,7 @@ struct DecisionPropertyTests {
                 let names = (0..<random.number(1...3)).map { _ in Self.name(&random) }
                 let request = DeleteTopicsRequest(topics: names.map { .init(name: $0) })
                 let reply = try cluster.decide { controller, _ in
-                    controller.deleteTopics(request, version: 6) { name in
-                        Controller.TopicRights(mayDescribe: true, mayDelete: name != "a")
-                    }
+                    controller.deleteTopics(request, for: .asker(may: { $0.operation == .describe || $0.name != "a" }))
                 }
                 for result in reply.responses where result.errorCode == .none {
                     #expect(cluster.controller.image.topics[result.topicID] == nil)
@@ -43,7 +42,7 @@ struct DecisionPropertyTests {
                 let request = CreatePartitionsRequest(topics: [
                     .init(name: Self.name(&random), count: Int32(random.number(-1...8)))
                 ])
-                let reply = try cluster.decide { $0.createPartitions(request, mayAlter: { _ in true }, generator: &$1) }
+                let reply = try cluster.decide { $0.createPartitions(request, for: .broker, generator: &$1) }
                 if reply.results[0].errorCode == .none {
                     let topic = try cluster.topic(request.topics[0].name)
                     #expect(topic.partitions.count == Int(request.topics[0].count))
@@ -59,7 +58,7 @@ struct DecisionPropertyTests {
                                 value: ["1", "compact", "delete", nil].randomElement(using: &random) ?? nil)
                         ])
                 ])
-                _ = try cluster.decide { controller, _ in controller.alterConfigs(request) { _ in nil } }
+                _ = try cluster.decide { controller, _ in controller.alterConfigs(request, for: .broker) }
             case 5: try cluster.commit(cluster.controller.fence(NodeID(random.number(1...5))))
             case 6:
                 let replicas = (1...5).map { NodeID($0) }.shuffled(using: &random).prefix(random.number(1...3))

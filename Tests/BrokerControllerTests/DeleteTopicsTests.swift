@@ -1,21 +1,21 @@
 import BrokerController
 import BrokerMetadata
+import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 import Testing
 
 struct DeleteTopicsTests {
-    private typealias Rights = Controller.TopicRights
-    private static let all = Rights(mayDescribe: true, mayDelete: true)
 
     private func delete(
         _ cluster: inout Cluster, _ topics: [DeleteTopicsRequest.DeleteTopicState], version: Int16 = 6,
-        rights: [String: Rights] = [:]
+        rights: [String: [AclOperation]] = [:]
     ) throws -> [DeleteTopicsResponse.DeletableTopicResult] {
         var request = DeleteTopicsRequest(topics: topics)
         if version < 6 { request = DeleteTopicsRequest(topicNames: topics.compactMap(\.name)) }
         return try cluster.decide { controller, _ in
-            controller.deleteTopics(request, version: version) { rights[$0] ?? Self.all }
+            controller.deleteTopics(
+                request, for: .asker(version: version, may: { rights[$0.name]?.contains($0.operation) ?? true }))
         }.responses
     }
 
@@ -55,10 +55,7 @@ struct DeleteTopicsTests {
     @Test func `without the right to delete a topic stays`() throws {
         var cluster = try cluster()
         let (a, b) = (try cluster.topic("a").id, try cluster.topic("b").id)
-        let rights = [
-            "a": Rights(mayDescribe: true, mayDelete: false), "b": Rights(mayDescribe: false, mayDelete: false),
-            "x": Rights(mayDescribe: false, mayDelete: false),
-        ]
+        let rights: [String: [AclOperation]] = ["a": [.describe], "b": [], "x": []]
         let results = try delete(
             &cluster, [.init(topicID: a), .init(topicID: b), .init(name: "c")], rights: rights)
         #expect(results.map(\.errorCode) == [.topicAuthorizationFailed, .topicAuthorizationFailed, .none])
@@ -69,9 +66,9 @@ struct DeleteTopicsTests {
 
     @Test func `who may not delete a name is not told whether it exists`() throws {
         var cluster = try cluster()
-        let none = Rights(mayDescribe: false, mayDelete: false)
+
         let results = try delete(
-            &cluster, [.init(name: "a"), .init(name: "nothing")], rights: ["a": none, "nothing": none])
+            &cluster, [.init(name: "a"), .init(name: "nothing")], rights: ["a": [], "nothing": []])
         #expect(results.map(\.errorCode) == [.topicAuthorizationFailed, .topicAuthorizationFailed])
         #expect(results.map(\.topicID) == [.zero, .zero])
         #expect(results.map(\.errorMessage)[0] == results.map(\.errorMessage)[1])

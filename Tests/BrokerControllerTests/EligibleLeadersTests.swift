@@ -257,7 +257,7 @@ struct EligibleLeadersTests {
                     resourceType: kind, resourceName: name,
                     configs: [.init(name: "min.insync.replicas", configOperation: operation, value: value)])
             ])
-            return try cluster.decide { controller, _ in controller.alterConfigs(request) { _ in nil } }
+            return try cluster.decide { controller, _ in controller.alterConfigs(request, for: .broker) }
                 .responses[0].errorCode
         }
         #expect(try set(4, "1", 0, "2") == .invalidConfig, "all brokers mean the same")
@@ -282,7 +282,7 @@ struct EligibleLeadersTests {
                 configs: [.init(name: "min.insync.replicas", configOperation: 1, value: nil)]),
             .init(resourceType: 4, resourceName: "", configs: [.init(name: "min.insync.replicas", value: "1")]),
         ])
-        _ = try cluster.decide { controller, _ in controller.alterConfigs(request) { _ in nil } }
+        _ = try cluster.decide { controller, _ in controller.alterConfigs(request, for: .broker) }
         #expect(try partition(cluster).eligibleLeaderReplicas == [])
     }
 
@@ -299,7 +299,7 @@ struct EligibleLeadersTests {
         let request = IncrementalAlterConfigsRequest(resources: [
             .init(resourceType: 2, resourceName: "t", configs: [.init(name: "min.insync.replicas", value: "1")])
         ])
-        _ = try cluster.decide { controller, _ in controller.alterConfigs(request) { _ in nil } }
+        _ = try cluster.decide { controller, _ in controller.alterConfigs(request, for: .broker) }
         #expect(try cluster.topic(intake).partitions[0].eligibleLeaderReplicas == [])
     }
 

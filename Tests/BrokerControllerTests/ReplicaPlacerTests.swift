@@ -26,7 +26,7 @@ struct ReplicaPlacerTests {
     > {
         var generator = cluster.generator
         return cluster.controller.createTopics(
-            CreateTopicsRequest(topics: [topic]), describes: { _ in true }, generator: &generator)
+            CreateTopicsRequest(topics: [topic]), for: .broker, generator: &generator)
     }
 
     @Test func `new partitions go where the placer says`() throws {
@@ -36,7 +36,7 @@ struct ReplicaPlacerTests {
         #expect(try cluster.create(.automatic("t", partitions: 2, factor: 2))[0].errorCode == .none)
         #expect(try cluster.topic("t").partitions.map(\.replicas) == [[3, 1], [3, 1]])
         let more = CreatePartitionsRequest(topics: [.init(name: "t", count: 5, assignments: nil)])
-        _ = try cluster.decide { $0.createPartitions(more, mayAlter: { _ in true }, generator: &$1) }
+        _ = try cluster.decide { $0.createPartitions(more, for: .broker, generator: &$1) }
         let requests = placer.requests.withLock { $0 }
         #expect(requests.map(\.partitionCount) == [2, 3] && requests.map(\.replicationFactor) == [2, 2])
         #expect(requests.allSatisfy { $0.topic == "t" && $0.brokers.map(\.id) == [1, 2, 3] }, "4 is about to leave")

@@ -57,7 +57,7 @@ struct Cluster {
         _ topics: CreateTopicsRequest.CreatableTopic..., validateOnly: Bool = false, describes: Bool = true
     ) throws -> [CreateTopicsResponse.CreatableTopicResult] {
         let request = CreateTopicsRequest(topics: topics, validateOnly: validateOnly)
-        return try decide { $0.createTopics(request, describes: { _ in describes }, generator: &$1) }.topics
+        return try decide { $0.createTopics(request, for: .asker(may: { _ in describes }), generator: &$1) }.topics
     }
 
     func topic(_ name: String) throws -> TopicImage { try #require(controller.image.topics[name]) }
@@ -76,5 +76,14 @@ extension CreateTopicsRequest.CreatableTopic {
         Self(
             name: name, numPartitions: -1, replicationFactor: -1,
             assignments: assignments.map { .init(partitionIndex: $0.0, brokerIDs: $0.1) })
+    }
+}
+
+extension ControllerRequestContext {
+    static func asker(
+        version: Int16 = .max, may: @escaping @Sendable (AuthorizableAction) -> Bool = { _ in true },
+        charge: @escaping @Sendable (String, Int) -> KafkaError? = { _, _ in nil }
+    ) -> Self {
+        ControllerRequestContext(version: version, client: nil, rights: Rights(asking: may), charge: charge)
     }
 }

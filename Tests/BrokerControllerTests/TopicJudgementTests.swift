@@ -4,6 +4,7 @@ import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
+import Synchronization
 import Testing
 
 /// What a judge of topics is shown, and what its answers do.
@@ -15,21 +16,21 @@ struct TopicJudgementTests {
         _ cluster: inout Cluster, _ topics: [CreateTopicsRequest.CreatableTopic], validateOnly: Bool = false
     ) throws -> (codes: [ErrorCode], shown: [TopicChange], charged: [Int]) {
         var shown: [TopicChange] = []
-        var charged: [Int] = []
+        let charged = Mutex<[Int]>([])
+        let asker = ControllerRequestContext.asker(charge: { _, count in
+            charged.withLock { $0.append(count) }
+            return nil
+        })
         let request = CreateTopicsRequest(topics: topics, validateOnly: validateOnly)
         let reply = try cluster.decide { controller, generator in
             controller.createTopics(
-                request, describes: { _ in true },
+                request, for: asker,
                 judge: { change in
                     shown.append(change)
                     return change.topic.hasPrefix("x") ? Self.refusal : nil
-                },
-                charge: { _, count in
-                    charged.append(count)
-                    return nil
                 }, generator: &generator)
         }
-        return (reply.topics.map(\.errorCode), shown, charged)
+        return (reply.topics.map(\.errorCode), shown, charged.withLock { $0 })
     }
 
     @Test(arguments: [false, true])
@@ -66,7 +67,7 @@ struct TopicJudgementTests {
         var shown: [TopicChange] = []
         let reply = try cluster.decide { controller, generator in
             controller.createPartitions(
-                request, mayAlter: { _ in true },
+                request, for: .broker,
                 judge: { change in
                     shown.append(change)
                     return change.topic == "x" ? Self.refusal : nil
@@ -92,11 +93,11 @@ struct TopicJudgementTests {
         var shown: [TopicChange] = []
         let reply = try cluster.decide { controller, _ in
             controller.alterConfigs(
-                request,
+                request, for: .broker,
                 judge: { change in
                     shown.append(change)
                     return change.topic.hasPrefix("x") ? Self.refusal : nil
-                }, refusal: { _ in nil })
+                })
         }
         return (reply.responses.map(\.errorCode), shown)
     }
@@ -133,7 +134,7 @@ struct TopicJudgementTests {
         let request = CreatePartitionsRequest(topics: [.init(name: "t", count: 2, assignments: nil)])
         let reply = try cluster.decide { controller, generator in
             controller.createPartitions(
-                request, mayAlter: { _ in true }, judge: { $0.after.replicationFactor == 2 ? Self.refusal : nil },
+                request, for: .broker, judge: { $0.after.replicationFactor == 2 ? Self.refusal : nil },
                 generator: &generator)
         }
         #expect(reply.results.map(\.errorCode) == [.policyViolation])

@@ -55,7 +55,8 @@ struct QuorumTests {
         simulation.far = far.node
         simulation.addTopic(leader.node)
         func changes(_ number: Int, by user: String) -> Bool {
-            let (value, isDone) = (String(repeating: "0", count: 30_000) + "\(number)", Atomic(false))
+            let isDone = Atomic(false)
+let value = String(repeating: "0", count: 30_000) + "\(number)"
             var context = ControllerRequestContext.broker
             context.client = RequestContext(principal: "User:\(user)", host: "", listener: "", clientID: nil)
             let request = IncrementalAlterConfigsRequest(resources: [

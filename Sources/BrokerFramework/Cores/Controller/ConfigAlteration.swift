@@ -32,9 +32,7 @@ extension ConfigAlteration {
     }
 
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        input.controller.alterConfigs(self, judge: input.judge, charge: input.context.charge) {
-            $0.refusal(of: .alterConfigs, by: input.context.rights)
-        }
+        input.controller.alterConfigs(self, for: input.context, judge: input.judge)
     }
 
     package func response(to error: KafkaError, version: Int16) -> Response {

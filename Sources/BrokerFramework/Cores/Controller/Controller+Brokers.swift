@@ -1,6 +1,6 @@
 import BrokerMetadata
 import BrokerModel
-package import BrokerPrimitives
+import BrokerPrimitives
 package import BrokerWire
 
 extension Controller {
@@ -83,9 +83,5 @@ extension AllocateProducerIdsRequest: ControllerCommand {
 extension UnregisterBrokerRequest: ClusterAlteration {
     package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
         input.controller.unregister(self)
-    }
-
-    package func response(to error: KafkaError, version: Int16) -> UnregisterBrokerResponse {
-        UnregisterBrokerResponse(errorCode: error.code, errorMessage: error.message)
     }
 }

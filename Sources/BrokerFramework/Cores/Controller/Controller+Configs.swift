@@ -1,19 +1,13 @@
-package import BrokerMetadata
+import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
-package import BrokerPrimitives
+import BrokerPrimitives
 package import BrokerWire
 
 extension Controller {
     /// Decides a request that changes configs, resource by resource: all of a resource's changes or none.
-    ///
-    /// - Parameters:
-    ///   - judge: what is asked about each topic whose configs could change; nil where nobody is.
-    ///   - charge: counts changes of a topic against the asker's quota; answers the error if that is used up.
-    ///   - refusal: the answer to an asker who may not change a resource; nil for one who may.
     package func alterConfigs<Request: ConfigAlteration>(
-        _ request: Request, judge: TopicJudge? = nil, charge: (String, Int) -> KafkaError? = { _, _ in nil },
-        refusal: (ConfigResource) -> KafkaError?
+        _ request: Request, for context: ControllerRequestContext, judge: TopicJudge? = nil
     ) -> Decision<Request.Response> {
         let alterations = request.alterations
         let repeated = alterations.map(\.resource).repeated
@@ -31,7 +25,7 @@ extension Controller {
                 try checkForm(of: alteration)
                 let changes = try normalized(
                     alteration.changes, \.name, \.value, of: resource.kind, refusal: .invalidRequest)
-                if let refusal = refusal(resource) { throw refusal }
+                if let refusal = resource.refusal(of: .alterConfigs, by: context.rights) { throw refusal }
                 try check(resource)
                 let base = Request.replacesAll ? fixed(of: resource) : image.config(of: resource)
                 guard room > 0 else {
@@ -53,7 +47,7 @@ extension Controller {
                 guard !request.validateOnly, !change.isEmpty else { return nil }
                 if resource.kind == .topic, let count = image.topics[resource.name]?.partitions.count {
                     free -= 1 + count / 10
-                    if free < 0, let error = charge(resource.name, 1 + count / 10) { throw error }
+                    if free < 0, let error = context.charge(resource.name, 1 + count / 10) { throw error }
                 }
                 records += change
                 return nil

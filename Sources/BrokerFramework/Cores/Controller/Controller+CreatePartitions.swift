@@ -6,15 +6,11 @@ package import BrokerWire
 
 extension Controller {
     /// Decides a CreatePartitions request: `count` is what a topic shall have in all.
-    ///
-    /// - Parameters:
-    ///   - judge: what is asked about each topic that could grow; nil where nobody is.
-    ///   - charge: counts a topic's partitions against the asker's quota; answers the error if that is used up.
     package func createPartitions(
-        _ request: CreatePartitionsRequest, mayAlter: (String) -> Bool, judge: TopicJudge? = nil,
-        charge: (String, Int) -> KafkaError? = { _, _ in nil },
+        _ request: CreatePartitionsRequest, for context: ControllerRequestContext, judge: TopicJudge? = nil,
         generator: inout some RandomNumberGenerator
     ) -> Decision<CreatePartitionsResponse> {
+        func mayAlter(_ name: String) -> Bool { context.rights.allows(.topic(.alter, name)) }
         var decision = Decision(reply: CreatePartitionsResponse())
         var placement = ReplicaPlacement(settings.placer, brokers: image.brokers.values)
         let repeated = request.topics.map(\.name).repeated
@@ -37,7 +33,7 @@ extension Controller {
                         isDryRun: request.validateOnly)
                     if let error = judge(change) { throw error }
                 }
-                if let error = charge(topic.name, records.count) { throw error }
+                if let error = context.charge(topic.name, records.count) { throw error }
                 if !request.validateOnly { decision.records += records }
                 decision.reply.results.append(.init(name: topic.name))
             } catch {
@@ -108,10 +104,7 @@ extension CreatePartitionsRequest: ControllerRequest {
     package func actions(in image: MetadataImage) -> [AuthorizableAction] { topics.map { .topic(.alter, $0.name) } }
 
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        input.controller.createPartitions(
-            self, mayAlter: { input.context.rights.allows(.topic(.alter, $0)) }, judge: input.judge,
-            charge: input.context.charge,
-            generator: &random)
+        input.controller.createPartitions(self, for: input.context, judge: input.judge, generator: &random)
     }
 
     package func response(to error: KafkaError, version: Int16) -> CreatePartitionsResponse {

@@ -6,14 +6,9 @@ package import BrokerWire
 
 extension Controller {
     /// Decides a CreateTopics request, topic by topic: one that fails does not stop the others.
-    ///
-    /// - Parameters:
-    ///   - describes: whether the asker may read a topic's configs, so that the answer tells them.
-    ///   - judge: what is asked about each topic that could be created; nil where nobody is.
-    ///   - charge: counts a topic's partitions against the asker's quota; answers the error if that is used up.
     package func createTopics(
-        _ request: CreateTopicsRequest, describes: (String) -> Bool, judge: TopicJudge? = nil,
-        charge: (String, Int) -> KafkaError? = { _, _ in nil }, generator: inout some RandomNumberGenerator
+        _ request: CreateTopicsRequest, for context: ControllerRequestContext, judge: TopicJudge? = nil,
+        generator: inout some RandomNumberGenerator
     ) -> Decision<CreateTopicsResponse> {
         var decision = Decision(reply: CreateTopicsResponse())
         var placement = ReplicaPlacement(settings.placer, brokers: image.brokers.values)
@@ -39,9 +34,9 @@ extension Controller {
                     let change = creation(of: topic, created, configs: configs, isDryRun: request.validateOnly)
                     if let error = judge(change) { throw error }
                 }
-                if let error = charge(topic.name, created.partitions.count) { throw error }
+                if let error = context.charge(topic.name, created.partitions.count) { throw error }
                 result.topicID = created.id
-                if describes(topic.name) {
+                if context.rights.allows(.topic(.describeConfigs, topic.name)) {
                     result.numPartitions = Int32(created.partitions.count)
                     result.replicationFactor = Int16(clamping: created.partitions[0].replicas.count)
                     result.configs = defaults
@@ -247,9 +242,7 @@ extension CreateTopicsRequest: ControllerRequest {
         var allowed = self
         allowed.topics.removeAll { !isAllowed($0) }
         var decision = input.controller.createTopics(
-            allowed, describes: { rights.allows(.topic(.describeConfigs, $0)) }, judge: input.judge,
-            charge: input.context.charge,
-            generator: &random)
+            allowed, for: input.context, judge: input.judge, generator: &random)
         decision.reply.topics += topics.filter { !isAllowed($0) }.map {
             .init(name: $0.name, errorCode: .topicAuthorizationFailed, errorMessage: "Not authorized.")
         }

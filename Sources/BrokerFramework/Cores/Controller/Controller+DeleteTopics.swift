@@ -6,19 +6,15 @@ package import BrokerWire
 
 extension Controller {
     /// Decides a DeleteTopics request, by name or by id. A topic that is named twice, in whichever way, is kept.
-    ///
-    /// - Parameters:
-    ///   - charge: counts a topic's partitions against the asker's quota; answers the error if that is used up.
-    ///   - rights: what the asker may do with the topic of a name.
-    package func deleteTopics(
-        _ request: DeleteTopicsRequest, version: Int16, charge: (String, Int) -> KafkaError? = { _, _ in nil },
-        rights: (String) -> TopicRights
-    ) -> Decision<DeleteTopicsResponse> {
+    package func deleteTopics(_ request: DeleteTopicsRequest, for context: ControllerRequestContext) -> Decision<
+        DeleteTopicsResponse
+    > {
+        func may(_ operation: AclOperation, _ name: String) -> Bool { context.rights.allows(.topic(operation, name)) }
         var decision = Decision(reply: DeleteTopicsResponse())
         let named = request.topicNames.map { (name: Optional($0), id: TopicID.zero) }
-        let wanted = version >= 6 ? request.topics.map { (name: $0.name, id: $0.topicID) } : named
+        let wanted = context.version >= 6 ? request.topics.map { (name: $0.name, id: $0.topicID) } : named
         let found = wanted.compactMap { try? find(name: $0.name, id: $0.id) }
-        let repeated = found.filter { rights($0.name).mayDelete }.map(\.id).repeated
+        let repeated = found.filter { may(.delete, $0.name) }.map(\.id).repeated
         var told: Set<TopicID> = []
         for (name, id) in wanted {
             if let id = try? find(name: name, id: id).id, repeated.contains(id), !told.insert(id).inserted { continue }
@@ -26,15 +22,14 @@ extension Controller {
             let denial = KafkaError(.topicAuthorizationFailed, "Not authorized.")
             do throws(KafkaError) {
                 // Who may neither delete nor see a name must not learn from the answer whether there is such a topic.
-                if let name, !rights(name).mayDelete, !rights(name).mayDescribe { throw denial }
+                if let name, !may(.delete, name), !may(.describe, name) { throw denial }
                 let topic = try find(name: name, id: id)
-                let rights = rights(topic.name)
-                guard rights.mayDescribe || name != nil else { throw denial }
+                guard may(.describe, topic.name) || name != nil else { throw denial }
                 result.name = topic.name
-                guard rights.mayDelete else { throw denial }
+                guard may(.delete, topic.name) else { throw denial }
                 guard settings.config.flag("delete.topic.enable") else {
                     throw KafkaError(
-                        version < 3 ? .invalidRequest : .topicDeletionDisabled, "Topic deletion is disabled.")
+                        context.version < 3 ? .invalidRequest : .topicDeletionDisabled, "Topic deletion is disabled.")
                 }
                 guard !repeated.contains(topic.id) else {
                     throw KafkaError(.invalidRequest, "Duplicate topic name or id.")
@@ -44,7 +39,7 @@ extension Controller {
                         .invalidTopicException,
                         "\(topic.name) holds what was sent to the topic \(owner.name), and goes with it.")
                 }
-                if let error = charge(topic.name, topic.partitions.count) { throw error }
+                if let error = context.charge(topic.name, topic.partitions.count) { throw error }
                 result.topicID = topic.id
                 decision.records.append(.removeTopic(RemoveTopicRecord(topicID: topic.id)))
             } catch {
@@ -73,8 +68,6 @@ extension Controller {
         return topic
     }
 
-    /// What an asker may do with a topic.
-    package typealias TopicRights = (mayDescribe: Bool, mayDelete: Bool)
 }
 
 extension DeleteTopicsRequest: ControllerRequest {
@@ -92,12 +85,7 @@ extension DeleteTopicsRequest: ControllerRequest {
     }
 
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        input.controller.deleteTopics(self, version: input.context.version, charge: input.context.charge) { name in
-            (
-                mayDescribe: input.context.rights.allows(.topic(.describe, name)),
-                mayDelete: input.context.rights.allows(.topic(.delete, name))
-            )
-        }
+        input.controller.deleteTopics(self, for: input.context)
     }
 
     package func response(to error: KafkaError, version: Int16) -> DeleteTopicsResponse {

@@ -120,8 +120,4 @@ extension ControllerRegistrationRequest: ControllerCommand {
             })
         return Decision(records: [.registerController(record)], reply: ControllerRegistrationResponse())
     }
-
-    package func response(to error: KafkaError, version: Int16) -> ControllerRegistrationResponse {
-        ControllerRegistrationResponse(errorCode: error.code, errorMessage: error.message)
-    }
 }

@@ -1,6 +1,6 @@
 package import BrokerMetadata
 import BrokerPluginAPI
-package import BrokerPrimitives
+import BrokerPrimitives
 package import BrokerWire
 
 extension Controller {
@@ -122,9 +122,5 @@ extension UpdateFeaturesRequest: ClusterAlteration {
         input.controller.updateFeatures(
             self, version: input.context.version, supported: BrokerFeatures.supported,
             kraftVersion: input.controller.settings.kraftVersion)
-    }
-
-    package func response(to error: KafkaError, version: Int16) -> UpdateFeaturesResponse {
-        UpdateFeaturesResponse(errorCode: error.code, errorMessage: error.message)
     }
 }

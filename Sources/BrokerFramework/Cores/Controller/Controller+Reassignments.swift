@@ -1,6 +1,6 @@
 import BrokerMetadata
 import BrokerModel
-package import BrokerPrimitives
+import BrokerPrimitives
 package import BrokerWire
 
 extension Controller {
@@ -87,9 +87,5 @@ extension Controller {
 extension AlterPartitionReassignmentsRequest: ClusterAlteration {
     package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
         input.controller.alterPartitionReassignments(self)
-    }
-
-    package func response(to error: KafkaError, version: Int16) -> AlterPartitionReassignmentsResponse {
-        AlterPartitionReassignmentsResponse(errorCode: error.code, errorMessage: error.message)
     }
 }

@@ -21,7 +21,7 @@ extension ControllerCommand {
 }
 
 extension ControllerCommand where Response: TopLevelErrorResponse {
-    package func response(to error: KafkaError, version: Int16) -> Response { Response(topLevelError: error.code) }
+    package func response(to error: KafkaError, version: Int16) -> Response { Response(error) }
 }
 
 /// A client's request that only the active controller can decide.

@@ -55,7 +55,7 @@ package protocol VoterChange: ClusterAlteration {
 
 extension VoterChange {
     package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        Decision(reply: response(to: KafkaError(.none, ""), version: input.context.version))
+        Decision(reply: response(to: KafkaError(.none), version: input.context.version))
     }
 }
 
@@ -88,10 +88,6 @@ extension AddRaftVoterRequest: VoterChange {
                 kraftVersionFeature: .init(minSupportedVersion: 0, maxSupportedVersion: 1))
         ]
     }
-
-    package func response(to error: KafkaError, version: Int16) -> AddRaftVoterResponse {
-        AddRaftVoterResponse(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
-    }
 }
 
 extension RemoveRaftVoterRequest: VoterChange {
@@ -105,10 +101,6 @@ extension RemoveRaftVoterRequest: VoterChange {
             throw KafkaError(.invalidRequest, "Node \(voterID) is the only voter; add another one first.")
         }
         return next
-    }
-
-    package func response(to error: KafkaError, version: Int16) -> RemoveRaftVoterResponse {
-        RemoveRaftVoterResponse(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
     }
 }
 

@@ -155,6 +155,10 @@ struct IndexCode {
         for name in responses(with: "ErrorCode") {
             code.block("extension \(name): TopLevelErrorResponse") {
                 $0.line("public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }")
+                guard responses(with: "ErrorMessage").contains(name) else { return }
+                $0.block("public init(_ error: KafkaError)") {
+                    $0.line("self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)")
+                }
             }
         }
     }

@@ -37,6 +37,12 @@ public protocol TopLevelErrorResponse: WireResponse {
 
     /// With this error and nothing else.
     init(topLevelError: ErrorCode)
+    /// The same with the error's message, where the response has a place for one.
+    init(_ error: KafkaError)
+}
+
+extension TopLevelErrorResponse {
+    public init(_ error: KafkaError) { self.init(topLevelError: error.code) }
 }
 
 extension WireMessage {

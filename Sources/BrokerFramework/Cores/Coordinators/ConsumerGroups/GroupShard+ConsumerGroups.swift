@@ -303,6 +303,6 @@ extension GroupShard {
 
 extension ConsumerGroupHeartbeatResponse {
     package static func failure(_ error: KafkaError) -> ConsumerGroupHeartbeatResponse {
-        ConsumerGroupHeartbeatResponse(errorCode: error.code, errorMessage: error.message)
+        ConsumerGroupHeartbeatResponse(error)
     }
 }

@@ -1,6 +1,7 @@
 internal import BrokerCLibrary
 internal import BrokerCommitLog
 internal import BrokerPluginAPI
+internal import BrokerRuntime
 internal import FileStorage
 internal import NIOCore
 
@@ -45,7 +46,7 @@ struct DirectoryFacts: Hashable, Sendable {
         }
         facts.fileSystem = fileSystem(existing)
         guard facts.kind == .directory else { return facts }
-        facts.isEmpty = isEmpty(path)
+        facts.isEmpty = (try? LogDirectoryFormat.refuseForeign(FileStorageBackend(root: path), path: path)) != nil
         facts.lockedBy = holder(of: path + "/.lock")
         facts.isClean = access(path + "/.kafka_cleanshutdown", F_OK) == 0
         if let text = TextFile.read(path + "/" + MetaProperties.fileName),
@@ -59,14 +60,6 @@ struct DirectoryFacts: Hashable, Sendable {
     /// The nearest directory above a path that exists.
     private static func nearest(above path: String) -> String {
         Paths.folders(above: path).first { access($0, F_OK) == 0 } ?? "."
-    }
-
-    private static func isEmpty(_ path: String) -> Bool {
-        guard let stream = opendir(path) else { return true }
-        defer { closedir(stream) }
-        var count = 0
-        while readdir(stream) != nil { count += 1 }
-        return count <= (access(path + "/lost+found", F_OK) == 0 ? 3 : 2)
     }
 
     /// Who holds a record lock; asks without taking it.

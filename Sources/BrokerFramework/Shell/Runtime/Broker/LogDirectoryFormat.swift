@@ -137,7 +137,7 @@ extension LogDirectoryFormat {
     }
 
     /// Throws if there is something in the directory that is somebody else's.
-    static func refuseForeign(_ storage: any StorageBackend, path: String) throws {
+    package static func refuseForeign(_ storage: any StorageBackend, path: String) throws {
         let foreign = try storage.list("").filter { try !isHarmless($0, storage) }
         guard foreign.isEmpty else {
             throw BrokerStartError(

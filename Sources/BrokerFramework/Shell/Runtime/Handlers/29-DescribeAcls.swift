@@ -36,7 +36,7 @@ struct DescribeAclsHandler: APIHandler {
                 DescribeAclsResponse(
                     errorMessage: nil, resources: Self.resources(metadata.image.acls.all.filter(filter.matches))))
         } catch {
-            call.respond(DescribeAclsResponse(errorCode: error.code, errorMessage: error.message))
+            call.respond(DescribeAclsResponse(error))
         }
     }
 

@@ -14,6 +14,9 @@ extension OffsetFetchResponse: TopLevelErrorResponse {
 }
 extension FindCoordinatorResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension JoinGroupResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
@@ -50,12 +53,18 @@ extension EndTxnResponse: TopLevelErrorResponse {
 }
 extension DescribeAclsResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension DescribeLogDirsResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
 }
 extension SaslAuthenticateResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension CreateDelegationTokenResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
@@ -74,18 +83,30 @@ extension ElectLeadersResponse: TopLevelErrorResponse {
 }
 extension AlterPartitionReassignmentsResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension ListPartitionReassignmentsResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension OffsetDeleteResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
 }
 extension DescribeClientQuotasResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension DescribeUserScramCredentialsResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension VoteResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
@@ -98,12 +119,18 @@ extension EndQuorumEpochResponse: TopLevelErrorResponse {
 }
 extension DescribeQuorumResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension AlterPartitionResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
 }
 extension UpdateFeaturesResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension EnvelopeResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
@@ -113,6 +140,9 @@ extension FetchSnapshotResponse: TopLevelErrorResponse {
 }
 extension DescribeClusterResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension BrokerRegistrationResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
@@ -122,6 +152,9 @@ extension BrokerHeartbeatResponse: TopLevelErrorResponse {
 }
 extension UnregisterBrokerResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension ListTransactionsResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
@@ -131,9 +164,15 @@ extension AllocateProducerIdsResponse: TopLevelErrorResponse {
 }
 extension ConsumerGroupHeartbeatResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension ControllerRegistrationResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension AssignReplicasToDirsResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
@@ -143,25 +182,46 @@ extension ListConfigResourcesResponse: TopLevelErrorResponse {
 }
 extension AddRaftVoterResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension RemoveRaftVoterResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension UpdateRaftVoterResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
 }
 extension PlanCleanupResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension ExplainCleanupResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension RunCleanupResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension SearchRecordsResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
 extension PlaceRecordsResponse: TopLevelErrorResponse {
     public init(topLevelError: ErrorCode) { self.init(errorCode: topLevelError) }
+    public init(_ error: KafkaError) {
+        self.init(errorCode: error.code, errorMessage: error.code == .none ? nil : error.message)
+    }
 }
