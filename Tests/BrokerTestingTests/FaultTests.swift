@@ -80,6 +80,21 @@ struct FaultTests {
         }
     }
 
+    @Test func `a marker that comes after its repeat is not written`() async throws {
+        try await withTestBroker(topics: ["t"]) { broker in
+            var request = WriteTxnMarkersRequest(markers: [
+                .init(producerID: 1, topics: [.init(name: "t", partitionIndexes: [0])])
+            ])
+            for (sender, lostCount, code) in [(7, 1, .none), (7, 0, .requestTimedOut), (7, 1, .none), (8, 0, .none)]
+                as [(Int64, Int64, ErrorCode)]
+            {
+                (request.senderID, request.lostCount) = (sender, lostCount)
+                let answer = try await connect(broker).send(request)
+                #expect(answer.markers[0].topics[0].partitions[0].errorCode == code)
+            }
+        }
+    }
+
     @Test func `a consumer lives through failures`() async throws {
         try await withTestBroker(topics: ["t"]) { broker in
             try broker.produce("1", "2", "3", to: "t")

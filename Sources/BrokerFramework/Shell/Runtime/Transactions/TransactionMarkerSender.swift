@@ -16,6 +16,9 @@ package final class TransactionMarkerSender: Sendable {
     private let threads: any WorkThreads
     /// How many markers wait for an answer.
     private let underWayCount = Atomic(0)
+    /// By these a broker knows a request that was given up, and has been sent again.
+    private let senderID: Int64
+    private let lostCount = Atomic<Int64>(0)
     /// Beyond so many an owner's transactions end one after the other, as wide ones do: others' would wait behind all of them.
     private static let mostUnderWay = 2_000
     private let (turns, retryTurns) = (TurnsByName(), TurnsByName())
@@ -27,6 +30,7 @@ package final class TransactionMarkerSender: Sendable {
     package init(ends: TransactionEnds, channels: BrokerChannels, threads: any WorkThreads) {
         (self.ends, self.channels, self.threads) = (ends, channels, threads)
         retries = SideLane(threads)
+        senderID = Int64(truncatingIfNeeded: ends.partitions.world.random())
     }
 
     package func send(_ errand: Errand) { admit(errand, errand.wanted.partitions, after: 0) }
@@ -103,13 +107,15 @@ package final class TransactionMarkerSender: Sendable {
         let markers = errand.wanted
         // Each may need a directory there, and other owners' markers wait for a request.
         let (partitions, later) = (Array(all.prefix(2_000)), all.dropFirst(2_000))
-        let request = WriteTxnMarkersRequest(markers: [
+        var request = WriteTxnMarkersRequest(markers: [
             .init(
                 producerID: markers.producerID, producerEpoch: markers.epoch, transactionResult: markers.commits,
                 topics: partitions.byTopic.map { .init(name: $0, partitionIndexes: $1) },
                 coordinatorEpoch: errand.epoch, transactionVersion: Int8(clamping: markers.version))
         ])
+        (request.senderID, request.lostCount) = (senderID, lostCount.load(ordering: .relaxed))
         channels.ask(request, of: broker, about: Set(partitions.map(\.topic)), for: markers.owner) { response in
+            if response == nil { self.lostCount.add(1, ordering: .relaxed) }
             var codes: [TopicPartition: ErrorCode] = [:]
             for topic in response?.markers.first?.topics ?? [] {
                 for partition in topic.partitions {

@@ -6,11 +6,19 @@ public import BrokerPrimitives
 /// A request of API 27, WriteTxnMarkers: versions 1 to 2.
 public struct WriteTxnMarkersRequest: WireRequest {
     public var markers: [WritableTxnMarker]
+    /// Tag 10000.
+    public var senderID: Int64
+    /// Tag 10001.
+    public var lostCount: Int64
 
     public init(
-        markers: [WritableTxnMarker] = []
+        markers: [WritableTxnMarker] = [],
+        senderID: Int64 = 0,
+        lostCount: Int64 = 0
     ) {
         self.markers = markers
+        self.senderID = senderID
+        self.lostCount = lostCount
     }
 
     /// Part of `WriteTxnMarkersRequest`.
@@ -63,12 +71,36 @@ public struct WriteTxnMarkersRequest: WireRequest {
 extension WriteTxnMarkersRequest {
     public init(from reader: inout WireReader, version: Int16) throws(WireError) {
         self.markers = try reader.array("Markers", version: version, flexible: true)
-        try reader.skipTags()
+        self.senderID = 0
+        self.lostCount = 0
+        var tags = try reader.beginTags()
+        while let tag = try reader.nextTag(&tags) {
+            switch tag {
+            case 10000:
+                self.senderID = try reader.int64("SenderId")
+            case 10001:
+                self.lostCount = try reader.int64("LostCount")
+            default:
+                reader.skipTag()
+            }
+            try reader.endTag(&tags)
+        }
     }
 
     public func encode(to writer: inout WireWriter, version: Int16) throws(WireError) {
         try writer.array(self.markers, "Markers", version: version, flexible: true)
-        writer.noTags()
+        var tags = writer.beginTags()
+        if self.senderID != 0 {
+            let mark = writer.beginTag(10000, &tags)
+            writer.int64(self.senderID)
+            writer.endTag(mark)
+        }
+        if self.lostCount != 0 {
+            let mark = writer.beginTag(10001, &tags)
+            writer.int64(self.lostCount)
+            writer.endTag(mark)
+        }
+        try writer.endTags(&tags)
     }
 }
 
