@@ -9,8 +9,14 @@ const verdict = ([kind, word, reason]) => [h(`span.${kind}`, {}, word), reason &
 async function everyGroup(cluster) {
   const lists = await cluster.everywhere("ListGroups", { statesFilter: [], typesFilter: [] });
   const found = await Promise.all(lists.map(async ([node, { groups }]) => {
-    const ids = groups.map((group) => group.groupId);
-    const parts = ids.length > 0 ? await cluster.progress(ids, node, await members(cluster, ids, node)) : new Map();
+    const parts = new Map();
+    // A message has a megabyte at most, and a character up to three bytes.
+    let size = 0;
+    const slices = [];
+    for (const { groupId } of groups) (slices[Math.floor((size += groupId.length + 8) / 250_000)] ??= []).push(groupId);
+    for (const ids of slices) {
+      for (const [id, found] of await cluster.progress(ids, node, await members(cluster, ids, node))) parts.set(id, found);
+    }
     return groups.map((group) => ({
       id: group.groupId, state: group.groupState, type: group.groupType || "classic", node, parts: parts.get(group.groupId) ?? [],
     }));
