@@ -1,4 +1,4 @@
-package import BrokerMetadata
+import BrokerMetadata
 package import BrokerPluginAPI
 package import BrokerPrimitives
 

@@ -1,3 +1,4 @@
+import BrokerModel
 import BrokerMetadata
 import BrokerPrimitives
 package import BrokerWire

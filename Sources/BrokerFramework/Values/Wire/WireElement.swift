@@ -9,41 +9,21 @@ package protocol WireElement: Sendable {
     func encode(to writer: inout WireWriter, version: Int16, flexible: Bool) throws(WireError)
 }
 
-extension Int8: WireElement {
-    package static var minimumByteCount: Int { 1 }
+extension WireElement where Self: FixedWidthInteger & BitwiseCopyable {
+    package static var minimumByteCount: Int { MemoryLayout<Self>.size }
 
     package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self = try reader.int8("")
+        self = try reader.load("")
     }
 
     package func encode(to writer: inout WireWriter, version: Int16, flexible: Bool) throws(WireError) {
-        writer.int8(self)
+        writer.store(self)
     }
 }
 
-extension Int32: WireElement {
-    package static var minimumByteCount: Int { 4 }
-
-    package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self = try reader.int32("")
-    }
-
-    package func encode(to writer: inout WireWriter, version: Int16, flexible: Bool) throws(WireError) {
-        writer.int32(self)
-    }
-}
-
-extension Int64: WireElement {
-    package static var minimumByteCount: Int { 8 }
-
-    package init(from reader: inout WireReader, version: Int16, flexible: Bool) throws(WireError) {
-        self = try reader.int64("")
-    }
-
-    package func encode(to writer: inout WireWriter, version: Int16, flexible: Bool) throws(WireError) {
-        writer.int64(self)
-    }
-}
+extension Int8: WireElement {}
+extension Int32: WireElement {}
+extension Int64: WireElement {}
 
 extension String: WireElement {
     package static var minimumByteCount: Int { 1 }

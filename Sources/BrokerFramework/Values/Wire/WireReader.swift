@@ -73,7 +73,7 @@ public struct WireReader: ~Copyable {
     // nanosecond, while inlining them costs half a minute of every release build.
 
     @inline(__always)
-    private mutating func load<Value: FixedWidthInteger & BitwiseCopyable>(
+    mutating func load<Value: FixedWidthInteger & BitwiseCopyable>(
         _ field: StaticString
     ) throws(WireError) -> Value {
         let size = MemoryLayout<Value>.size

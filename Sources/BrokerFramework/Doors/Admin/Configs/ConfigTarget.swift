@@ -27,10 +27,10 @@ struct ConfigTarget: ParsableArguments {
         }
     }
 
-    var resource: BrokerClient.ConfigResource {
+    var resource: ConfigResource {
         if let topic { return .topic(topic) }
         if let broker { return .broker(broker) }
-        if let group { return BrokerClient.ConfigResource(.group, group) }
+        if let group { return ConfigResource(.group, group) }
         return .allBrokers
     }
 

@@ -3,31 +3,6 @@ public import BrokerPluginAPI
 internal import BrokerPrimitives
 internal import BrokerWire
 
-/// What configurations belong to; raw values are Kafka's codes.
-public struct ConfigResource: Sendable, Hashable {
-    public enum Kind: Int8, Sendable {
-        case topic = 2
-        case broker = 4
-        case brokerLogger = 8
-        case clientMetrics = 16
-        case group = 32
-    }
-
-    public var kind: Kind
-    /// The topic's name, the broker's id, or empty for all brokers.
-    public var name: String
-
-    public init(_ kind: Kind, _ name: String) {
-        self.kind = kind
-        self.name = name
-    }
-
-    public static func topic(_ name: String) -> ConfigResource { ConfigResource(.topic, name) }
-    public static func broker(_ id: NodeID) -> ConfigResource { ConfigResource(.broker, "\(id)") }
-    /// The dynamic defaults of all brokers.
-    public static let allBrokers = ConfigResource(.broker, "")
-}
-
 /// One configuration value and where it comes from.
 public struct ConfigEntry: Sendable, Hashable {
     public var name: String
@@ -164,6 +139,7 @@ extension ConfigResource: CustomStringConvertible {
         case .brokerLogger: "loggers of broker \(name)"
         case .clientMetrics: "client metrics '\(name)'"
         case .group: "configuration of group '\(name)'"
+        case .unknown: "configuration of '\(name)'"
         }
     }
 }
@@ -177,6 +153,7 @@ extension ConfigEntry {
             case .brokerLogger: 6
             case .clientMetrics: 7
             case .group: 8
+            case .unknown: -1
             }
         self.init(
             name: config.name, value: config.value, isOverridden: config.configSource == own,

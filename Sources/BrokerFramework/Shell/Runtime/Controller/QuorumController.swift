@@ -142,7 +142,7 @@ final class QuorumController {
         } catch { return fail(error) }
         let leader = quorum.leader.flatMap { quorum.silent.contains($0.id) ? nil : $0 }
         status.isCutOff.store(leader == nil && quorum.mayHaveMajority, ordering: .relaxed)
-        status.isInformed.store(leader != nil && !quorum.isBehind, ordering: .relaxed)
+        status.isInformed.store(leader != nil && !quorum.replica.isBehind, ordering: .relaxed)
         if status.leader.exchange(leader?.id ?? -1, ordering: .relaxed) != leader?.id, let leader {
             channel?.turn(to: leader, timers)
         }
@@ -179,7 +179,7 @@ final class QuorumController {
         timer?.cancel()
         // One node alone is never due.
         guard !isStopped,
-            let deadline = [quorum.nextDeadline, active?.nextDeadline].compactMap(\.self).min()
+            let deadline = [quorum.replica.nextDeadline, active?.nextDeadline].compactMap(\.self).min()
         else { return }
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
         timer = timers.schedule(at: deadline * 1_000_000) { bound.eventLoop.execute { bound.value.tick() } }
@@ -252,7 +252,7 @@ final class QuorumController {
 
     private func joinIfCaughtUp() {
         // A new cluster's first records bring the users, without whom nodes could not log in to copy them.
-        guard quorum.hasCaughtUp, !hasJoined, metadata.image.features["metadata.version"] != nil else { return }
+        guard quorum.replica.hasCaughtUp, !hasJoined, metadata.image.features["metadata.version"] != nil else { return }
         hasJoined = true
         metadata.begin()
         tellJoined(nil)
@@ -439,7 +439,7 @@ final class QuorumController {
         for remark in decision.remarks { remarks.log(.warning, "\(remark)", to: logger) }
         do {
             // What is no change here may be one for its successor: the answer waits for a commit.
-            let isInDoubt = decision.records.isEmpty && context.client != nil && quorum.mayBeDeposed
+            let isInDoubt = decision.records.isEmpty && context.client != nil && quorum.replica.mayBeDeposed(at: now())
             try carryOut(isInDoubt ? [.noOp(NoOpRecord())] : decision.records, for: context)
             if let change = command as? any VoterChange, context.rights.allows(.cluster(.alter)) {
                 try carryOut(change)

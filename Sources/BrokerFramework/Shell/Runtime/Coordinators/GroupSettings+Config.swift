@@ -1,3 +1,4 @@
+import BrokerModel
 package import BrokerCoordinators
 package import BrokerMetadata
 

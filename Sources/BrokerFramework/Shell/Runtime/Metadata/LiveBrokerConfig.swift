@@ -1,3 +1,4 @@
+internal import BrokerModel
 package import BrokerMetadata
 internal import Synchronization
 

@@ -12,7 +12,7 @@ internal import NIOCore
 /// Drives this node's replica of the metadata log: tells the Raft core what happens, and carries out what it asks for.
 ///
 /// Confined to the controller's thread; everything may block. When a call has returned, its owner looks at what came of it:
-/// `nextNews`, `awaitsFlush`, `nextDeadline`. Once a call has thrown, but for `append`, nothing more may be asked.
+/// `nextNews`, `awaitsFlush`, the replica's `nextDeadline`. Once a call has thrown, but for `append`, nothing more may be asked.
 package final class QuorumDriver {
     /// What the state machine must know, in the order in which it happened.
     package enum News: Hashable, Sendable {
@@ -37,7 +37,7 @@ package final class QuorumDriver {
     /// Whether followers find the voters in the log, and not only in what this node's directory was formatted with.
     var namesVotersInLog: Bool { replica.voterHistory.changes(from: 0) }
     private var snapshotter: MetadataSnapshotter
-    private var replica: RaftReplica
+    private(set) var replica: RaftReplica
     /// Events that carrying out an effect gave rise to; stepped when all effects of the step are carried out.
     private var events: [Event] = []
     private var news: Deque<News> = []
@@ -101,10 +101,6 @@ package final class QuorumDriver {
     var byteCount: Int { Int(log.byteCount) }
     /// The finalized level of the feature kraft.version. A node that began with an empty log learns it from the voters there.
     package var kraftVersion: Int16 { max(firstKraftVersion, namesVotersInLog ? 1 : 0) }
-    /// When `tick` is due, in monotonic milliseconds; nil if never.
-    package var nextDeadline: Int64? { replica.nextDeadline }
-    /// Whether the log has had all that was committed at some time after the start.
-    package var hasCaughtUp: Bool { replica.hasCaughtUp }
     /// The leader, as far as it is known, and where it is found.
     package var leader: KnownLeader? { replica.knownLeader }
     /// Whether nothing is to be done any more: `beginStop` has come to its end.
@@ -113,8 +109,6 @@ package final class QuorumDriver {
     var isForeign: Bool { strangers.count > voters.ids.count { $0 != replica.local.id } / 2 }
     /// Whether enough voters may be running to decide anything.
     var mayHaveMajority: Bool { voters.ids.count { !gone.contains($0) } > voters.ids.count / 2 }
-    var isBehind: Bool { replica.isBehind }
-    var mayBeDeposed: Bool { replica.mayBeDeposed(at: world.monotonicMilliseconds) }
     /// Whether something waits for `flush`.
     package var awaitsFlush: Bool { unflushed != nil }
 

@@ -1,3 +1,4 @@
+package import BrokerModel
 internal import BrokerPluginAPI
 
 extension BrokerConfig {

@@ -4,29 +4,7 @@ public import BrokerPrimitives
 package import BrokerWire
 public import HashTreeCollections
 
-/// What a config belongs to.
-public struct ConfigResource: Hashable, Sendable, Comparable {
-    public enum Kind: Int8, Sendable {
-        case unknown = 0
-        case topic = 2
-        case broker = 4
-        case brokerLogger = 8
-        case clientMetrics = 16
-        case group = 32
-    }
-
-    public var kind: Kind
-    /// The topic's name, the broker's id, or empty for all brokers.
-    public var name: String
-
-    public init(_ kind: Kind, _ name: String) {
-        self.kind = kind
-        self.name = name
-    }
-
-    public static func < (left: ConfigResource, right: ConfigResource) -> Bool {
-        (left.kind.rawValue, left.name) < (right.kind.rawValue, right.name)
-    }
+extension ConfigResource {
 
     fileprivate func precedesByBytes(_ other: ConfigResource) -> Bool {
         kind == other.kind ? name.precedesByBytes(other.name) : kind.rawValue < other.kind.rawValue
