@@ -5,7 +5,7 @@ from broker import until
 from groups import (ILLEGAL_GENERATION, INCONSISTENT_GROUP_PROTOCOL, INVALID_GROUP_ID, INVALID_SESSION_TIMEOUT,
                     MEMBER_ID_REQUIRED, REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID, describe, fresh, gather, settle, state,
                     subscription)
-from messages import FIND_COORDINATOR, HEARTBEAT, JOIN_GROUP, LEAVE_GROUP, METADATA, SYNC_GROUP
+from messages import API_VERSIONS, FIND_COORDINATOR, HEARTBEAT, JOIN_GROUP, LEAVE_GROUP, METADATA, SYNC_GROUP
 from talk import INVALID_REQUEST
 
 
@@ -323,3 +323,12 @@ def test_a_member_that_leaves_while_it_waits_is_answered(connection, group, memb
     second.joined(UNKNOWN_MEMBER_ID)
     first.join()
     assert [row.id for row in first.answer.members] == [first.id]
+
+
+@pytest.mark.parametrize("software, told", [("librdkafka", (MEMBER_ID_REQUIRED, "")), ("other", (UNKNOWN_MEMBER_ID, "gone"))])
+def test_an_expelled_member_that_joins_is_told_what_makes_it_give_up_its_partitions(connection, group, software, told):
+    coordinators(connection, 3, group)
+    connection.call(API_VERSIONS, 3, software_name=software, software_version="1")
+    answer = connection.call(JOIN_GROUP, 5, group=group, member="gone", instance="i", type="consumer",
+                             protocols=[{"name": "range", "metadata": b""}])
+    assert (answer.error, answer.member) == told

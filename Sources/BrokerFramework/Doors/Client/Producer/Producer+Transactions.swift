@@ -10,8 +10,8 @@ extension Producer {
     ///
     /// - Parameter body: sends with the producer it is given, which ends with the transaction.
     /// - Throws: `.server` with `producerFenced` once another producer has begun with the same transactional id, or a transaction took
-    ///   longer than `transactionTimeoutMilliseconds`: this producer is of no use any more. With `.timedOut` or a lost connection it may
-    ///   be unknown whether the transaction was committed.
+    ///   longer than `transactionTimeoutMilliseconds`: this producer is of no use any more. Once `body` has returned, the transaction
+    ///   may be committed in spite of that error, of `.timedOut`, `.cancelled`, or any that `isRetriable`: an answer may have been lost.
     public nonisolated(nonsending) func transaction<Value>(
         _ body: (Producer) async throws -> Value
     ) async throws -> Value {

@@ -1,4 +1,5 @@
 import BrokerCoordinators
+import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
@@ -42,7 +43,12 @@ struct JoinGroupHandler: APIHandler {
                     topics: SubscribableTopics(metadata.image), isLarge: call.byteCount > 16 << 10), at: now)
             call.releaseFrame()
         } answer: { reply in
-            if case .join(let response) = reply { call.respond(response) }
+            guard case .join(var response) = reply else { return }
+            // At this librdkafka forgets its id, too; at the other it would keep its partitions, and go on from its old positions.
+            if response.errorCode == .unknownMemberId, call.peer.isLibrdkafka, call.version >= 4 {
+                (response.errorCode, response.memberID) = (.memberIdRequired, "")
+            }
+            call.respond(response)
         } refusal: {
             refuse($0.code)
         }
