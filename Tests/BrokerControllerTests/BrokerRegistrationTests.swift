@@ -114,10 +114,11 @@ struct BrokerRegistrationTests {
     }
 
     @Test func `producer ids are given out in blocks that do not overlap`() throws {
-        var cluster = try Cluster()
+        var cluster = try Cluster(brokers: 1)
         let blocks = try (0..<5).map { _ in
-            try cluster.decide { controller, _ in
-                controller.allocateProducerIDs(AllocateProducerIdsRequest(brokerID: 1, brokerEpoch: 2))
+            try cluster.decide { controller, random in
+                AllocateProducerIdsRequest(brokerID: 1, brokerEpoch: 2).decide(
+                    DecisionInput(controller, .broker), using: &random)
             }
         }
         let size = ProducerID(blocks[0].producerIDLen)

@@ -14,6 +14,9 @@ struct UpdateFeaturesTests {
 
     private func cluster(level: Int16 = 30) throws -> Cluster {
         var cluster = try Cluster()
+        var settings = cluster.controller.settings
+        settings.kraftVersion = 1
+        cluster.controller = Controller(image: cluster.controller.image, settings: settings)
         var broker = RegisterBrokerRecord(brokerID: 1, incarnationID: id(1), brokerEpoch: 1)
         broker.features = supported.map {
             .init(name: $0.name, minSupportedVersion: $0.minimum, maxSupportedVersion: $0.maximum)
@@ -32,7 +35,7 @@ struct UpdateFeaturesTests {
             featureUpdates: levels.map { .init(feature: $0.0, maxVersionLevel: $0.1, upgradeType: type) },
             validateOnly: validateOnly)
         return try cluster.decide { controller, _ in
-            controller.updateFeatures(request, version: version, supported: supported, kraftVersion: 1)
+            controller.updateFeatures(request, version: version, supported: supported)
         }.errorCode
     }
 
@@ -121,7 +124,7 @@ struct UpdateFeaturesTests {
             .init(feature: "some.version", maxVersionLevel: 1, allowDowngrade: true)
         ])
         let reply = try cluster.decide { controller, _ in
-            controller.updateFeatures(down, version: 0, supported: supported, kraftVersion: 1)
+            controller.updateFeatures(down, version: 0, supported: supported)
         }
         #expect(reply.errorCode == .none && reply.results.map(\.feature) == ["some.version"])
         #expect(try update(&cluster, ("some.version", 2), type: 9) == .invalidUpdateVersion)

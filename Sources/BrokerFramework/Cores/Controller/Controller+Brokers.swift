@@ -43,16 +43,6 @@ extension Controller {
         return Decision(records: changes + [.unregisterBroker(record)], reply: reply)
     }
 
-    /// Decides which producer ids a broker may give out next.
-    package func allocateProducerIDs(_ request: AllocateProducerIdsRequest) -> Decision<AllocateProducerIdsResponse> {
-        let (first, count) = (image.nextProducerID, Self.producerIDBlockSize)
-        let record = ProducerIdsRecord(
-            brokerID: request.brokerID, brokerEpoch: request.brokerEpoch, nextProducerID: first + ProducerID(count))
-        return Decision(
-            records: [.producerIDs(record)],
-            reply: AllocateProducerIdsResponse(producerIDStart: first, producerIDLen: Int32(count)))
-    }
-
     /// How many producer ids a broker gets at once.
     static let producerIDBlockSize = 1000
 
@@ -76,7 +66,11 @@ extension AllocateProducerIdsRequest: ControllerCommand {
         guard input.controller.image.brokers[brokerID] != nil else {
             return Decision(reply: AllocateProducerIdsResponse(errorCode: .staleBrokerEpoch))
         }
-        return input.controller.allocateProducerIDs(self)
+        let (first, count) = (input.controller.image.nextProducerID, Controller.producerIDBlockSize)
+        let record = ProducerIdsRecord(
+            brokerID: brokerID, brokerEpoch: brokerEpoch, nextProducerID: first + ProducerID(count))
+        return Decision(
+            records: [.producerIDs(record)], reply: Response(producerIDStart: first, producerIDLen: Int32(count)))
     }
 }
 

@@ -6,11 +6,9 @@ package import BrokerWire
 extension Controller {
     /// Decides an UpdateFeatures request: all of the levels or none (KIP-584, KIP-778).
     ///
-    /// - Parameters:
-    ///   - supported: what this node can work with.
-    ///   - kraftVersion: the level of kraft.version, which is not in the metadata but in the quorum's records.
+    /// - Parameter supported: what this node can work with.
     package func updateFeatures(
-        _ request: UpdateFeaturesRequest, version: Int16, supported: [BrokerImage.Feature], kraftVersion: Int16
+        _ request: UpdateFeaturesRequest, version: Int16, supported: [BrokerImage.Feature]
     ) -> Decision<UpdateFeaturesResponse> {
         do throws(KafkaError) {
             var records: [MetadataRecord] = []
@@ -24,7 +22,7 @@ extension Controller {
                 guard let upgrade = UpgradeType(rawValue: kind) else {
                     throw Self.invalid(update, "The upgrade type \(kind) is unknown.")
                 }
-                let isChange = try check(update, upgrade, supported, kraftVersion: kraftVersion)
+                let isChange = try check(update, upgrade, supported)
                 guard isChange else { continue }
                 if update.feature == BrokerFeatures.eligibleLeaders { try checkEligibleLeaders(update, in: request) }
                 let record = FeatureLevelRecord(name: update.feature, featureLevel: update.maxVersionLevel)
@@ -51,8 +49,7 @@ extension Controller {
 
     /// Throws unless the level may be set; answers whether it is another one than now.
     private func check(
-        _ update: UpdateFeaturesRequest.FeatureUpdateKey, _ upgrade: UpgradeType, _ supported: [BrokerImage.Feature],
-        kraftVersion: Int16
+        _ update: UpdateFeaturesRequest.FeatureUpdateKey, _ upgrade: UpgradeType, _ supported: [BrokerImage.Feature]
     ) throws(KafkaError) -> Bool {
         let level = update.maxVersionLevel
         guard level >= 0 else { throw Self.invalid(update, "A level cannot be less than 0.") }
@@ -72,7 +69,7 @@ extension Controller {
             }
         }
         let isQuorum = update.feature == "kraft.version"
-        let current = isQuorum ? kraftVersion : image.features[update.feature] ?? 0
+        let current = isQuorum ? settings.kraftVersion : image.features[update.feature] ?? 0
         if level < current, upgrade == .upgrade {
             throw Self.invalid(update, "It is \(current) now; a downgrade must be asked for as safe or unsafe.")
         }
@@ -119,8 +116,6 @@ extension Controller {
 
 extension UpdateFeaturesRequest: ClusterAlteration {
     package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        input.controller.updateFeatures(
-            self, version: input.context.version, supported: BrokerFeatures.supported,
-            kraftVersion: input.controller.settings.kraftVersion)
+        input.controller.updateFeatures(self, version: input.context.version, supported: BrokerFeatures.supported)
     }
 }

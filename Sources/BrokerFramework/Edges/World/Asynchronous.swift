@@ -7,6 +7,13 @@ package func asynchronously(_ work: @escaping @Sendable () async -> Void) {
     Task { await work() }
 }
 
+/// The other way round: waits for what `ask` tells its callback, which it must call once. Cancellation does not end that.
+package nonisolated(nonsending) func told<Value: Sendable>(_ ask: (@escaping @Sendable (Value) -> Void) -> Void) async
+    -> Value
+{
+    await withCheckedContinuation { continuation in ask { continuation.resume(returning: $0) } }
+}
+
 /// Threads for tasks that must not keep others waiting, however many they are. They are there while there is work.
 package final class TaskThreads: TaskExecutor {
     private typealias Line = CircularBuffer<@Sendable () -> Void>

@@ -55,8 +55,7 @@ package final class HostNames: Sendable {
     /// Where to listen for a host: at its IPv4 address, if it has one. The system prefers IPv6, which Java's clients do not try then.
     package func listeningAddress(of host: String) async -> String {
         guard host.contains(where: \.isLetter), !host.contains(":") else { return host }
-        let all = await withCheckedContinuation { continuation in lookUp(host) { continuation.resume(returning: $0) } }
-        return all.first { !$0.contains(":") } ?? host
+        return await told { lookUp(host, then: $0) }.first { !$0.contains(":") } ?? host
     }
 
     private static func addresses(of host: String) -> [String]? {

@@ -58,7 +58,7 @@ package final class TurnsByName: Sendable {
 
     /// Runs `work` when all that came this way before is done, even if its task is cancelled meanwhile.
     package func run<Failure: Error>(_ work: () async throws(Failure) -> Void) async throws(Failure) {
-        let turn = await withCheckedContinuation { next in wait(for: "") { next.resume(returning: $0) } }
+        let turn = await told { wait(for: "", $0) }
         defer { turn.end() }
         try await work()
     }

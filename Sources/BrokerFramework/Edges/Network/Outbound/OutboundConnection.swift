@@ -50,10 +50,7 @@ package final class OutboundConnection: Sendable {
     package static func open(
         host: String, port: Int, configuration: OutboundConfiguration
     ) async throws(OutboundError) -> OutboundConnection {
-        let result = await withCheckedContinuation { continuation in
-            open(host: host, port: port, configuration: configuration) { continuation.resume(returning: $0) }
-        }
-        return try result.get()
+        try await told { open(host: host, port: port, configuration: configuration, then: $0) }.get()
     }
 
     /// ApiVersions in the newest version; a broker that does not know it answers in version 0 with what it has
@@ -104,12 +101,9 @@ package final class OutboundConnection: Sendable {
         _ request: Request, within limit: ClosedRange<Int16>? = nil, timeoutMilliseconds: Int64? = nil
     ) async throws(OutboundError) -> Request.Response {
         let version = try version(of: Request.self, within: limit)
-        let result = await withCheckedContinuation { continuation in
-            submit(request, version: version, timeoutMilliseconds: timeoutMilliseconds) {
-                continuation.resume(returning: $0)
-            }
-        }
-        return try result.get()
+        return try await told {
+            submit(request, version: version, timeoutMilliseconds: timeoutMilliseconds, completion: $0)
+        }.get()
     }
 
     /// The newest version both sides speak.

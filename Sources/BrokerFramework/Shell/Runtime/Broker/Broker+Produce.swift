@@ -120,9 +120,7 @@ extension Broker {
 extension AppendedBatch {
     /// What keeps the batch from being acknowledged; nil once it is.
     fileprivate func failure() async -> PartitionError? {
-        await withCheckedContinuation { continuation in
-            whenAcknowledged(by: .all, within: 30_000) { continuation.resume(returning: $0) }
-        }
+        await told { tell in whenAcknowledged(by: .all, within: 30_000) { tell($0) } }
     }
 }
 

@@ -82,9 +82,7 @@ package enum LocalCluster {
     package static func becomeOne(_ brokers: [Broker]) async {
         for broker in brokers {
             for _ in 0..<15_000 {
-                let voterCount = await withCheckedContinuation { continuation in
-                    broker.controller.describeQuorum { continuation.resume(returning: $0.voters.count) }
-                }
+                let voterCount = await told { broker.controller.describeQuorum(then: $0) }.voters.count
                 if voterCount >= brokers.count, broker.metadata.image.liveBrokers.count >= brokers.count { break }
                 try? await Task.sleep(for: .milliseconds(2))
             }

@@ -106,10 +106,8 @@ package final class ControllerDriver: Sendable {
     package func submit<Command: ControllerCommand>(
         _ command: Command, within milliseconds: Int64 = 30_000
     ) async throws(KafkaError) -> Command.Response {
-        try await withCheckedContinuation { continuation in
-            // However little time there is: a decision takes as long as the disk needs.
-            submit(command, givingUpAfter: max(milliseconds, 1000)) { continuation.resume(returning: $0) }
-        }.get()
+        // However little time there is: a decision takes as long as the disk needs.
+        try await told { submit(command, givingUpAfter: max(milliseconds, 1000), then: $0) }.get()
     }
 
     private static let noController = KafkaError(
@@ -257,9 +255,7 @@ package final class ControllerDriver: Sendable {
 
     /// Takes no more decisions, hands the lead over, and leaves the metadata log in order.
     package func stop() async {
-        await withCheckedContinuation { continuation in
-            eventLoop.execute { [controller] in controller.value.stop { continuation.resume() } }
-        }
+        await told { tell in eventLoop.execute { [controller] in controller.value.stop { tell(()) } } }
     }
 }
 

@@ -160,11 +160,8 @@ struct ServerLogins: LoginHandler {
 
     /// Who guesses passwords is slowed by waiting.
     private func rest() async {
-        await withCheckedContinuation { continuation in
-            _ = timers.schedule(afterMilliseconds: config.long("connection.failed.authentication.delay.ms")) {
-                continuation.resume()
-            }
-        }
+        let delay = config.long("connection.failed.authentication.delay.ms")
+        await told { tell in _ = timers.schedule(afterMilliseconds: delay) { tell(()) } }
     }
 
     /// For how many milliseconds a login is good, `connections.max.reauth.ms` at most; nil for ever.

@@ -1,3 +1,5 @@
+import BrokerWorld
+
 /// Threads that run what is handed to them, soon and in no particular order.
 package protocol WorkThreads: Sendable {
     func run(_ work: @escaping @Sendable () -> Void)
@@ -36,12 +38,7 @@ extension WorkThreads {
 
     /// Runs `work`, which may block; returns when it is done.
     package func perform(_ work: @escaping @Sendable () -> Void) async {
-        await withCheckedContinuation { continuation in
-            run {
-                work()
-                continuation.resume()
-            }
-        }
+        await told { tell in run { tell(work()) } }
     }
 
     /// Runs `work` for each of `items`, several at a time; returns when all are done.
