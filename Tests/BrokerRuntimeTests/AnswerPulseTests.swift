@@ -19,6 +19,24 @@ struct AnswerPulseTests {
         #expect([0, 20_000].map { pulse.beat(at: $0, longestSilence: 9000) } == [.ask, .wait])
     }
 
+    @Test func `nor is that time taken for how long answers usually take`() {
+        var pulse = AnswerPulse()
+        _ = pulse.beat(at: 0, longestSilence: 9000)
+        pulse.answered(at: 20_000)
+        #expect(
+            stride(from: 20_000, through: 24_000, by: 500).contains {
+                pulse.beat(at: $0, longestSilence: 9000) == .silent
+            })
+    }
+
+    @Test func `a question is overdue before a long session lets its node be missed`() {
+        var pulse = AnswerPulse()
+        for now in stride(from: Int64(0), to: 8000, by: 500) {
+            #expect(pulse.beat(at: now, longestSilence: 54_000) != .silent)
+        }
+        #expect(pulse.isOverdue)
+    }
+
     @Test(arguments: [(5000, 6500), (.max, 10_500)] as [(Int64, Int64)])
     func `a node that is heard elsewhere is excused for so long, but for one session at most`(
         until: Int64, missed: Int64

@@ -110,7 +110,11 @@ package final class ControllerChannel: Sendable {
 
     /// Another node leads now: the one before it may still answer what it has decided, but not for long. It may be cut off, or stand
     /// still, and whoever waits for it asks the new one.
-    func turn(to leader: KnownLeader, _ timers: Timers) {
+    func turn(to leader: KnownLeader, of voters: VoterSet, _ timers: Timers) {
+        // The next leader has to be found even if the name servers go with this one.
+        for voter in (named ?? voters).voters where voter.key.id != leader.id && configuration.followsNames {
+            for endpoint in voter.endpoints.prefix(1) { HostNames.system.lookUp(endpoint.host) { _ in } }
+        }
         let address = endpoint(of: leader)?.address
         for kept in connections.withLock({ $0 }).values {
             kept.giveUp(allBut: address)

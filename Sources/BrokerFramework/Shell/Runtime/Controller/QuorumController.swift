@@ -144,7 +144,7 @@ final class QuorumController {
         status.isCutOff.store(leader == nil && quorum.mayHaveMajority, ordering: .relaxed)
         status.isInformed.store(leader != nil && !quorum.replica.isBehind, ordering: .relaxed)
         if status.leader.exchange(leader?.id ?? -1, ordering: .relaxed) != leader?.id, let leader {
-            channel?.turn(to: leader, timers)
+            channel?.turn(to: leader, of: quorum.voters, timers)
         }
         if quorum.isDone, !isStopped { return end() }
         if quorum.isForeign, !hasJoined {

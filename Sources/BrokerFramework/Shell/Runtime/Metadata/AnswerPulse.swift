@@ -13,14 +13,14 @@ struct AnswerPulse {
     static let shortestSilence: Int64 = 1500
 
     private var askedAt: Int64?
-    private var lastBeat: Int64?
+    private var lastBeat: Int64 = 0
     private var isMissed = false
     private var excused: Int64 = 0
     /// The longest time that an answer has taken, less and less as others come faster.
     private var usual: Int64 = 0
 
     /// Whether a question has been open for long.
-    var isOverdue: Bool { isMissed || excused >= Self.shortestSilence }
+    var isOverdue: Bool { isMissed || excused + max(0, lastBeat - (askedAt ?? lastBeat)) >= Self.shortestSilence }
 
     /// To be called about every `intervalMilliseconds`.
     mutating func beat(at now: Int64, longestSilence: Int64) -> Beat {
@@ -29,9 +29,7 @@ struct AnswerPulse {
             self.askedAt = now
             return .ask
         }
-        // This process did not run itself: what was said meanwhile is still to be read.
-        let slept = now - (lastBeat ?? now) - 2 * Self.intervalMilliseconds
-        if slept > 0 { self.askedAt = askedAt + slept }
+        self.askedAt = askedAt + slept(until: now)
         let silence = now - (self.askedAt ?? now)
         guard !isMissed, silence >= min(longestSilence, max(Self.shortestSilence, longestSilence / 6, 4 * usual)) else {
             return .wait
@@ -39,6 +37,9 @@ struct AnswerPulse {
         isMissed = true
         return .silent
     }
+
+    /// For how long this process did not run itself: what was said meanwhile had to wait to be read.
+    private func slept(until now: Int64) -> Int64 { max(0, now - lastBeat - 2 * Self.intervalMilliseconds) }
 
     /// The node has spoken elsewhere: it is busy, and its silence begins anew. Not for good: it may be cut off from its clients alone.
     ///
@@ -53,7 +54,7 @@ struct AnswerPulse {
 
     mutating func answered(at now: Int64) {
         guard let askedAt else { return }
-        usual = max(now - askedAt, usual * 31 / 32)
+        usual = max(now - askedAt - slept(until: now), usual * 31 / 32)
         (self.askedAt, isMissed, excused) = (nil, false, 0)
     }
 }
