@@ -11,9 +11,9 @@ import java_client as java
 from broker import partition_directory, until
 from conftest import REPORT, create_topic
 from groups import fresh, serving
-from messages import FETCH, FIND_COORDINATOR, INCREMENTAL_ALTER_CONFIGS, INIT_PRODUCER_ID
+from messages import API_VERSIONS, FETCH, FIND_COORDINATOR, INCREMENTAL_ALTER_CONFIGS, INIT_PRODUCER_ID, TXN_OFFSET_COMMIT
 from processor import Processor
-from records import batch
+from records import Record, batch
 from talk import end_offset, fetch, place, produce, values
 from test_hostile_leftovers import ADD_PARTITIONS_TO_TXN, END_TXN
 from test_restart import Flow
@@ -392,3 +392,37 @@ def test_a_commit_that_the_network_has_held_up_does_not_end_the_next_transaction
             with pytest.raises(Closed):
                 old.call(END_TXN, 3, commits=True, **producer)
             assert new.call(END_TXN, 3, commits=False, **producer).error == 0
+
+
+def test_records_that_librdkafka_has_given_up_do_not_take_the_place_of_its_next(broker, topic, ours):
+    if not ours:
+        pytest.skip("Kafka goes by the numbers")
+    name, identity = topic(), fresh()
+
+    def send(wire, sequence, stamp):
+        wire.call(API_VERSIONS, 3, software_name="librdkafka", software_version="2")
+        records = batch([Record(timestamp=stamp)], attributes=16, producer_id=given.producer_id, epoch=0, sequence=sequence)
+        return produce(wire, name, records, transactional_id=identity).error
+
+    with broker.connect() as old:
+        until(lambda: old.call(FIND_COORDINATOR, 3, key=identity, type=1).error == 0)
+        given = until(lambda: (answer := old.call(INIT_PRODUCER_ID, 2, transactional_id=identity)).error == 0 and answer)
+        old.call(ADD_PARTITIONS_TO_TXN, 3, transactional_id=identity, producer_id=given.producer_id, epoch=0,
+                 topics=[{"name": name, "partitions": [0]}])
+        assert send(old, 0, 1) == 0
+        with broker.connect() as new:
+            assert [send(new, 0, 1), send(new, 0, 2)] == [0, 45]
+        with pytest.raises(Closed):
+            send(old, 1, 1)
+
+
+def test_offsets_that_the_network_has_held_up_do_not_replace_later_ones(broker, ours):
+    if not ours:
+        pytest.skip("Kafka takes them")
+    request = {"transactional_id": fresh(), "group": fresh(), "producer_id": 1, "epoch": 0, "topics": []}
+    with broker.connect() as old:
+        until(lambda: old.call(FIND_COORDINATOR, 3, key=request["group"]).error == 0)
+        with broker.connect() as new:
+            new.call(TXN_OFFSET_COMMIT, 3, **request)
+        with pytest.raises(Closed):
+            old.call(TXN_OFFSET_COMMIT, 3, **request)

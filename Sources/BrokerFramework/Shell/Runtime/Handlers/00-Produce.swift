@@ -50,6 +50,11 @@ struct ProduceHandler: APIHandler {
             return
         }
         let mayTransact = request.transaction.map { call.rights.allows(.transaction(.write, $0)) }
+        // librdkafka numbers anew what it has given up in an abort: held up by the network, that would fit into its next transaction.
+        if mayTransact == true, call.peer.isLibrdkafka, gate.isOvertaken(request.transaction ?? "", over: call.peer.id)
+        {
+            return call.close(.networkException)
+        }
         var round = PartitionRound(Answers(request), room: Self.quickDecompressedByteCount)
         for (topicIndex, topic) in request.topicData.enumerated() {
             for (index, data) in topic.partitionData.enumerated() {

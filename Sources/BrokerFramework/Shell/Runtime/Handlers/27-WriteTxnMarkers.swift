@@ -7,12 +7,9 @@ import BrokerWorld
 import Synchronization
 
 /// Writes the ends of transactions whose coordinator is another broker.
-final class WriteTxnMarkersHandler: APIHandler {
-    private let ends: TransactionEnds
-    /// The highest that each sender has told.
-    private let lostCounts = Mutex<[Int64: Int64]>([:])
-
-    init(ends: TransactionEnds) { self.ends = ends }
+struct WriteTxnMarkersHandler: APIHandler {
+    let ends: TransactionEnds
+    private let lostCounts = HighestSeen<Int64, Int64>()
 
     func isFromNode(_ request: WriteTxnMarkersRequest) -> Bool { true }
 
@@ -32,14 +29,9 @@ final class WriteTxnMarkersHandler: APIHandler {
         let count = request.partitionCount
         guard isAllowed, count > 0 else { return call.respond(response) }
         // One that the network has held up until it was sent again would end the next transaction of a producer that keeps its epoch.
-        let isLate = lostCounts.withLock { counts in
-            if counts.count > 10_000 { counts = [:] }
-            if request.senderID != 0 {
-                counts[request.senderID] = max(request.lostCount, counts[request.senderID] ?? 0)
-            }
-            return request.lostCount < counts[request.senderID] ?? 0
+        guard request.senderID == 0 || lostCounts.note(request.lostCount, of: request.senderID) else {
+            return call.respond(request.refusal(.requestTimedOut))
         }
-        guard !isLate else { return call.respond(request.refusal(.requestTimedOut)) }
         let gathering = Gathering(response, left: count)
         // One timer for all: to cancel one takes a search among all others.
         let looks = Mutex<[@Sendable () -> Void]?>([])

@@ -1,3 +1,4 @@
+import BrokerNetwork
 import BrokerCommitLog
 import BrokerCoordinators
 import BrokerMetadata
@@ -27,6 +28,10 @@ struct TxnOffsetCommitHandler: APIHandler {
             guard request.topics.isEmpty || mayReadSome else { throw KafkaError(.topicAuthorizationFailed) }
             partition = try groups.partition(of: request.groupID)
         } catch { return call.respond(request.refusal(error.code)) }
+        // If the network has held them up, they would replace those of the next transaction in that epoch.
+        if call.version < 5, gate.isOvertaken(request.transactionalID, in: request.groupID, over: call.peer.id) {
+            return call.close(.networkException)
+        }
         let verification = partition.verification(
             of: request.producerID, epoch: request.producerEpoch, raisesEpoch: call.version >= 5, sequence: -1)
         // The offsets are not the transaction's first here.

@@ -61,9 +61,9 @@ extension Peer {
         guard let header = batch.header, header.hasProducerID else {
             return try partition.append(batch, room: &room)
         }
-        if library.load(ordering: .relaxed) == .franzGo {
-            try partition.refuseFalseRepeat(header)
-        } else if header.baseSequence > 0, partition.takingLog?.knowsSequence(of: header.producerID) == false {
+        let isFranzGo = library.load(ordering: .relaxed) == .franzGo
+        if isFranzGo || batch.isTransactional && isLibrdkafka { try partition.refuseFalseRepeat(header) }
+        if !isFranzGo, header.baseSequence > 0, partition.takingLog?.knowsSequence(of: header.producerID) == false {
             try partition.sendBackOnce(header)
         }
         do { return try partition.append(batch, room: &room) } catch {
@@ -135,7 +135,7 @@ extension Peer {
 
 extension Partition {
     /// franz-go gives the sequence numbers of a batch that it has given up to the next, and takes a new epoch at this error.
-    /// Its repeats keep their timestamps; not those of all clients do.
+    /// So does librdkafka after an abort. Their repeats keep their timestamps; not those of all clients do.
     fileprivate func refuseFalseRepeat(_ header: RecordBatchHeader) throws(PartitionError) {
         guard let log = takingLog, let known = log.answer(toRepeated: header), settings.plugins.interceptors == nil,
             let stored = log.header(from: known.baseOffset), stored.baseOffset == known.baseOffset,

@@ -20,6 +20,7 @@ package final class TransactionGate: Sendable {
     /// An owner has so many questions under way to a broker: there they are all this one's, and take no turns.
     private static let mostQuestions = 32
     private let turns = TurnsByName()
+    private let connections = HighestSeen<Int, UInt64>()
     /// How long a coordinator gets to end the producer's last transaction, and how long to wait between two questions.
     private let patience: (longest: Int64, pause: Int64)
 
@@ -58,6 +59,11 @@ package final class TransactionGate: Sendable {
                 }
             }
         }
+    }
+
+    /// Whether a producer has sent records, or offsets of a group, over a later connection than this one.
+    func isOvertaken(_ id: String, in group: String = "", over connection: UInt64) -> Bool {
+        !connections.note(connection, of: [id, group].hashValue)
     }
 
     private func leader(of id: String) -> NodeID {
