@@ -660,6 +660,18 @@ def test_a_user_who_holds_all_connections_from_many_addresses_makes_room_for_ano
             assert held.enter_context(login(broker, "alice")).call(METADATA, 9, topics=[]).brokers
 
 
+def test_beside_such_a_user_a_few_dozen_hosts_do_not_push_out_who_is_logging_in(secure):
+    broker = secure(max_connections=200)
+    with contextlib.ExitStack() as held:
+        for _ in range(200):
+            held.enter_context(login(broker, "bob"))
+        wires = []
+        for host in range(2, 42):
+            wires.append(held.enter_context(Connection("127.0.0.1", broker.ports["SASL_PLAINTEXT"], 15.0, source=f"127.0.0.{host}")))
+            wires[-1].call(API_VERSIONS, 1)
+        assert wires[0].call(API_VERSIONS, 1).error == 0
+
+
 def test_hundreds_of_connections_with_half_a_request_keep_to_the_budget(secure):
     broker = secure(queued_max_request_bytes=16 << 20)
     before = broker.rss()

@@ -170,7 +170,12 @@ final class ConnectionCounts: Sendable {
                 else {
                     return false
                 }
-                counts.strangers.evict(oneOf: most.name)
+                // Each of these is its host's only one, and among so few would be pushed out before it has logged in.
+                if most.count == 1, counts.strangers.names.count < total / 4, let hoarder = counts.hoarder(of: total) {
+                    counts.served.evict(oneOf: hoarder)
+                } else {
+                    counts.strangers.evict(oneOf: most.name)
+                }
             }
             counts.all[ObjectIdentifier(channel)] = (channel, origin)
             counts.byHost[origin, default: 0] += 1
