@@ -21,7 +21,9 @@ struct AlterClientQuotasTests {
         let request = AlterClientQuotasRequest(entries: entries, validateOnly: validateOnly)
         let known = ["10.0.0.1": "10.0.0.1", "::1": "::1", "0:0:0:0:0:0:0:1": "::1"]
         return try cluster.decide { controller, _ in
-            controller.alterClientQuotas(request) { known[$0] }
+            var settings = controller.settings
+            settings.address = { known[$0] }
+            return Controller(image: controller.image, settings: settings).alterClientQuotas(request)
         }.entries.map(\.errorCode)
     }
 
@@ -47,7 +49,7 @@ struct AlterClientQuotasTests {
         let change = entry([("client-id", nil)], [("consumer_byte_rate", 7)])
         _ = try alter(&cluster, change)
         let request = AlterClientQuotasRequest(entries: [change])
-        #expect(cluster.controller.alterClientQuotas(request) { $0 }.records.isEmpty)
+        #expect(cluster.controller.alterClientQuotas(request).records.isEmpty)
     }
 
     @Test func `nothing is changed by asking whether it could be`() throws {

@@ -57,10 +57,7 @@ extension Controller {
                         .removeAccessControlEntry(RemoveAccessControlEntryRecord(id: $0))
                     }
                 }
-            } catch {
-                result.errorCode = error.code
-                result.errorMessage = error.message
-            }
+            } catch { (result.errorCode, result.errorMessage) = (error.code, error.message) }
             // Each filter's answer has all that it means, whether others mean the same or not.
             matchCount += result.matchingAcls.count
             // The quorum waits meanwhile.

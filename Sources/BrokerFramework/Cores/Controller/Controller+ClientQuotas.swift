@@ -5,14 +5,10 @@ package import BrokerWire
 
 extension Controller {
     /// Decides an AlterClientQuotas request, entity by entity: all of an entity's changes or none.
-    ///
-    /// - Parameter address: an IP address as clients' addresses are written; nil for a text that is none.
-    package func alterClientQuotas(
-        _ request: AlterClientQuotasRequest, address: (String) -> String?
-    ) -> Decision<AlterClientQuotasResponse> {
+    package func alterClientQuotas(_ request: AlterClientQuotasRequest) -> Decision<AlterClientQuotasResponse> {
         var decision = Decision(reply: AlterClientQuotasResponse())
         let entities = request.entries.map { entry in
-            Result { () throws(KafkaError) in try Self.entity(entry.entity, address) }
+            Result { () throws(KafkaError) in try Self.entity(entry.entity, settings.address) }
         }
         let repeated = entities.compactMap { try? $0.get() }.repeated
         for (entry, entity) in zip(request.entries, entities) {
@@ -26,10 +22,7 @@ extension Controller {
                 }
                 let records = try alter(entity, entry.ops)
                 if !request.validateOnly { decision.records += records }
-            } catch {
-                result.errorCode = error.code
-                result.errorMessage = error.message
-            }
+            } catch { (result.errorCode, result.errorMessage) = (error.code, error.message) }
             decision.reply.entries.append(result)
         }
         return decision
@@ -100,7 +93,7 @@ extension AlterClientQuotasRequest: ControllerRequest {
 
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
         guard input.context.rights.allows(.cluster(.alterConfigs)) else { return refused(input.context) }
-        return input.controller.alterClientQuotas(self, address: input.controller.settings.address)
+        return input.controller.alterClientQuotas(self)
     }
 
     package func response(to error: KafkaError, version: Int16) -> AlterClientQuotasResponse {

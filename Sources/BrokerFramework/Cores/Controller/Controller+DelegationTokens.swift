@@ -117,8 +117,16 @@ extension CreateDelegationTokenResponse {
 
 // MARK: Requests
 
-extension CreateDelegationTokenRequest: ControllerRequest {
+/// A request about a delegation token. For one's own it takes no right.
+package protocol TokenChange: ControllerRequest {}
+
+extension TokenChange {
     package static var needsProof: Bool { true }
+    package func actions(in image: MetadataImage) -> [AuthorizableAction] { [] }
+    package func subjects(in image: MetadataImage) -> [String] { ["a delegation token"] }
+}
+
+extension CreateDelegationTokenRequest: TokenChange {
 
     /// Nil for who asks.
     fileprivate var owner: String? {
@@ -139,13 +147,7 @@ extension CreateDelegationTokenRequest: ControllerRequest {
     }
 }
 
-extension RenewDelegationTokenRequest: ControllerRequest {
-    package static var needsProof: Bool { true }
-
-    package func actions(in image: MetadataImage) -> [AuthorizableAction] { [] }
-
-    package func subjects(in image: MetadataImage) -> [String] { ["a delegation token"] }
-
+extension RenewDelegationTokenRequest: TokenChange {
     /// Lets a token be good for another while.
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
         do throws(KafkaError) {
@@ -159,13 +161,7 @@ extension RenewDelegationTokenRequest: ControllerRequest {
     }
 }
 
-extension ExpireDelegationTokenRequest: ControllerRequest {
-    package static var needsProof: Bool { true }
-
-    package func actions(in image: MetadataImage) -> [AuthorizableAction] { [] }
-
-    package func subjects(in image: MetadataImage) -> [String] { ["a delegation token"] }
-
+extension ExpireDelegationTokenRequest: TokenChange {
     /// Lets a token end earlier; at once if the period is negative.
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
         do throws(KafkaError) {

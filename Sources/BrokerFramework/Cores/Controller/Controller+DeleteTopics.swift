@@ -42,10 +42,7 @@ extension Controller {
                 if let error = context.charge(topic.name, topic.partitions.count) { throw error }
                 result.topicID = topic.id
                 decision.records.append(.removeTopic(RemoveTopicRecord(topicID: topic.id)))
-            } catch {
-                result.errorCode = error.code
-                result.errorMessage = error.message
-            }
+            } catch { (result.errorCode, result.errorMessage) = (error.code, error.message) }
             decision.reply.responses.append(result)
         }
         return decision

@@ -32,10 +32,7 @@ extension Controller {
                         }
                         decision.records.append(.partitionChange(change))
                     }
-                } catch {
-                    result.errorCode = error.code
-                    result.errorMessage = error.message
-                }
+                } catch { (result.errorCode, result.errorMessage) = (error.code, error.message) }
                 response.partitions.append(result)
             }
             decision.reply.responses.append(response)

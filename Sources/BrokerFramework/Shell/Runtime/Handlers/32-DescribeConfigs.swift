@@ -64,10 +64,7 @@ struct DescribeConfigsHandler: APIHandler {
                 room -= max(
                     resource.kind == .topic ? 0 : 2048,
                     result.configs.reduce(0) { $0 + $1.approximateByteCount } / discount)
-            } catch {
-                result.errorCode = error.code
-                result.errorMessage = error.message
-            }
+            } catch { (result.errorCode, result.errorMessage) = (error.code, error.message) }
             return result
         }
         call.respond(response)

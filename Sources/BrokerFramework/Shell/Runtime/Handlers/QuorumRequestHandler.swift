@@ -22,7 +22,10 @@ struct QuorumRequestHandler<Request: QuorumRequest>: APIHandler {
         }
         // This node would log in there.
         if !controller.trusts(call) { message.forgetEndpoints() }
-        controller.received(message) { reply in call.respond(Request.response(reply, version: call.version)) }
+        controller.received(message) { reply in
+            let error = reply.reply.header.topLevelError
+            call.respond(error == .none ? Request.response(reply, version: call.version) : .init(topLevelError: error))
+        }
     }
 }
 

@@ -224,19 +224,17 @@ package final class BrokerWatch: Sendable {
         connect(to: life)
     }
 
-    /// Changes what is known of a broker, if it is still watched; answers whom to tell of its end.
-    @discardableResult
-    private func note(_ life: Life, _ change: (inout State) -> Void) -> (@Sendable (Life) -> Void)? {
+    /// Changes what is known of a broker, if it is still watched.
+    private func note(_ life: Life, _ change: (inout State) -> Void) {
         state.withLock { state in
-            guard state.watched[life] != nil else { return nil }
+            guard state.watched[life] != nil else { return }
             change(&state)
             isAnyAway.store(!state.away.isEmpty, ordering: .relaxed)
-            return state.whenGone
         }
     }
 
     private func noteGone(_ life: Life) {
-        let tell = note(life) { $0.gone.insert(life) }
-        tell?(life)
+        note(life) { $0.gone.insert(life) }
+        state.withLock { $0.watched[life] == nil ? nil : $0.whenGone }?(life)
     }
 }

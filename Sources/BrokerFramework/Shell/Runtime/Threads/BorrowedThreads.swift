@@ -18,17 +18,12 @@ package final class BorrowedThreads: WorkThreads {
         }
         execute { [self] in
             work()
-            finished()
+            let waiters = state.withLock { state in
+                state.underWayCount -= 1
+                return state.underWayCount == 0 ? exchange(&state.waiters, with: []) : []
+            }
+            for waiter in waiters { waiter.resume() }
         }
-    }
-
-    private func finished() {
-        let waiters = state.withLock { state -> [CheckedContinuation<Void, Never>] in
-            state.underWayCount -= 1
-            guard state.underWayCount == 0 else { return [] }
-            return exchange(&state.waiters, with: [])
-        }
-        for waiter in waiters { waiter.resume() }
     }
 
     /// How much work was ever submitted.

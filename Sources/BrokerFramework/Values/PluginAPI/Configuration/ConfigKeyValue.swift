@@ -38,19 +38,15 @@ extension Bool: ConfigKeyValue {
     public var configText: String { self ? "true" : "false" }
 }
 
-extension Int: ConfigKeyValue {
+extension ConfigKeyValue where Self: FixedWidthInteger {
     public static var configType: ConfigType { .long }
     public static var expectation: String { "an integer" }
     public init?(configText: String) { self.init(configText) }
     public var configText: String { String(self) }
 }
 
-extension Int64: ConfigKeyValue {
-    public static var configType: ConfigType { .long }
-    public static var expectation: String { "an integer" }
-    public init?(configText: String) { self.init(configText) }
-    public var configText: String { String(self) }
-}
+extension Int: ConfigKeyValue {}
+extension Int64: ConfigKeyValue {}
 
 extension Double: ConfigKeyValue {
     public static var configType: ConfigType { .double }

@@ -29,7 +29,6 @@ extension BrokerWire.BeginQuorumEpochRequest: QuorumRequest {
 
     package static func response(_ reply: QuorumReply, version: Int16) -> BrokerWire.BeginQuorumEpochResponse {
         guard case .beginQuorumEpoch(let header) = reply.reply else { return .init(topLevelError: .unknownServerError) }
-        guard header.topLevelError == .none else { return .init(topLevelError: header.topLevelError) }
         let partition = BrokerWire.BeginQuorumEpochResponse.PartitionData(
             partitionIndex: MetadataLog.partition.partition, errorCode: header.error,
             leaderID: header.leaderID ?? -1, leaderEpoch: header.leaderEpoch)

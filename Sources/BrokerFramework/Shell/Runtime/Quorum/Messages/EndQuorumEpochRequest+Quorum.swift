@@ -36,7 +36,6 @@ extension BrokerWire.EndQuorumEpochRequest: QuorumRequest {
 
     package static func response(_ reply: QuorumReply, version: Int16) -> BrokerWire.EndQuorumEpochResponse {
         guard case .endQuorumEpoch(let header) = reply.reply else { return .init(topLevelError: .unknownServerError) }
-        guard header.topLevelError == .none else { return .init(topLevelError: header.topLevelError) }
         let partition = BrokerWire.EndQuorumEpochResponse.PartitionData(
             partitionIndex: MetadataLog.partition.partition, errorCode: header.error,
             leaderID: header.leaderID ?? -1, leaderEpoch: header.leaderEpoch)

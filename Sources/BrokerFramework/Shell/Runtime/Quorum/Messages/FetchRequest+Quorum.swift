@@ -46,7 +46,6 @@ extension BrokerWire.FetchRequest: QuorumRequest {
     package static func response(_ reply: QuorumReply, version: Int16) -> BrokerWire.FetchResponse {
         guard case .fetch(let fetch) = reply.reply else { return .init(topLevelError: .unknownServerError) }
         let header = fetch.header
-        guard header.topLevelError == .none else { return .init(topLevelError: header.topLevelError) }
         var partition = BrokerWire.FetchResponse.PartitionData(
             partitionIndex: MetadataLog.partition.partition, errorCode: header.error,
             highWatermark: fetch.highWatermark, logStartOffset: fetch.logStartOffset, records: .bytes(reply.bytes))

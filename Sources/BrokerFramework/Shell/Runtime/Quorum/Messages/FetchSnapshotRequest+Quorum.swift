@@ -30,7 +30,6 @@ extension BrokerWire.FetchSnapshotRequest: QuorumRequest {
     package static func response(_ reply: QuorumReply, version: Int16) -> BrokerWire.FetchSnapshotResponse {
         guard case .fetchSnapshot(let part) = reply.reply else { return .init(topLevelError: .unknownServerError) }
         let header = part.header
-        guard header.topLevelError == .none else { return .init(topLevelError: header.topLevelError) }
         let partition = BrokerWire.FetchSnapshotResponse.PartitionSnapshot(
             index: MetadataLog.partition.partition, errorCode: header.error,
             snapshotID: .init(endOffset: part.snapshotID.offset, epoch: part.snapshotID.epoch),

@@ -7,7 +7,7 @@ package protocol QuorumRequest: WireRequest where Response: TopLevelErrorRespons
     /// What it says; nil if it is not about the metadata log alone.
     func message(version: Int16) -> RaftRequest?
 
-    /// The answer that says `reply`.
+    /// The answer that says `reply`, which has no error for the whole request.
     static func response(_ reply: QuorumReply, version: Int16) -> Response
 
     /// What an answer says; nil if it is not about the metadata log alone.

@@ -31,7 +31,6 @@ extension BrokerWire.VoteRequest: QuorumRequest {
     package static func response(_ reply: QuorumReply, version: Int16) -> BrokerWire.VoteResponse {
         guard case .vote(let vote) = reply.reply else { return .init(topLevelError: .unknownServerError) }
         let header = vote.header
-        guard header.topLevelError == .none else { return .init(topLevelError: header.topLevelError) }
         let partition = BrokerWire.VoteResponse.PartitionData(
             partitionIndex: MetadataLog.partition.partition, errorCode: header.error,
             leaderID: header.leaderID ?? -1, leaderEpoch: header.leaderEpoch, voteGranted: vote.isGranted)
