@@ -411,7 +411,7 @@ def test_records_that_librdkafka_has_given_up_do_not_take_the_place_of_its_next(
                  topics=[{"name": name, "partitions": [0]}])
         assert send(old, 0, 1) == 0
         with broker.connect() as new:
-            assert [send(new, 0, 1), send(new, 0, 2)] == [0, 45]
+            assert [send(new, 0, 1), send(new, 0, 2)] == [0, 59], "UNKNOWN_PRODUCER_ID makes it abort"
         with pytest.raises(Closed):
             send(old, 1, 1)
 

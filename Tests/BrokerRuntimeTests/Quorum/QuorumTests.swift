@@ -56,7 +56,7 @@ struct QuorumTests {
         simulation.addTopic(leader.node)
         func changes(_ number: Int, by user: String) -> Bool {
             let isDone = Atomic(false)
-let value = String(repeating: "0", count: 30_000) + "\(number)"
+            let value = String(repeating: "0", count: 30_000) + "\(number)"
             var context = ControllerRequestContext.broker
             context.client = RequestContext(principal: "User:\(user)", host: "", listener: "", clientID: nil)
             let request = IncrementalAlterConfigsRequest(resources: [

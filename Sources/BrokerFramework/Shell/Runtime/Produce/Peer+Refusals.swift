@@ -62,7 +62,8 @@ extension Peer {
             return try partition.append(batch, room: &room)
         }
         let isFranzGo = library.load(ordering: .relaxed) == .franzGo
-        if isFranzGo || batch.isTransactional && isLibrdkafka { try partition.refuseFalseRepeat(header) }
+        if isFranzGo { try partition.refuseFalseRepeat(header, with: .outOfOrderSequenceNumber) }
+        if batch.isTransactional, isLibrdkafka { try partition.refuseFalseRepeat(header, with: .unknownProducerId) }
         if !isFranzGo, header.baseSequence > 0, partition.takingLog?.knowsSequence(of: header.producerID) == false {
             try partition.sendBackOnce(header)
         }
@@ -134,15 +135,15 @@ extension Peer {
 }
 
 extension Partition {
-    /// franz-go gives the sequence numbers of a batch that it has given up to the next, and takes a new epoch at this error.
+    /// franz-go gives the sequence numbers of a batch that it has given up to the next, and takes a new epoch at the code.
     /// So does librdkafka after an abort. Their repeats keep their timestamps; not those of all clients do.
-    fileprivate func refuseFalseRepeat(_ header: RecordBatchHeader) throws(PartitionError) {
+    fileprivate func refuseFalseRepeat(_ header: RecordBatchHeader, with code: ErrorCode) throws(PartitionError) {
         guard let log = takingLog, let known = log.answer(toRepeated: header), settings.plugins.interceptors == nil,
             let stored = log.header(from: known.baseOffset), stored.baseOffset == known.baseOffset,
             stored.recordCount == header.recordCount, !stored.attributes.contains(.deleteHorizon),
             stored.baseTimestamp != header.baseTimestamp
         else { return }
-        throw PartitionError(.outOfOrderSequenceNumber, "Other records are stored with these sequence numbers.")
+        throw PartitionError(code, "Other records are stored with these sequence numbers.")
     }
 }
 
