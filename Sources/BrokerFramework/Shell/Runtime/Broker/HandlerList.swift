@@ -29,11 +29,7 @@ struct HandlerList {
             ProduceHandler(
                 partitions: partitions, metadata: metadata, endpoints: endpoints, gate: gate, threads: threads.side))
         table.add(
-            FetchHandler(
-                partitions: partitions, sessions: sessions, parked: parked, endpoints: endpoints,
-                inSync: quorum.inSync,
-                selector: data.replicaSelector, maxResponseByteCount: config.int("fetch.max.bytes"),
-                threads: threads.side))
+            FetchHandler(basis, data, sessions: sessions, parked: parked, endpoints: endpoints, inSync: quorum.inSync))
         table.add(ListOffsetsHandler(partitions: partitions))
         table.add(
             MetadataHandler(

@@ -365,6 +365,13 @@ final class FetchOperation: Sendable {
 
     private func respond(_ results: Results) {
         plan.session?.answered()
+        // Others will lead by now. Told so, a consumer would ask this broker who does; without a connection it asks another.
+        if results.byteCount == 0, replica.id < 0, handler.partitions.standstill.isForsaken.load(ordering: .relaxed),
+            handler.watch.isAnyoneAway,
+            results.answers.contains(where: { $0.partition?.partition.mayBeDeposed == true })
+        {
+            return call.close(.notLeaderOrFollower)
+        }
         let share = call.peer.answerByteCount
         if results.memoryByteCount > share, replica.id < 0 { send(results.shrunk(to: share)) } else { send(results) }
     }

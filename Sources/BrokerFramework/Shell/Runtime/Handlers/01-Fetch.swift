@@ -17,6 +17,7 @@ final class FetchHandler: APIHandler {
     let parked: FetchPurgatory
     let metadata: MetadataCache
     let endpoints: Endpoints
+    let watch: BrokerWatch
     let inSync: InSyncReplicas
     /// Chooses what consumers read from; nil for the leaders.
     let selector: ContainedReplicaSelector?
@@ -27,13 +28,13 @@ final class FetchHandler: APIHandler {
     let threads: any WorkThreads
 
     init(
-        partitions: ReplicaManager, sessions: FetchSessions, parked: FetchPurgatory, endpoints: Endpoints,
-        inSync: InSyncReplicas, selector: ContainedReplicaSelector?, maxResponseByteCount: Int, threads: any WorkThreads
+        _ basis: BrokerBasis, _ data: BrokerData, sessions: FetchSessions, parked: FetchPurgatory, endpoints: Endpoints,
+        inSync: InSyncReplicas
     ) {
-        (self.partitions, self.sessions, self.parked, self.endpoints) = (partitions, sessions, parked, endpoints)
-        (self.inSync, self.selector, self.threads) = (inSync, selector, threads)
-        (metadata, timers) = (partitions.metadata, partitions.timers)
-        self.maxResponseByteCount = maxResponseByteCount
+        (self.sessions, self.parked, self.endpoints, self.inSync) = (sessions, parked, endpoints, inSync)
+        (partitions, metadata, watch, selector) = (data.partitions, data.metadata, data.watch, data.replicaSelector)
+        (timers, threads) = (basis.threads.timers, basis.threads.side)
+        maxResponseByteCount = basis.config.int("fetch.max.bytes")
     }
 
     func actions(for request: FetchRequest) -> [AuthorizableAction] {
