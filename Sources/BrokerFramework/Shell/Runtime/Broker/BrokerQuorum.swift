@@ -89,7 +89,8 @@ struct BrokerQuorum: Sendable {
                 threads.outbound(
                     config, requestTimeout: config.long("controller.socket.timeout.ms"), to: \.controllers),
                 controlPlane: threads.controlPlane, named: named,
-                heartbeatTimeout: max(2000, config.long("broker.session.timeout.ms") / 2))
+                heartbeatTimeout: max(2000, config.long("broker.session.timeout.ms") / 2),
+                senderID: Int64(truncatingIfNeeded: world.random()))
             let controller = ControllerDriver(
                 QuorumController(
                     eventLoop: loop, quorum: quorum,

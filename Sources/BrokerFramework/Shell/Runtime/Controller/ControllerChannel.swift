@@ -21,6 +21,9 @@ package final class ControllerChannel: Sendable {
     /// Each owner has one large request under way, and a small one of each API: the controller takes a connection's in order, and
     /// could not drop any that are abandoned.
     private let turns = TurnsByName()
+    /// By these the controller knows an envelope that was given up, and has been sent again.
+    private let senderID: Int64
+    private let lostCount = Atomic<Int64>(0)
 
     /// Each has its connection: a broker's heartbeats must not wait behind what its clients ask for.
     private enum Asker: Hashable {
@@ -31,9 +34,9 @@ package final class ControllerChannel: Sendable {
 
     init(
         _ configuration: OutboundConfiguration, controlPlane: any EventLoopGroup, named: VoterSet?,
-        heartbeatTimeout: Int64
+        heartbeatTimeout: Int64, senderID: Int64
     ) {
-        self.controlPlane = controlPlane
+        (self.controlPlane, self.senderID) = (controlPlane, senderID)
         (self.configuration, self.named, self.heartbeatTimeout) = (configuration, named, heartbeatTimeout)
     }
 
@@ -145,11 +148,13 @@ package final class ControllerChannel: Sendable {
                 then((answer as? any TopLevelErrorResponse)?.errorCode == .notController ? nil : answer)
             }
         }
-        guard let envelope = try? EnvelopeRequest(command, version: context.version, client: client) else {
+        guard var envelope = try? EnvelopeRequest(command, version: context.version, client: client) else {
             return then(nil)
         }
+        (envelope.senderID, envelope.lostCount) = (senderID, lostCount.load(ordering: .relaxed))
         let turn = "\(context.isLarge ? -1 : Command.apiKey.rawValue) \(client.owner)"
         ask(envelope, over: connection, inTurnOf: turn, unless: context.isAbandoned) { answer in
+            if answer == nil, !context.isAbandoned() || !connection.isOpen { self.lostCount.add(1, ordering: .relaxed) }
             guard let envelope = answer, envelope.errorCode != .notController else { return then(nil) }
             // It may have been decided, and would be again and again.
             let failure = KafkaError(

@@ -29,7 +29,7 @@ struct WriteTxnMarkersHandler: APIHandler {
         let count = request.partitionCount
         guard isAllowed, count > 0 else { return call.respond(response) }
         // One that the network has held up until it was sent again would end the next transaction of a producer that keeps its epoch.
-        guard request.senderID == 0 || lostCounts.note(request.lostCount, of: request.senderID) else {
+        guard lostCounts.note(request.lostCount, of: request.senderID) else {
             return call.respond(request.refusal(.requestTimedOut))
         }
         let gathering = Gathering(response, left: count)

@@ -18,6 +18,7 @@ struct EnvelopeHandler: APIHandler {
     let metadata: MetadataCache
     let authorizer: ContainedAuthorizer
     let quotas: ClientQuotas
+    private let lostCounts = HighestSeen<Int64, Int64>()
     private(set) var routes: [APIKey: Route] = [:]
 
     /// From now on takes requests of that kind.
@@ -61,7 +62,9 @@ struct EnvelopeHandler: APIHandler {
 
     func handle(_ request: EnvelopeRequest, _ call: Call<EnvelopeRequest>) {
         guard call.rights.allows(.cluster(.clusterAction)) else { return call.refuse(.clusterAuthorizationFailed) }
-        guard controller.trusts(call) else { return call.refuse(.notController) }
+        // One that comes after its repeat would undo what its client has done since.
+        let isCurrent = lostCounts.note(request.lostCount, of: request.senderID)
+        guard isCurrent, controller.trusts(call) else { return call.refuse(.notController) }
         var body = request.requestData
         guard case .supported(let key, let header)? = try? RequestPreamble.decode(consuming: &body),
             let route = routes[key]

@@ -18,7 +18,7 @@ package final class TransactionMarkerSender: Sendable {
     private let underWayCount = Atomic(0)
     /// By these a broker knows a request that was given up, and has been sent again.
     private let senderID: Int64
-    private let lostCount = Atomic<Int64>(0)
+    private let lostCounts = Mutex<[NodeID: Int64]>([:])
     /// Beyond so many an owner's transactions end one after the other, as wide ones do: others' would wait behind all of them.
     private static let mostUnderWay = 2_000
     private let (turns, retryTurns) = (TurnsByName(), TurnsByName())
@@ -113,9 +113,9 @@ package final class TransactionMarkerSender: Sendable {
                 topics: partitions.byTopic.map { .init(name: $0, partitionIndexes: $1) },
                 coordinatorEpoch: errand.epoch, transactionVersion: Int8(clamping: markers.version))
         ])
-        (request.senderID, request.lostCount) = (senderID, lostCount.load(ordering: .relaxed))
+        (request.senderID, request.lostCount) = (senderID, lostCounts.withLock { $0[broker] } ?? 0)
         channels.ask(request, of: broker, about: Set(partitions.map(\.topic)), for: markers.owner) { response in
-            if response == nil { self.lostCount.add(1, ordering: .relaxed) }
+            if response == nil { self.lostCounts.withLock { $0[broker, default: 0] += 1 } }
             var codes: [TopicPartition: ErrorCode] = [:]
             for topic in response?.markers.first?.topics ?? [] {
                 for partition in topic.partitions {

@@ -9,15 +9,23 @@ public struct EnvelopeRequest: WireRequest {
     public var requestData: ByteBuffer
     public var requestPrincipal: ByteBuffer?
     public var clientHostAddress: ByteBuffer
+    /// Tag 10000.
+    public var senderID: Int64
+    /// Tag 10001.
+    public var lostCount: Int64
 
     public init(
         requestData: ByteBuffer = ByteBuffer(),
         requestPrincipal: ByteBuffer? = ByteBuffer(),
-        clientHostAddress: ByteBuffer = ByteBuffer()
+        clientHostAddress: ByteBuffer = ByteBuffer(),
+        senderID: Int64 = 0,
+        lostCount: Int64 = 0
     ) {
         self.requestData = requestData
         self.requestPrincipal = requestPrincipal
         self.clientHostAddress = clientHostAddress
+        self.senderID = senderID
+        self.lostCount = lostCount
     }
 
     public static var messageName: String { "EnvelopeRequest" }
@@ -31,14 +39,38 @@ extension EnvelopeRequest {
         self.requestData = try reader.bytes("RequestData", flexible: true)
         self.requestPrincipal = try reader.nullableBytes("RequestPrincipal", flexible: true)
         self.clientHostAddress = try reader.bytes("ClientHostAddress", flexible: true)
-        try reader.skipTags()
+        self.senderID = 0
+        self.lostCount = 0
+        var tags = try reader.beginTags()
+        while let tag = try reader.nextTag(&tags) {
+            switch tag {
+            case 10000:
+                self.senderID = try reader.int64("SenderId")
+            case 10001:
+                self.lostCount = try reader.int64("LostCount")
+            default:
+                reader.skipTag()
+            }
+            try reader.endTag(&tags)
+        }
     }
 
     public func encode(to writer: inout WireWriter, version: Int16) throws(WireError) {
         try writer.bytes(self.requestData, "RequestData", flexible: true)
         try writer.nullableBytes(self.requestPrincipal, "RequestPrincipal", flexible: true)
         try writer.bytes(self.clientHostAddress, "ClientHostAddress", flexible: true)
-        writer.noTags()
+        var tags = writer.beginTags()
+        if self.senderID != 0 {
+            let mark = writer.beginTag(10000, &tags)
+            writer.int64(self.senderID)
+            writer.endTag(mark)
+        }
+        if self.lostCount != 0 {
+            let mark = writer.beginTag(10001, &tags)
+            writer.int64(self.lostCount)
+            writer.endTag(mark)
+        }
+        try writer.endTags(&tags)
     }
 }
 
