@@ -2,6 +2,7 @@ import BrokerCommitLog
 import BrokerConsensus
 import BrokerMetadata
 import BrokerModel
+import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerTestKit
@@ -97,6 +98,21 @@ struct ClusterTests {
         }
         let found = try envelope.client(of: header, listener: "CONTROLLER")
         #expect([found.principal, found.host, found.listener] == ["User:alice", "192.0.2.7", "OUTSIDE"])
+    }
+
+    @Test func `an envelope that comes after its repeat is not decided`() async throws {
+        let broker = try await start(1, at: [1: await FreePort.next()])
+        let client = RequestContext(principal: "User:alice", host: "192.0.2.7", listener: "OUTSIDE", clientID: nil)
+        var envelope = try EnvelopeRequest(DeleteTopicsRequest(topicNames: ["t"]), version: 5, client: client)
+        let connection = try await OutboundConnection.open(
+            host: "127.0.0.1", port: broker.controllerListener?.port ?? 0,
+            configuration: .init(clientID: "test", softwareName: "test", softwareVersion: "1"))
+        for (lostCount, code) in [(1, .none), (0, .notController)] as [(Int64, ErrorCode)] {
+            (envelope.senderID, envelope.lostCount) = (7, lostCount)
+            let answer = try await connection.send(envelope)
+            #expect(answer.errorCode == code)
+        }
+        await broker.stop()
     }
 
     /// A node of a quorum whose voters are in the log; node 1 is its first.

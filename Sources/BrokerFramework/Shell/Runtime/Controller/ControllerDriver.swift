@@ -84,17 +84,13 @@ package final class ControllerDriver: Sendable {
         let (first, owner) = (Once(), context.client?.owner ?? "")
         let patience = timers.schedule(afterMilliseconds: milliseconds) {
             guard first.claim() else { return }
-            self.countOverdue(1, of: owner)
+            self.overdueCounts.withLock { $0.add(1, to: owner) }
             then(.failure(Self.noController))
         }
         submit(command, for: context, within: milliseconds) { result in
             patience.cancel()
-            if first.claim() { then(result) } else { self.countOverdue(-1, of: owner) }
+            if first.claim() { then(result) } else { self.overdueCounts.withLock { $0.add(-1, to: owner) } }
         }
-    }
-
-    private func countOverdue(_ more: Int, of owner: String) {
-        overdueCounts.withLock { $0.add(more, to: owner) }
     }
 
     /// Whether who gives up and asks again had better not ask: nothing else bounds what such leave behind.
@@ -196,7 +192,7 @@ package final class ControllerDriver: Sendable {
     /// The process of a broker has ended.
     package func isGone(_ life: BrokerWatch.Life) {
         eventLoop.execute { [controller] in
-            controller.value.tell { try $0.isGone(life.broker) }
+            controller.value.tell { try $0.step(.nodeIsGone(life.broker)) }
             controller.value.fence([life])
         }
     }

@@ -79,7 +79,7 @@ final class QuorumController {
 
     /// Comes back with what this node has. A sole voter leads when this returns.
     func start() throws {
-        try quorum.start()
+        try quorum.step(.started)
         try learnNews()
         while quorum.awaitsFlush {
             try quorum.flush()
@@ -186,7 +186,7 @@ final class QuorumController {
     }
 
     private func tick() {
-        tell { try $0.tick() }
+        tell { try $0.step(.ticked) }
         guard !isStopped, let deadline = active?.nextDeadline, deadline <= now() else { return }
         let own = hasBroker ? settings.config.nodeID : nil
         for broker in active?.sessions.silent(at: now()) ?? [] where broker != own { fence(broker, isHasty: false) }

@@ -134,12 +134,6 @@ package final class QuorumDriver {
         return news.popFirst()
     }
 
-    /// Comes back as what the disk says. A sole voter leads after the next flush.
-    package func start() throws { try step(.started) }
-
-    /// Tells the core that time has passed.
-    package func tick() throws { try step(.ticked) }
-
     /// Appends records in this leader's epoch, all or none; answers the offset after them. They count once they are
     /// committed.
     ///
@@ -282,9 +276,6 @@ package final class QuorumDriver {
         try step(.responseReceived(correlation, response))
     }
 
-    /// A node's process has ended, or does not answer any more.
-    func isGone(_ node: Int32) throws { try step(.nodeIsGone(node)) }
-
     /// Who is sent a damaged snapshot asks for it again, until there is another.
     private func check(_ snapshot: MetadataSnapshotName) {
         guard (try? metadataLog.snapshots.read("\(snapshot)")) == nil else { return }
@@ -294,7 +285,8 @@ package final class QuorumDriver {
 
     // MARK: Driving the core
 
-    private func step(_ event: Event) throws {
+    /// Tells the core of an event, and carries out all that comes of it.
+    func step(_ event: Event) throws {
         events.append(event)
         while !events.isEmpty {
             let effects = replica.step(events.removeFirst(), now: world.monotonicMilliseconds)
