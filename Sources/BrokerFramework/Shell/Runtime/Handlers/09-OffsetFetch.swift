@@ -29,7 +29,7 @@ struct OffsetFetchHandler: APIHandler {
             actions.append(.group(.describe, group.groupID))
             let names =
                 group.topics.map { topics in topics.compactMap { name(of: $0, image) } }
-                ?? storedTopics(of: group.groupID)
+                ?? storedTopics(of: group.groupID, waits: request.groups.count <= 1)
             actions += names.map { .topic(.describe, $0) }
         }
         return actions
@@ -165,10 +165,10 @@ struct OffsetFetchHandler: APIHandler {
         topic.topicID == .zero ? (topic.name.isEmpty ? nil : topic.name) : image.topics[topic.topicID]?.name
     }
 
-    private func storedTopics(of group: String) -> [String] {
+    private func storedTopics(of group: String, waits: Bool) -> [String] {
         do { return try groups.ask(group) { shard, _ in shard.offsets[group]?.topicNames ?? [] } } catch {
             // It may be loaded by the time of the answer, which leaves out what the authorizer was not asked about.
-            return error.code == .coordinatorLoadInProgress ? metadata.image.topics.all.map(\.name) : []
+            return waits && error.code == .coordinatorLoadInProgress ? metadata.image.topics.all.map(\.name) : []
         }
     }
 }
