@@ -22,6 +22,11 @@ import Testing
         #expect(replica.hasEnoughInSync, "there cannot be more than one")
     }
 
+    @Test func `a leader is deserted only when followers that it counts on have stayed away`() {
+        #expect([0, 1].map(replica([1, 2]).isDeserted) == [false, true])
+        #expect(!replica([1]).isDeserted(since: 1))
+    }
+
     @Test func `while replicas are added nothing is committed without one that the controller takes for eligible`() {
         var replica = replica([1, 2, 3], minInSyncReplicas: 2)
         var partition = replica.partition

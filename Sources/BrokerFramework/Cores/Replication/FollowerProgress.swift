@@ -8,7 +8,7 @@ struct FollowerProgress: Sendable {
     /// It has deleted everything below.
     var start: Offset = 0
     /// When it last had all that there was.
-    private var caughtUpAt: Int64
+    private(set) var caughtUpAt: Int64
     private var gotOnAt = Int64.min / 2
     private var lastFetch: (at: Int64, logEnd: Offset)?
     /// Whether it has caught up as far as it can since it was last away.

@@ -185,6 +185,11 @@ package struct PartitionReplica: Sendable {
         followers.contains { $0.id == follower && $0.isCaughtUp(with: logEnd, at: now, maximumLag: maximumLag) }
     }
 
+    /// Whether others are in sync, and none of them has kept up with this one since then.
+    package func isDeserted(since time: Int64) -> Bool {
+        partition.isr.count > 1 && followers.allSatisfy { $0.caughtUpAt < time }
+    }
+
     /// Whether no follower that is alive, or counts as in sync, could bring back what is below `offset` by taking over (KIP-107).
     package func followersHaveDeleted(below offset: Offset, isAlive: (NodeID) -> Bool) -> Bool {
         followers.allSatisfy { $0.start >= offset || !isAlive($0.id) && !partition.isr.contains($0.id) }

@@ -178,7 +178,7 @@ package final class ControllerDriver: Sendable {
                     if let answer { return then(.success(answer)) }
                     guard standing != .stopped else { return then(.failure(Self.noController)) }
                     // It has not been decided, or nobody has heard of it: whoever leads next decides it.
-                    _ = timers.schedule(afterMilliseconds: Self.retryMilliseconds) { [self] in
+                    _ = timers.schedule(afterMilliseconds: 50) { [self] in
                         guard timers.now() < deadline else { return then(.failure(Self.noController)) }
                         submit(command, for: context, by: deadline, channel, isRepeat: true, then)
                     }
@@ -186,8 +186,6 @@ package final class ControllerDriver: Sendable {
             }
         }
     }
-
-    private static let retryMilliseconds: Int64 = 50
 
     /// The process of a broker has ended.
     package func isGone(_ life: BrokerWatch.Life) {

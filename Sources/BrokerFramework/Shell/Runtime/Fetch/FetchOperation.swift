@@ -367,8 +367,7 @@ final class FetchOperation: Sendable {
         plan.session?.answered()
         // Others will lead by now. Told so, a consumer would ask this broker who does; without a connection it asks another.
         if results.byteCount == 0, replica.id < 0, handler.partitions.standstill.isForsaken.load(ordering: .relaxed),
-            handler.watch.isAnyoneAway,
-            results.answers.contains(where: { $0.partition?.partition.mayBeDeposed == true })
+            results.answers.contains(where: { $0.partition?.partition.isDeserted == true })
         {
             return call.close(.notLeaderOrFollower)
         }

@@ -17,7 +17,6 @@ final class FetchHandler: APIHandler {
     let parked: FetchPurgatory
     let metadata: MetadataCache
     let endpoints: Endpoints
-    let watch: BrokerWatch
     let inSync: InSyncReplicas
     /// Chooses what consumers read from; nil for the leaders.
     let selector: ContainedReplicaSelector?
@@ -32,7 +31,7 @@ final class FetchHandler: APIHandler {
         inSync: InSyncReplicas
     ) {
         (self.sessions, self.parked, self.endpoints, self.inSync) = (sessions, parked, endpoints, inSync)
-        (partitions, metadata, watch, selector) = (data.partitions, data.metadata, data.watch, data.replicaSelector)
+        (partitions, metadata, selector) = (data.partitions, data.metadata, data.replicaSelector)
         (timers, threads) = (basis.threads.timers, basis.threads.side)
         maxResponseByteCount = basis.config.int("fetch.max.bytes")
     }

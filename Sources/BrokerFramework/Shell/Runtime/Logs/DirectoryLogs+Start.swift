@@ -201,7 +201,7 @@ extension DirectoryLogs {
     ) async {
         progress.recovering(partitions.count)
         // To look up a topic's configuration takes longer than to read a small log.
-        let size = WorkSize.each(of: partitions.count)
+        let size = workSize(of: partitions.count)
         let rounds = Dictionary(grouping: partitions) { $0.1.id }.values.flatMap { partitions in
             stride(from: 0, to: partitions.count, by: size).map { partitions[$0..<min($0 + size, partitions.count)] }
         }

@@ -119,6 +119,8 @@ extension Partition {
             && state.withLock { $0.replica.partition.replicas.count > 1 }
     }
 
+    var isDeserted: Bool { state.withLock { $0.replica.isDeserted(since: world.monotonicMilliseconds - 10_000) } }
+
     /// Before a reader is told that its position is not in the log: it may be among the next leader's records.
     private func checkLead() throws(PartitionError) { if mayBeDeposed { throw PartitionError(.notLeaderOrFollower) } }
 

@@ -25,9 +25,7 @@ package protocol WorkThreads: Sendable {
 
 /// How many of many things are done in one go: thousands that are small would take longer to be handed over than to be done,
 /// and a few that are large want a thread each.
-enum WorkSize {
-    static func each(of count: Int) -> Int { min(max(1, count / 200), 50) }
-}
+func workSize(of count: Int) -> Int { min(max(1, count / 200), 50) }
 
 extension WorkThreads {
     package func run(for owner: String, _ work: @escaping @Sendable () -> Void) { run(work) }
@@ -43,7 +41,7 @@ extension WorkThreads {
 
     /// Runs `work` for each of `items`, several at a time; returns when all are done.
     package func forEach<Item: Sendable>(_ items: [Item], _ work: @escaping @Sendable (Item) -> Void) async {
-        let size = WorkSize.each(of: items.count)
+        let size = workSize(of: items.count)
         await withTaskGroup(of: Void.self) { group in
             for start in stride(from: 0, to: items.count, by: size) {
                 let some = items[start..<min(start + size, items.count)]
