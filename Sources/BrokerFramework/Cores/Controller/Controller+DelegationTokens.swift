@@ -127,7 +127,6 @@ extension TokenChange {
 }
 
 extension CreateDelegationTokenRequest: TokenChange {
-
     /// Nil for who asks.
     fileprivate var owner: String? {
         guard let name = ownerPrincipalName, !name.isEmpty else { return nil }

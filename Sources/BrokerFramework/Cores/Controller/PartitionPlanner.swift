@@ -61,13 +61,14 @@ struct PartitionPlanner {
             next.fallenReplicas = before.fallenReplicas.filter { $0.id != id } + fallen
         }
         // Those that run have copied more since they told. An unclean election cannot wait to hear it.
-        for replica in next.replicas
-        where next.isr.isEmpty && !before.isr.isEmpty && !allowsUnclean(topic) && replica != id
-            && live.contains(replica)
-            && next.logEnd(of: replica) != nil
-        {
-            next.fallenReplicas =
-                next.fallenReplicas.filter { $0.id != replica } + [FallenReplica(replica, logEnd: .unknown)]
+        for replica in next.replicas where replica != id {
+            let untold = FallenReplica(replica, logEnd: .unknown)
+            if !live.contains(replica) {
+                // One that has gone before it could tell more counts with what it had told.
+                if next.logEnds(of: replica).count > 1 { next.fallenReplicas.removeAll { $0 == untold } }
+            } else if next.isr.isEmpty, !before.isr.isEmpty, !allowsUnclean(topic), next.knowsLogEnd(of: replica) {
+                next.fallenReplicas.insert(untold, at: 0)
+            }
         }
         var last = before.leader == -1 ? before.lastKnownEligibleLeaderReplicas.first : before.leader
         // Before there were eligible leaders, the last one stayed in sync.

@@ -34,7 +34,7 @@ enum ConfigAdvice {
 extension AdminClient {
     /// Brokers pass over the deletion of a key that they do not know, and a mistyped one would leave the real one set.
     func checkSpelling(of keys: [String], _ resource: ConfigResource) async throws(ClientError) {
-        let schema = AdminPlugins.schemas[.init(rawValue: resource.kind.rawValue) ?? .unknown]
+        let schema = AdminPlugins.schemas[resource.kind]
         for key in keys where schema[key] == nil {
             if try await describeConfigs(resource, keys: [key]).isEmpty {
                 throw ClientError(.server, schema.unknown(key), server: .invalidConfig)

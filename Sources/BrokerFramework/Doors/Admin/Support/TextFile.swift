@@ -39,7 +39,7 @@ enum TextFile {
             .filter { !$0.isEmpty }
     }
 
-    /// Others may wait for the file: it appears with all of its content, or not at all.
+    /// Others may wait for the file: a plain one appears with all of its content, or not at all.
     static func write(_ text: String, to path: String) throws(CommandFailure) {
         var found = stat()
         // A pipe, a device or a link is written to, not replaced.

@@ -5,7 +5,6 @@ package import BrokerWire
 public import HashTreeCollections
 
 extension ConfigResource {
-
     fileprivate func precedesByBytes(_ other: ConfigResource) -> Bool {
         kind == other.kind ? name.precedesByBytes(other.name) : kind.rawValue < other.kind.rawValue
     }
