@@ -44,6 +44,18 @@ struct EligibleLeadersTests {
         #expect(cluster.controller.fence(1).isEmpty)
     }
 
+    @Test func `a replica that goes before it can tell again counts with the end that it had told`() throws {
+        var cluster = try cluster()
+        try register(2, end: LogEnd.none, &cluster)
+        try register(3, end: LogEnd(epoch: 0, offset: 11), &cluster)
+        try register(1, end: LogEnd(epoch: 0, offset: 2), &cluster)
+        try cluster.commit(cluster.controller.fence(3))
+        try register(2, end: LogEnd.none, &cluster)
+        #expect(try partition(cluster).leader == -1)
+        try register(3, end: LogEnd(epoch: 0, offset: 11), &cluster)
+        #expect(try partition(cluster).leader == 3)
+    }
+
     @Test func `who was in sync when too few were left may lead, and nobody else`() throws {
         var cluster = try cluster()
         try cluster.commit(cluster.controller.fence(3))
