@@ -9,7 +9,7 @@ from broker import External, free_port, until
 from conftest import create_topic
 from messages import (API_VERSIONS, CREATE_PARTITIONS, CREATE_TOPICS, DESCRIBE_CLUSTER, DESCRIBE_QUORUM,
                       FIND_COORDINATOR, INCREMENTAL_ALTER_CONFIGS)
-from wire import Api, framed, request_bytes
+from wire import Api, Closed, framed, request_bytes
 
 POLICY_VIOLATION = 44
 REGISTRATION = Api(
@@ -99,3 +99,17 @@ def test_who_uses_up_the_room_for_configs_leaves_some_for_ordinary_topics(start_
             assert any(create("delete" + "," * commas) == POLICY_VIOLATION for _ in range(200))
         assert {create("compact,delete") for _ in range(10)} == {0}
         until(lambda: wire.call(FIND_COORDINATOR, 0, key="g").error == 0, what="groups to be served")
+
+
+def test_a_registration_that_the_network_has_held_up_does_not_replace_the_next(start_broker):
+    port = free_port()
+    start_broker({"listeners": f"PLAINTEXT://127.0.0.1:{free_port()},CONTROLLER://127.0.0.1:{port}",
+                  "controller.listener.names": "CONTROLLER"})
+    controller = External(f"127.0.0.1:{port}")
+    with controller.connect() as old:
+        old.call(API_VERSIONS, 0)
+        with controller.connect() as new:
+            new.call(REGISTRATION, 3, broker=0)
+        old.call(REGISTRATION, 3, broker=77)
+        with pytest.raises(Closed):
+            old.call(REGISTRATION, 3, broker=0)
