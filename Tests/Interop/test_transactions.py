@@ -399,9 +399,9 @@ def test_records_that_librdkafka_has_given_up_do_not_take_the_place_of_its_next(
         pytest.skip("Kafka goes by the numbers")
     name, identity = topic(), fresh()
 
-    def send(wire, sequence, stamp):
+    def send(wire, sequence, stamp, value=b"value"):
         wire.call(API_VERSIONS, 3, software_name="librdkafka", software_version="2")
-        records = batch([Record(timestamp=stamp)], attributes=16, producer_id=given.producer_id, epoch=0, sequence=sequence)
+        records = batch([Record(value, timestamp=stamp)], attributes=16, producer_id=given.producer_id, epoch=0, sequence=sequence)
         return produce(wire, name, records, transactional_id=identity).error
 
     with broker.connect() as old:
@@ -411,7 +411,7 @@ def test_records_that_librdkafka_has_given_up_do_not_take_the_place_of_its_next(
                  topics=[{"name": name, "partitions": [0]}])
         assert send(old, 0, 1) == 0
         with broker.connect() as new:
-            assert [send(new, 0, 1), send(new, 0, 2)] == [0, 59], "UNKNOWN_PRODUCER_ID makes it abort"
+            assert [send(new, 0, 1), send(new, 0, 2), send(new, 0, 1, b"other")] == [0, 59, 59], "UNKNOWN_PRODUCER_ID makes it abort"
         with pytest.raises(Closed):
             send(old, 1, 1)
 

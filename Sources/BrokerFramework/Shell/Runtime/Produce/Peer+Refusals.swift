@@ -140,9 +140,12 @@ extension Partition {
     fileprivate func refuseFalseRepeat(_ header: RecordBatchHeader, with code: ErrorCode) throws(PartitionError) {
         guard let log = takingLog, let known = log.answer(toRepeated: header), settings.plugins.interceptors == nil,
             let stored = log.header(from: known.baseOffset), stored.baseOffset == known.baseOffset,
-            stored.recordCount == header.recordCount, !stored.attributes.contains(.deleteHorizon),
-            stored.baseTimestamp != header.baseTimestamp
+            stored.recordCount == header.recordCount, !stored.attributes.contains(.deleteHorizon)
         else { return }
+        // Where the broker has changed nothing the checksum tells, too. Only a transaction can afford a mistake: it is aborted.
+        let isAsSent = stored.attributes == header.attributes && stored.maxTimestamp == header.maxTimestamp
+        let differs = isAsSent && header.attributes.contains(.transactional) && stored.checksum != header.checksum
+        guard differs || stored.baseTimestamp != header.baseTimestamp else { return }
         throw PartitionError(code, "Other records are stored with these sequence numbers.")
     }
 }
