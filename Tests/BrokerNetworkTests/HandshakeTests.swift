@@ -111,13 +111,19 @@ struct HandshakeTests {
         }
     }
 
-    @Test func `who has more than half of all connections gives some up for others, and gets no more`() async throws {
+    @Test(arguments: [
+        (6, [1, 1, 1, 1, 1, 1, 1, 2, 3, 3, 4], [6, 10]),
+        (70, (0..<70).map { 1 + $0 % 2 } + [1, 2, 3], [70, 71]),
+    ])
+    func `who has most connections gives some up for others, and gets no more`(total: Int, hosts: [Int], refused: [Int])
+        async throws
+    {
         var config = NetworkConfig.test()
-        config.maximumConnections.total = 6
+        config.maximumConnections.total = total
         try await withServer(TestHandler.echo(), config) { server, port in
             var connections: [RawConnection] = []
             func isServed(_ host: Int) async -> Bool {
-                while server.connectionCount > 6 { await Task.yield() }
+                while server.connectionCount > total { await Task.yield() }
                 guard
                     let connection = try? await RawConnection.open(
                         port: port, from: "127.0.0.\(host)", sending: framed("x"))
@@ -126,8 +132,8 @@ struct HandshakeTests {
                 return await connection.frame() != nil
             }
             var answers: [Bool] = []
-            for host in [1, 1, 1, 1, 1, 1, 1, 2, 3, 3, 4] { answers.append(await isServed(host)) }
-            #expect(answers == [true, true, true, true, true, true, false, true, true, true, false])
+            for host in hosts { answers.append(await isServed(host)) }
+            #expect(answers.indices.filter { !answers[$0] } == refused)
         }
     }
 

@@ -106,6 +106,8 @@ final class ConnectionCounts: Sendable {
                 .map { ($1.channels.count, $0) }
         }
 
+        func count(of name: String) -> Int { all[name]?.channels.count ?? 0 }
+
         mutating func add(_ channel: any Channel, of name: String) {
             addedCount += 1
             all[name, default: (addedCount, [:])].channels[ObjectIdentifier(channel)] = channel
@@ -139,9 +141,9 @@ final class ConnectionCounts: Sendable {
         var strangers = Holders()
         var served = Holders()
 
-        /// The owner who has more than half of so many, and makes room for others.
+        /// The owner who has most, and makes room for others: with more than an eighth of so many, or half where they are few.
         func hoarder(of total: Int) -> String? {
-            served.greatest.flatMap { $0.count > max(1, total / 2) ? $0.name : nil }
+            served.greatest.flatMap { $0.count > max(1, total / 8, min(total / 2, 32)) ? $0.name : nil }
         }
     }
 
@@ -166,8 +168,7 @@ final class ConnectionCounts: Sendable {
             guard counts.byHost[origin, default: 0] < counts.maximum.of(host) else { return false }
             if counts.all.count >= total, counts.strangers.names.count >= 16 || counts.hoarder(of: total) == nil {
                 guard closingCount < 32 else { return false }
-                guard let most = counts.strangers.greatest, most.count > counts.strangers.all[host]?.channels.count ?? 0
-                else {
+                guard let most = counts.strangers.greatest, most.count > counts.strangers.count(of: host) else {
                     return false
                 }
                 // Each of these is its host's only one, and among so few would be pushed out before it has logged in.
@@ -190,7 +191,9 @@ final class ConnectionCounts: Sendable {
             guard let channel = counts.strangers.remove(key) else { return true }
             let total = counts.maximum.total(on: listener)
             if counts.served.names.count >= total {
-                guard let hoarder = counts.hoarder(of: total), hoarder != owner else {
+                guard let hoarder = counts.hoarder(of: total),
+                    counts.served.count(of: hoarder) > counts.served.count(of: owner) + 1
+                else {
                     channel.eventLoop.execute { channel.closeAbruptly() }
                     return false
                 }
