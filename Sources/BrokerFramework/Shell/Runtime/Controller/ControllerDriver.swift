@@ -107,7 +107,7 @@ package final class ControllerDriver: Sendable {
     }
 
     private static let noController = KafkaError(
-        .requestTimedOut, "No controller leads the metadata quorum, or it does not answer; try again.")
+        .requestTimedOut, "No controller leads the metadata quorum, or it is busy or does not answer; try again.")
 
     /// The answer to a request that changes nothing, whoever decides it: its sender has no right to any of it. Nil if it may change
     /// something. On any thread, which it may take a while.
