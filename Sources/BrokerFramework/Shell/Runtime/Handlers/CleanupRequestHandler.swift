@@ -53,28 +53,26 @@ struct CleanupRequestHandler<Request: CleanupRequest>: APIHandler {
         do {
             let settings = try partitions.settings(of: request.topicName, trying: request.tried)
             return try request.answer(for: partition, settings, cleaner)
-                ?? Request.refusal(
-                    .requestTimedOut, "The partition is being cleaned; ask again when that is done.")
-        } catch let error as PartitionError { return Request.refusal(error.code, error.message) } catch {
-            return Request.refusal(.kafkaStorageError, "\(error)")
+                ?? Request.Response(
+                    KafkaError(.requestTimedOut, "The partition is being cleaned; ask again when that is done."))
+        } catch let error as PartitionError { return Request.Response(KafkaError(error)) } catch {
+            return Request.Response(KafkaError(.kafkaStorageError, "\(error)"))
         }
     }
 
     private func refuse(_ error: PartitionError, _ call: Call<Request>) {
-        call.respond(Request.refusal(error.code, error.message))
+        call.respond(Request.Response(KafkaError(error)))
     }
 }
 
 /// A request about the cleaning of one partition.
-protocol CleanupRequest: WireRequest {
+protocol CleanupRequest: WireRequest where Response: TopLevelErrorResponse {
     var topicName: String { get }
     var partitionIndex: PartitionIndex { get }
     /// Topic configs to go by in place of those that are set.
     var tried: [String: String] { get }
     /// What one must be allowed to do with the topic.
     var operation: AclOperation { get }
-
-    static func refusal(_ code: ErrorCode, _ message: String?) -> Response
 
     /// Takes out what plug-ins say of single records.
     static func hideReasons(in response: inout Response)
@@ -93,10 +91,6 @@ extension CleanupRequest {
 extension PlanCleanupRequest: CleanupRequest {
     var tried: [String: String] { Dictionary(configs.map { ($0.name, $0.value) }) { $1 } }
 
-    static func refusal(_ code: ErrorCode, _ message: String?) -> PlanCleanupResponse {
-        PlanCleanupResponse(errorCode: code, errorMessage: message)
-    }
-
     static func hideReasons(in response: inout PlanCleanupResponse) {
         for policy in response.policies.indices {
             for sample in response.policies[policy].samples.indices {
@@ -114,10 +108,6 @@ extension PlanCleanupRequest: CleanupRequest {
 
 extension ExplainCleanupRequest: CleanupRequest {
     var tried: [String: String] { Dictionary(configs.map { ($0.name, $0.value) }) { $1 } }
-
-    static func refusal(_ code: ErrorCode, _ message: String?) -> ExplainCleanupResponse {
-        ExplainCleanupResponse(errorCode: code, errorMessage: message)
-    }
 
     func answer(
         for partition: Partition, _ settings: TopicSettings, _ cleaner: Cleaner
@@ -142,10 +132,6 @@ extension ExplainCleanupRequest: CleanupRequest {
 extension RunCleanupRequest: CleanupRequest {
     var tried: [String: String] { [:] }
     var operation: AclOperation { .alter }
-
-    static func refusal(_ code: ErrorCode, _ message: String?) -> RunCleanupResponse {
-        RunCleanupResponse(errorCode: code, errorMessage: message)
-    }
 
     func answer(
         for partition: Partition, _ settings: TopicSettings, _ cleaner: Cleaner
