@@ -19,11 +19,11 @@ extension Controller {
                         .invalidRequest, "The feature \(update.feature.excerpt) is named more than once.")
                 }
                 let kind = version == 0 ? (update.allowDowngrade ? 2 : 1) : update.upgradeType
-                guard let upgrade = UpgradeType(rawValue: kind) else {
+                // An upgrade, a safe downgrade or an unsafe one.
+                guard kind >= 1, kind <= 3 else {
                     throw Self.invalid(update, "The upgrade type \(kind) is unknown.")
                 }
-                let isChange = try check(update, upgrade, supported)
-                guard isChange else { continue }
+                guard try check(update, isUpgrade: kind == 1, supported) else { continue }
                 if update.feature == BrokerFeatures.eligibleLeaders { try checkEligibleLeaders(update, in: request) }
                 let record = FeatureLevelRecord(name: update.feature, featureLevel: update.maxVersionLevel)
                 records.append(.featureLevel(record))
@@ -41,22 +41,16 @@ extension Controller {
         }
     }
 
-    private enum UpgradeType: Int8 {
-        case upgrade = 1
-        case safeDowngrade = 2
-        case unsafeDowngrade = 3
-    }
-
     /// Throws unless the level may be set; answers whether it is another one than now.
     private func check(
-        _ update: UpdateFeaturesRequest.FeatureUpdateKey, _ upgrade: UpgradeType, _ supported: [BrokerImage.Feature]
+        _ update: UpdateFeaturesRequest.FeatureUpdateKey, isUpgrade: Bool, _ supported: [BrokerImage.Feature]
     ) throws(KafkaError) -> Bool {
         let level = update.maxVersionLevel
         guard level >= 0 else { throw Self.invalid(update, "A level cannot be less than 0.") }
         guard let own = supported.first(where: { $0.name == update.feature }) else {
             // Kafka's tool names all features of a release, also those that are off.
             if level == 0, (image.features[update.feature] ?? 0) == 0 { return false }
-            if level == 0, upgrade != .upgrade { return true }
+            if level == 0, !isUpgrade { return true }
             throw Self.invalid(update, "This controller does not know the feature.")
         }
         guard (own.minimum...own.maximum).contains(level) else {
@@ -70,10 +64,10 @@ extension Controller {
         }
         let isQuorum = update.feature == "kraft.version"
         let current = isQuorum ? settings.kraftVersion : image.features[update.feature] ?? 0
-        if level < current, upgrade == .upgrade {
+        if level < current, isUpgrade {
             throw Self.invalid(update, "It is \(current) now; a downgrade must be asked for as safe or unsafe.")
         }
-        if level > current, upgrade != .upgrade {
+        if level > current, !isUpgrade {
             throw Self.invalid(update, "It is \(current) now; that would be no downgrade.")
         }
         if level != current, isQuorum {
