@@ -29,7 +29,7 @@ extension Controller {
         let logs = Self.byReplica(recovered)
         records += partitionChanges { topic, number, partition in
             guard partition.replicas.contains(broker.id) else { return nil }
-            if let log = logs[Replica(topic: topic.id, partition: number)] {
+            if let log = logs[topic.id]?[number] {
                 return planner.withdrawal(of: broker.id, from: number, of: topic, leaving: log)
             }
             return isCaughtUp && partition.leader == -1 ? planner.change(number, of: topic) : nil
@@ -37,13 +37,9 @@ extension Controller {
         return Decision(records: records, reply: nextOffset)
     }
 
-    private struct Replica: Hashable {
-        var topic: TopicID
-        var partition: PartitionIndex
-    }
-
-    private static func byReplica(_ logs: [RecoveredLog]) -> [Replica: RecoveredLog] {
-        Dictionary(logs.map { (Replica(topic: $0.topic, partition: $0.partition), $0) }) { first, _ in first }
+    private static func byReplica(_ logs: [RecoveredLog]) -> [TopicID: [PartitionIndex: RecoveredLog]] {
+        // Of two for one replica the first counts.
+        logs.reversed().reduce(into: [:]) { $0[$1.topic, default: [:]][$1.partition] = $1 }
     }
 
     /// The records that `change` asks for, for each partition, in the order of the topics' ids.
@@ -131,9 +127,7 @@ extension Controller {
         let planner = PartitionPlanner(self)
         let logs = Self.byReplica(logs)
         return partitionChanges { topic, number, partition in
-            guard partition.awaitsLogEnd(of: broker), let log = logs[Replica(topic: topic.id, partition: number)] else {
-                return nil
-            }
+            guard partition.awaitsLogEnd(of: broker), let log = logs[topic.id]?[number] else { return nil }
             return planner.withdrawal(of: broker, from: number, of: topic, leaving: log)
         }
     }
