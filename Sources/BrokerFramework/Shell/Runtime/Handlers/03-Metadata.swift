@@ -154,11 +154,10 @@ struct MetadataHandler: APIHandler {
         }
         // Version 0 has no way to ask for none.
         let wanted = call.version == 0 && request.topics?.isEmpty == true ? nil : request.wanted
-        let asksOperations = request.includeTopicAuthorizedOperations
         if let wanted {
             let creates = createsTopics && request.allowAutoTopicCreation
             response.topics = wanted.map { topic in
-                var answer = answer(topic, image, call, asksOperations: asksOperations)
+                var answer = answer(topic, image, call)
                 if creates, answer.errorCode == .unknownTopicOrPartition, let name = topic.name, !mayCreate(name, call)
                 {
                     answer.errorCode = .topicAuthorizationFailed
@@ -168,8 +167,15 @@ struct MetadataHandler: APIHandler {
         } else {
             response.topics = image.topics.names.compactMap { name in
                 guard call.rights.allows(.topic(.describe, name)), let topic = image.topics[name] else { return nil }
-                return describe(topic, image, call, asksOperations: asksOperations)
+                return describe(topic, image)
             }
+        }
+        for index in response.topics.indices where request.includeTopicAuthorizedOperations {
+            guard let name = response.topics[index].name, response.topics[index].errorCode != .invalidRequest else {
+                continue
+            }
+            let actions = AuthorizedOperations.actions(onTopic: name)
+            response.topics[index].topicAuthorizedOperations = call.rights.bits(of: actions)
         }
         if response.brokers.count < mentioned.count {
             response.forgetUnlistedLeaders(call.version < 6 ? .leaderNotAvailable : .listenerNotFound)
@@ -181,8 +187,7 @@ struct MetadataHandler: APIHandler {
     }
 
     private func answer(
-        _ wanted: MetadataRequest.MetadataRequestTopic, _ image: MetadataImage, _ call: Call<MetadataRequest>,
-        asksOperations: Bool
+        _ wanted: MetadataRequest.MetadataRequestTopic, _ image: MetadataImage, _ call: Call<MetadataRequest>
     ) -> MetadataResponse.MetadataResponseTopic {
         var refusal = MetadataResponse.MetadataResponseTopic(name: wanted.name, topicID: wanted.topicID)
         guard let name = wanted.name else {
@@ -195,12 +200,9 @@ struct MetadataHandler: APIHandler {
                 refusal.errorCode = .unknownTopicId
                 return refusal
             }
-            return describe(topic, image, call, asksOperations: asksOperations)
+            return describe(topic, image)
         }
         refusal.topicID = .zero
-        if asksOperations {
-            refusal.topicAuthorizedOperations = call.rights.bits(of: AuthorizedOperations.actions(onTopic: name))
-        }
         guard call.rights.allows(.topic(.describe, name)) else {
             refusal.errorCode = .topicAuthorizationFailed
             return refusal
@@ -209,12 +211,10 @@ struct MetadataHandler: APIHandler {
             refusal.errorCode = TopicName.problem(with: name) == nil ? .unknownTopicOrPartition : .invalidTopicException
             return refusal
         }
-        return describe(topic, image, call, asksOperations: asksOperations)
+        return describe(topic, image)
     }
 
-    private func describe(
-        _ topic: TopicImage, _ image: MetadataImage, _ call: Call<MetadataRequest>, asksOperations: Bool
-    ) -> MetadataResponse.MetadataResponseTopic {
+    private func describe(_ topic: TopicImage, _ image: MetadataImage) -> MetadataResponse.MetadataResponseTopic {
         var answer = MetadataResponse.MetadataResponseTopic(
             name: topic.name, topicID: topic.id, isInternal: TopicName.isInternal(topic.name))
         answer.partitions = topic.partitions.enumerated().map { number, partition in
@@ -228,9 +228,6 @@ struct MetadataHandler: APIHandler {
                 errorCode: leader == -1 ? .leaderNotAvailable : .none, partitionIndex: Int32(number),
                 leaderID: leader, leaderEpoch: epoch, replicaNodes: partition.replicas,
                 isrNodes: partition.isr, offlineReplicas: image.offlineReplicas(of: partition))
-        }
-        if asksOperations {
-            answer.topicAuthorizedOperations = call.rights.bits(of: AuthorizedOperations.actions(onTopic: topic.name))
         }
         return answer
     }
