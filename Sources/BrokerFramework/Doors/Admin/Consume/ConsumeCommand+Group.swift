@@ -22,10 +22,15 @@ extension ConsumeCommand {
             configuration.group = membership
             configuration.offsetReset = from == [.start(.end)] ? .latest : .earliest
             let consumer = Consumer(cluster: admin.cluster, configuration: configuration, codecs: AdminPlugins.codecs)
+            let isAssigned = Atomic(false)
             let reader = GroupReader(
                 consumer: consumer, group: group, limit: count ?? .max, ends: ends,
-                format: format, patience: Patience(connection, mustEnd: exit || count != nil))
-            try await consumer.subscribe([topic]) { change in reader.note(change) }
+                format: format, patience: Patience(connection, mustEnd: exit || count != nil),
+                isAssigned: { isAssigned.load(ordering: .acquiring) })
+            try await consumer.subscribe([topic]) { change in
+                let hasShare = if case .assigned = change { true } else { false }
+                isAssigned.store(hasShare, ordering: .releasing)
+            }
             Interruption.listen()
             do { try await reader.read() } catch {
                 await consumer.close()
@@ -55,33 +60,16 @@ enum AssignorName: String, ExpressibleByArgument, CaseIterable, Sendable {
 }
 
 /// Writes what a member of a group gets, and commits it.
-private final class GroupReader: Sendable {
-    private let consumer: Consumer
-    private let limit: Int
+private struct GroupReader {
+    let consumer: Consumer
+    let group: String
+    let limit: Int
     /// Where to stop; nil to go on.
-    private let ends: [TopicPartition: Offset]?
-    private let format: RecordFormat?
-    private let patience: Patience
-    private let isAssigned = Atomic(false)
-    private let group: String
+    let ends: [TopicPartition: Offset]?
+    let format: RecordFormat?
+    let patience: Patience
+    let isAssigned: @Sendable () -> Bool
     private static let rebalanceErrors: [ErrorCode?] = [.unknownMemberId, .illegalGeneration, .rebalanceInProgress]
-
-    init(
-        consumer: Consumer, group: String, limit: Int, ends: [TopicPartition: Offset]?, format: RecordFormat?,
-        patience: Patience
-    ) {
-        self.consumer = consumer
-        self.group = group
-        self.limit = limit
-        self.ends = ends
-        self.format = format
-        self.patience = patience
-    }
-
-    func note(_ change: Rebalance) {
-        let hasShare = if case .assigned = change { true } else { false }
-        isAssigned.store(hasShare, ordering: .releasing)
-    }
 
     func read() async throws {
         var writer = RecordWriter(format: format)
@@ -111,7 +99,7 @@ private final class GroupReader: Sendable {
             progress.report("\(written) records read")
             await giveBack(records.dropFirst(count))
             if !offsets.isEmpty { try await commit(offsets) }
-            if isAssigned.load(ordering: .acquiring) {
+            if isAssigned() {
                 joining.isOver = true
                 try await commitPositions()
             } else {
@@ -146,7 +134,7 @@ private final class GroupReader: Sendable {
 
     /// Whether this member has read its part.
     private func isDone() async -> Bool {
-        guard let ends, isAssigned.load(ordering: .acquiring) else { return false }
+        guard let ends, isAssigned() else { return false }
         for partition in await consumer.assignment {
             guard let position = await consumer.position(partition), position >= ends[partition] ?? 0 else {
                 return false
