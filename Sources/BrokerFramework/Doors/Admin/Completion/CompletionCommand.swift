@@ -30,13 +30,7 @@ struct CompletionCommand: AsyncParsableCommand {
     var output: OutputFormat = .text
 
     func run() async throws {
-        let kind: CompletionShell =
-            switch shell {
-            case .bash: .bash
-            case .zsh: .zsh
-            case .fish: .fish
-            }
-        var script = BrokerCommand.completionScript(for: kind)
+        var script = BrokerCommand.completionScript(for: CompletionShell(rawValue: shell.rawValue) ?? .bash)
         if shell == .bash { script = Self.knowingEqualsSigns(script) }
         // A broker of one's own has another name.
         if let name = CommandLine.arguments.first?.split(separator: "/").last {
