@@ -29,11 +29,7 @@ struct ReplicaReport {
                 $0.catchingUp + [$0.leader].compactMap(\.self)
             })
         guard !brokers.isEmpty else { return }
-        for directory in (try? await admin.describeLogDirectories(of: brokers.sorted())) ?? [] {
-            for replica in directory.replicas {
-                sizes[replica.partition, default: [:]][directory.broker] = replica.byteCount
-            }
-        }
+        sizes = (try? await ReassignmentDesk(admin: admin).sizes(on: brokers.sorted())) ?? [:]
     }
 
     /// The followers that are there and not in sync, and how many bytes they lack.

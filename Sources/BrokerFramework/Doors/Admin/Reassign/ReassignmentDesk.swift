@@ -40,9 +40,9 @@ struct ReassignmentDesk {
     }
 
     /// The bytes of each replica, by broker.
-    private func sizes() async throws -> [TopicPartition: [NodeID: Int64]] {
+    func sizes(on brokers: [NodeID]? = nil) async throws -> [TopicPartition: [NodeID: Int64]] {
         var sizes: [TopicPartition: [NodeID: Int64]] = [:]
-        for directory in try await admin.describeLogDirectories() {
+        for directory in try await admin.describeLogDirectories(of: brokers) {
             for replica in directory.replicas where !replica.isFuture {
                 // No sum of them overflows, whatever a broker says.
                 sizes[replica.partition, default: [:]][directory.broker] = min(max(replica.byteCount, 0), 1 << 44)
