@@ -66,16 +66,14 @@ struct DescribeQuorumHandler: APIHandler {
 
     private static func partition(_ quorum: QuorumStatus) -> Partition {
         let description = quorum.description
-        guard description.role == .leader else {
-            return Partition(
-                partitionIndex: 0, errorCode: .notLeaderOrFollower, errorMessage: nil,
-                leaderID: description.leader.leaderID ?? -1, leaderEpoch: description.leader.epoch)
-        }
-        return Partition(
-            partitionIndex: 0, errorMessage: nil, leaderID: description.leader.leaderID ?? -1,
-            leaderEpoch: description.leader.epoch, highWatermark: description.highWatermark,
-            currentVoters: description.voters.map { replica($0, quorum) },
-            observers: description.observers.map { replica($0, quorum) })
+        var answer = Partition(
+            partitionIndex: 0, errorCode: .notLeaderOrFollower, errorMessage: nil,
+            leaderID: description.leader.leaderID ?? -1, leaderEpoch: description.leader.epoch)
+        guard description.role == .leader else { return answer }
+        (answer.errorCode, answer.highWatermark) = (.none, description.highWatermark)
+        answer.currentVoters = description.voters.map { replica($0, quorum) }
+        answer.observers = description.observers.map { replica($0, quorum) }
+        return answer
     }
 
     private static func replica(
