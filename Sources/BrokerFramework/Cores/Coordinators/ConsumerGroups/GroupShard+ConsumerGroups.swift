@@ -94,7 +94,7 @@ extension GroupShard {
             }
             if draft.group != nil || !change.records.isEmpty { draft.group = group }
         } catch {
-            change.answer = (.heartbeat(.failure(error)), call)
+            change.answer = (.heartbeat(.init(error)), call)
             draft.futileCount += 1
         }
         // An answer that goes by a draft waits for it, too.
@@ -298,11 +298,5 @@ extension GroupShard {
             // Transactional producers do not know the newer error.
             throw KafkaError(isTransactional ? .illegalGeneration : .staleMemberEpoch)
         }
-    }
-}
-
-extension ConsumerGroupHeartbeatResponse {
-    package static func failure(_ error: KafkaError) -> ConsumerGroupHeartbeatResponse {
-        ConsumerGroupHeartbeatResponse(error)
     }
 }

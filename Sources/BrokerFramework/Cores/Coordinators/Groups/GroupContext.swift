@@ -158,7 +158,7 @@ struct GroupContext: Sendable {
         switch waiting {
         case .dismissal: break
         case .leave(let member, let call): reply(call, .left([member.answer(code)]))
-        case .heartbeat(_, let call): reply(call, .heartbeat(.failure(KafkaError(code))))
+        case .heartbeat(_, let call): reply(call, .heartbeat(.init(KafkaError(code))))
         case .join(let join): reply(join.call, join.refusal(code))
         }
     }

@@ -398,7 +398,7 @@ extension GroupReply {
         case .offsetDelete: return .offsetDelete(OffsetDeleteResponse(errorCode: code.ofCoordinator()))
         case .deleteGroup: return .deleteGroup(code.ofCoordinator())
         case .ended: return .ended(code)
-        case .heartbeat: return .heartbeat(.failure(KafkaError(code.ofCoordinator())))
+        case .heartbeat: return .heartbeat(.init(KafkaError(code.ofCoordinator())))
         case .left(let answers):
             return .left(
                 answers.map {

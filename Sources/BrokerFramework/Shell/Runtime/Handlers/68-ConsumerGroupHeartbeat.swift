@@ -72,7 +72,7 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
             // Each may begin a search, which keeps the names of all topics.
             if call.eventLoop.inEventLoop { call.holdNext() }
             findTopics(for: heartbeat, call)
-        } catch { call.respond(.failure(error)) }
+        } catch { call.respond(ConsumerGroupHeartbeatResponse(error)) }
     }
 
     /// Finds what the group's patterns and a new one stand for, where that is not known, and goes on.
@@ -114,7 +114,7 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
                         withExtendedLifetime(turn) { submit(informed, call, isKept: isKept, holding: kept) }
                     }
                 }
-            } catch { call.respond(.failure(error)) }
+            } catch { call.respond(ConsumerGroupHeartbeatResponse(error)) }
         }
     }
 
@@ -141,7 +141,9 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
         then: @escaping @Sendable ([TopicMatcher]) -> Void
     ) {
         let waitingCount = searches.usual.count(of: call.owner) + searches.costly.count(of: call.owner)
-        guard waitingCount * search.byteCount < 256 << 20 else { return call.respond(.failure(Self.busy)) }
+        guard waitingCount * search.byteCount < 256 << 20 else {
+            return call.respond(ConsumerGroupHeartbeatResponse(Self.busy))
+        }
         inTurn(of: search.isCostly ? searches.costly : searches.usual, for: call, isKept: isKept) {
             var search = search
             if search.advance() {
@@ -163,7 +165,7 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
         } answer: { reply in
             if case .heartbeat(let response) = reply { withExtendedLifetime(turn) { call.respond(response) } }
         } refusal: {
-            call.respond(.failure($0))
+            call.respond(ConsumerGroupHeartbeatResponse($0))
         }
     }
 
