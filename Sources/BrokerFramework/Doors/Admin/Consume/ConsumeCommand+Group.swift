@@ -11,7 +11,7 @@ extension ConsumeCommand {
         try await connection.withAdmin(topics: [topic], isStream: true) { admin in
             let partitions = try await admin.partitions([], of: topic)
             let bounds = PartitionBounds(partitions: partitions, isolation: isolation, admin: admin)
-            let ends = exit ? try await bounds.ends() : nil
+            let ends = exit ? try await bounds.offsets(.latest) : nil
             var membership = GroupConfiguration(groupID: group)
             // Somebody who looks at a terminal does not wait longer for one that was killed.
             membership.sessionTimeoutMilliseconds = 10_000

@@ -217,7 +217,7 @@ struct ConsumeCommand: AsyncParsableCommand {
         while written < limit, writer.isRead, !Interruption.isRequested {
             if let time = awaited, time <= World.system.wallTime() {
                 // No record that belongs here is still to come. Not searched by time, which finds transactions' markers, too.
-                ends.merge(try await bounds.ends(), uniquingKeysWith: min)
+                ends.merge(try await bounds.offsets(.latest), uniquingKeysWith: min)
                 awaited = nil
             }
             for partition in open.sorted() {

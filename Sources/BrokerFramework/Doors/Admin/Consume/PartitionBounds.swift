@@ -12,7 +12,7 @@ struct PartitionBounds {
     func find(
         start: StartPosition, endsAtEnd: Bool
     ) async throws(ClientError) -> (starts: [TopicPartition: SeekPosition], ends: [TopicPartition: Offset]) {
-        let ends = endsAtEnd || start.dependsOnEnd ? try await ends() : [:]
+        let ends = endsAtEnd || start.dependsOnEnd ? try await offsets(.latest) : [:]
         if case .offset(let offset) = start { try await check(offset, ends) }
         var starts: [TopicPartition: SeekPosition] = [:]
         for partition in partitions {
@@ -28,18 +28,14 @@ struct PartitionBounds {
         return (starts, endsAtEnd ? ends : [:])
     }
 
-    func ends() async throws(ClientError) -> [TopicPartition: Offset] {
-        try await offsets(.latest).mapValues { $0.offset ?? 0 }
-    }
-
     /// The offset that a place is at in each partition; for a time to come the end.
     func offsets(of place: StartPosition) async throws(ClientError) -> [TopicPartition: Offset] {
-        let starts = try await offsets(.earliest).mapValues { $0.offset ?? 0 }
+        let starts = try await offsets(.earliest)
         switch place {
         case .beginning: return starts
         case .timestamp(let time):
-            let ends = try await ends()
-            return try await offsets(.timestamp(time)).compactMapValues(\.offset).merging(ends) { found, _ in found }
+            let ends = try await offsets(.latest)
+            return try await offsets(.timestamp(time)).merging(ends) { found, _ in found }
         case .end, .offset, .last:
             return try await find(start: place, endsAtEnd: false).starts.reduce(into: starts) { offsets, found in
                 if case .offset(let offset) = found.value { offsets[found.key] = max(offset, starts[found.key] ?? 0) }
@@ -47,16 +43,16 @@ struct PartitionBounds {
         }
     }
 
-    func offsets(_ spec: OffsetSpec) async throws(ClientError) -> [TopicPartition: ListedOffset] {
-        try await admin.listOffsets(
-            Dictionary(uniqueKeysWithValues: partitions.map { ($0, spec) }), isolation: isolation)
+    func offsets(_ spec: OffsetSpec) async throws(ClientError) -> [TopicPartition: Offset] {
+        let specs = Dictionary(uniqueKeysWithValues: partitions.map { ($0, spec) })
+        return try await admin.listOffsets(specs, isolation: isolation).compactMapValues(\.offset)
     }
 
     /// An offset that is named is meant; one outside of the log is a mistake, which silence would hide.
     private func check(_ offset: Offset, _ ends: [TopicPartition: Offset]) async throws(ClientError) {
         let starts = try await offsets(.earliest)
         for partition in partitions {
-            guard let start = starts[partition]?.offset, let end = ends[partition],
+            guard let start = starts[partition], let end = ends[partition],
                 !(start...max(start, end)).contains(offset)
             else { continue }
             throw ClientError(

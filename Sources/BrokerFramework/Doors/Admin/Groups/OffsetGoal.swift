@@ -17,19 +17,19 @@ enum OffsetGoal: Hashable, Sendable {
         let bounds = PartitionBounds(partitions: partitions, admin: admin)
         let starts = try await bounds.offsets(.earliest)
         let ends = try await bounds.offsets(.latest)
-        var times: [TopicPartition: ListedOffset] = [:]
+        var times: [TopicPartition: Offset] = [:]
         if case .time(let time) = self { times = try await bounds.offsets(.timestamp(time)) }
         var targets: [TopicPartition: Offset] = [:]
         for partition in partitions {
-            let start = starts[partition]?.offset ?? 0
-            let end = max(start, ends[partition]?.offset ?? start)
+            let start = starts[partition] ?? 0
+            let end = max(start, ends[partition] ?? start)
             let place: Offset
             switch self {
             case .earliest: place = start
             case .latest: place = end
             case .current: place = committed[partition] ?? end
             case .offset(let offset): place = offset
-            case .time: place = times[partition]?.offset ?? end
+            case .time: place = times[partition] ?? end
             case .shift(let count):
                 guard let (sum, isTooFar) = committed[partition]?.addingReportingOverflow(count) else {
                     throw CommandFailure(

@@ -33,7 +33,7 @@ struct DescribeTopicCommand: AsyncParsableCommand {
                 let bounds = PartitionBounds(partitions: reachable, admin: admin)
                 let starts = try await bounds.offsets(.earliest)
                 // A leader that has too few in sync may not know its end, and then the rest is wanted most.
-                var ends: [TopicPartition: ListedOffset] = [:]
+                var ends: [TopicPartition: Offset] = [:]
                 do { ends = try await bounds.offsets(.latest) } catch {
                     Output.note("The ends are not known: \(error)")
                 }
@@ -57,7 +57,7 @@ struct DescribeTopicCommand: AsyncParsableCommand {
         }
     }
 
-    private typealias Offsets = [TopicPartition: ListedOffset]
+    private typealias Offsets = [TopicPartition: Offset]
 
     private func write(
         _ topic: TopicMetadata, _ starts: Offsets, _ ends: Offsets, _ entries: [ConfigEntry], to out: inout Output
@@ -67,8 +67,8 @@ struct DescribeTopicCommand: AsyncParsableCommand {
             topic.partitions, ["PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END", "RECORDS"], indent: 2
         ) { partition in
             let key = TopicPartition(topic: topic.name, partition: partition.index)
-            let start = starts[key]?.offset
-            let end = ends[key]?.offset
+            let start = starts[key]
+            let end = ends[key]
             let count = start.flatMap { start in end.map { "\($0 &- start)" } }
             return [
                 "\(partition.index)", partition.leader.map { "\($0)" } ?? "none", partition.replicas.text,
@@ -91,8 +91,8 @@ struct DescribeTopicCommand: AsyncParsableCommand {
                 "partition": .integer(partition.index), "leader": .optional(partition.leader),
                 "leaderEpoch": .integer(partition.leaderEpoch),
                 "replicas": partition.replicas.json, "inSync": partition.inSyncReplicas.json,
-                "start": .optional(starts[key]?.offset),
-                "end": .optional(ends[key]?.offset),
+                "start": .optional(starts[key]),
+                "end": .optional(ends[key]),
             ]
         }
         let values = entries?.map { entry -> JSONValue in
