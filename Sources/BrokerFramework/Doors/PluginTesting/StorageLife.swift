@@ -3,13 +3,28 @@ internal import NIOCore
 
 /// What a broker does on a storage from its first start to its stop, and what it may rely on at each moment.
 struct StorageLife {
-    let storage: CutStorage
+    private let storage: any StorageBackend
+    /// So many calls may change or secure something; the life ends at the next.
+    private let callLimit: Int
+    private(set) var callCount = 0
+    private(set) var lastCall = "before the first"
     /// What holds if the storage ends now.
     private(set) var claims: [StorageClaim] = []
     /// The content that was written of each file.
     private var written: [String: ByteBuffer] = [:]
 
-    init(_ storage: CutStorage) { self.storage = storage }
+    init(_ storage: any StorageBackend, callLimit: Int) { (self.storage, self.callLimit) = (storage, callLimit) }
+
+    private mutating func begin(_ call: String) throws(StorageError) {
+        guard callCount < callLimit else { throw StorageError(.failed, "the exam has stopped the process") }
+        callCount += 1
+        lastCall = call
+    }
+
+    private mutating func secure(_ directory: String) throws(StorageError) {
+        try begin("synchronizeDirectory(\(directory))")
+        try storage.synchronizeDirectory(directory)
+    }
 
     mutating func run() throws(StorageError) {
         try replace("meta.properties", "cluster.id=exam\n", after: nil)
@@ -37,34 +52,41 @@ struct StorageLife {
     private mutating func replace(_ path: String, _ content: String, after old: String?) throws(StorageError) {
         let new = ByteBuffer(string: content)
         let aside = storage.file(path + ".tmp")
+        try begin("truncate \(path).tmp")
         try aside.truncate(to: 0)
+        try begin("write to \(path).tmp")
         try aside.write(new, at: 0)
+        try begin("synchronize \(path).tmp")
         try aside.synchronize()
         claim("a file that replaces another is there whole", [path], .whole([old.map { ByteBuffer(string: $0) }, new]))
+        try begin("rename(\(path).tmp, to: \(path))")
         try storage.rename(path + ".tmp", to: path)
-        try storage.synchronizeDirectory("")
+        try secure("")
         claim("a rename that was secured stays", [path], .whole([new]))
     }
 
     private mutating func append(_ path: String, byteCount: Int) throws(StorageError) {
         let old = written[path] ?? ByteBuffer()
         let new = ByteBuffer(
-            bytes: (0..<byteCount).map { UInt8(truncatingIfNeeded: ($0 &+ written.count &+ storage.callCount) &* 31) })
+            bytes: (0..<byteCount).map { UInt8(truncatingIfNeeded: ($0 &+ written.count &+ callCount) &* 31) })
+        try begin("write to \(path)")
         try storage.file(path).write(new, at: Int64(old.readableBytes))
         written[path] = ByteBuffer(bytes: Array(old.readableBytesView) + Array(new.readableBytesView))
     }
 
     private mutating func flush(_ path: String) throws(StorageError) {
+        try begin("synchronize \(path)")
         try storage.file(path).synchronize()
         let directory = String(path.prefix { $0 != "/" })
-        try storage.synchronizeDirectory(directory)
-        try storage.synchronizeDirectory("")
+        try secure(directory)
+        try secure("")
         claim("what was synchronized is there after a crash", [path], .prefix(written[path] ?? ByteBuffer()))
     }
 
     private mutating func cut(_ path: String, to size: Int) throws(StorageError) {
         let kept = written[path]?.getSlice(at: 0, length: size) ?? ByteBuffer()
         claim("cutting a file leaves what is before the cut", [path], .prefix(kept))
+        try begin("truncate \(path)")
         try storage.file(path).truncate(to: Int64(size))
         written[path] = kept
     }
@@ -76,8 +98,9 @@ struct StorageLife {
             self.claim(
                 "a rename leaves the old name or the new one", [claim.paths[0], moved(claim.paths[0])], claim.content)
         }
+        try begin("rename(\(directory), to: \(name))")
         try storage.rename(directory, to: name)
-        try storage.synchronizeDirectory("")
+        try secure("")
         for claim in inside {
             claims.removeAll { $0.paths.contains(claim.paths[0]) }
             self.claim("a rename that was secured stays", [moved(claim.paths[0])], claim.content)
@@ -88,15 +111,17 @@ struct StorageLife {
     private mutating func remove(directory: String) throws(StorageError) {
         let inside = claims.filter { $0.paths[0].hasPrefix(directory + "/") }
         claims.removeAll { claim in inside.contains { $0.paths == claim.paths } }
+        try begin("remove(\(directory))")
         try storage.remove(directory)
-        try storage.synchronizeDirectory("")
+        try secure("")
         for claim in inside { self.claim("what was removed durably stays away", claim.paths, .whole([nil])) }
     }
 
     private mutating func remove(file path: String, content: String) throws(StorageError) {
         claim("removing a file leaves all of it or nothing", [path], .whole([ByteBuffer(string: content), nil]))
+        try begin("remove(\(path))")
         try storage.remove(path)
-        try storage.synchronizeDirectory("")
+        try secure("")
         claim("what was removed durably stays away", [path], .whole([nil]))
     }
 
