@@ -87,35 +87,14 @@ struct BrokerCollectors: Sendable {
 
     // MARK: The cluster
 
-    /// What is counted over all partitions of the metadata.
-    private struct Tally {
-        var replicas = 0
-        var led = 0
-        var underReplicated = 0
-        var underMinISR = 0
-        var atMinISR = 0
-        var reassigning = 0
-        var offline = 0
-        var imbalanced = 0
-    }
-
     private func collectCluster(into page: inout MetricsPage) {
         let image = data.metadata.image
-        let tally = tally(image)
-        page.add(.partitionCount, tally.replicas)
-        page.add(.leaderCount, tally.led)
-        page.add(.underReplicatedPartitions, tally.underReplicated)
-        page.add(.underMinISRPartitions, tally.underMinISR)
-        page.add(.partitionsUnderMinISR, tally.underMinISR)
-        page.add(.partitionsAtMinISR, tally.atMinISR)
-        page.add(.reassigningPartitions, tally.reassigning)
+        collectPartitions(image, into: &page)
         page.add(.uncleanElections, quorum.controller.uncleanElectionCount)
         let isActive = quorum.controller.standing == .active
         page.add(.activeControllers, isActive ? 1 : 0)
         page.add(.globalTopicCount, image.topics.count)
         page.add(.globalPartitionCount, image.topics.partitionCount)
-        page.add(.offlinePartitions, tally.offline)
-        page.add(.preferredReplicaImbalance, tally.imbalanced)
         let live = image.liveBrokers.count
         page.add(.activeBrokers, live)
         page.add(.fencedBrokers, image.brokers.count - live)
@@ -129,8 +108,9 @@ struct BrokerCollectors: Sendable {
         page.add(.raftLogEndOffset, quorum.log.logEndOffset)
     }
 
-    private func tally(_ image: MetadataImage) -> Tally {
-        var tally = Tally()
+    private func collectPartitions(_ image: MetadataImage, into page: inout MetricsPage) {
+        var (replicas, offline, imbalanced) = (0, 0, 0)
+        var (led, reassigning, underReplicated, underMinISR, atMinISR) = (0, 0, 0, 0, 0)
         let node = config.nodeID
         let standard = TopicConfig(topic: "", image: image, config: config).minInSyncReplicas
         for topic in image.topics.all {
@@ -138,21 +118,29 @@ struct BrokerCollectors: Sendable {
             let own = image.config(of: ConfigResource(.topic, owner.name))["min.insync.replicas"]
             let minimum = own.flatMap { Int($0) } ?? standard
             for partition in topic.partitions {
-                if partition.replicas.contains(node) { tally.replicas += 1 }
+                if partition.replicas.contains(node) { replicas += 1 }
                 // The only replica stays the leader while its broker is away.
-                if image.brokers[partition.leader]?.isFenced != false { tally.offline += 1 }
-                if partition.leader != partition.replicas.first { tally.imbalanced += 1 }
+                if image.brokers[partition.leader]?.isFenced != false { offline += 1 }
+                if partition.leader != partition.replicas.first { imbalanced += 1 }
                 guard partition.leader == node else { continue }
-                tally.led += 1
-                if partition.isBeingReassigned { tally.reassigning += 1 }
+                led += 1
+                if partition.isBeingReassigned { reassigning += 1 }
                 if partition.isr.count < partition.replicas.count - partition.addingReplicas.count {
-                    tally.underReplicated += 1
+                    underReplicated += 1
                 }
-                if partition.isr.count < partition.requiredInSyncCount(minimum) { tally.underMinISR += 1 }
-                if partition.isr.count == minimum, partition.replicas.count > minimum { tally.atMinISR += 1 }
+                if partition.isr.count < partition.requiredInSyncCount(minimum) { underMinISR += 1 }
+                if partition.isr.count == minimum, partition.replicas.count > minimum { atMinISR += 1 }
             }
         }
-        return tally
+        page.add(.partitionCount, replicas)
+        page.add(.leaderCount, led)
+        page.add(.underReplicatedPartitions, underReplicated)
+        page.add(.underMinISRPartitions, underMinISR)
+        page.add(.partitionsUnderMinISR, underMinISR)
+        page.add(.partitionsAtMinISR, atMinISR)
+        page.add(.reassigningPartitions, reassigning)
+        page.add(.offlinePartitions, offline)
+        page.add(.preferredReplicaImbalance, imbalanced)
     }
 
     // MARK: Groups
