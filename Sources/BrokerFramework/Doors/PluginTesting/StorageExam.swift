@@ -10,25 +10,24 @@ public struct StorageExam {
 
     /// What is broken; empty if it passes. Leaves files behind.
     public var violations: [Violation] {
-        var exam = Sitting(storage: storage)
-        do {
+        Findings.of(throwing: "errors come only where they belong") { findings in
+            var exam = Sitting(storage: storage)
+            defer { findings = exam.findings }
             try exam.files()
             try exam.sizes()
             try exam.names()
             try exam.locks()
-        } catch { exam.broken.append(Violation("errors come only where they belong", "\(error)")) }
-        return exam.broken
+        }
     }
 }
 
 /// One run of the exam.
 private struct Sitting {
     let storage: any StorageBackend
-    var broken: [Violation] = []
+    var findings = Findings()
 
     private mutating func expect(_ holds: Bool, _ promise: String, _ observation: String = "it is not so") {
-        ExamTranscript.current?.note(promise)
-        if !holds { broken.append(Violation(promise, observation)) }
+        findings.expect(promise, holds, observation)
     }
 
     private mutating func expectNotFound(_ promise: String, _ body: () throws(StorageError) -> Void) {
