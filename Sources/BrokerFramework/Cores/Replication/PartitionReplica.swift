@@ -185,9 +185,9 @@ package struct PartitionReplica: Sendable {
         followers.contains { $0.id == follower && $0.isCaughtUp(with: logEnd, at: now, maximumLag: maximumLag) }
     }
 
-    /// Whether others are in sync, and none of them has kept up with this one since then.
+    /// Whether it leads, others are in sync, and none of them has kept up with this one since then.
     package func isDeserted(since time: Int64) -> Bool {
-        partition.isr.count > 1 && followers.allSatisfy { $0.caughtUpAt < time }
+        role == .leader && partition.isr.count > 1 && followers.allSatisfy { $0.caughtUpAt < time }
     }
 
     /// Whether no follower that is alive, or counts as in sync, could bring back what is below `offset` by taking over (KIP-107).
