@@ -26,6 +26,7 @@ final class QuorumJoining: Sendable {
     private let awaitsVote: Atomic<Bool>
     private let isRegistered = Atomic(false)
     private let isStopped = Atomic(false)
+    private let isPausing = Atomic(false)
     private let refusalCount = Atomic(0)
     private let pauseMilliseconds = Atomic<Int64>(5)
     /// When the voter with this id had last fetched, as of the first look.
@@ -69,6 +70,7 @@ final class QuorumJoining: Sendable {
 
     /// Looks at how the quorum stands, and goes on until there is nothing to do.
     func begin() {
+        isPausing.store(false, ordering: .relaxed)
         guard !isStopped.load(ordering: .relaxed) else { return }
         controller.describeQuorum { [self] quorum in
             let voter = quorum.voters[key.id]
@@ -170,6 +172,8 @@ final class QuorumJoining: Sendable {
     }
 
     private func again() {
+        // The registration may fail beside the rest.
+        if isPausing.exchange(true, ordering: .relaxed) { return }
         let pause = pauseMilliseconds.load(ordering: .relaxed)
         pauseMilliseconds.store(min(2 * pause, 1000), ordering: .relaxed)
         _ = timers.schedule(afterMilliseconds: pause) { [weak self] in self?.begin() }
