@@ -12,7 +12,7 @@ package struct TopicCodecs: Sendable {
     var takesCustom: Bool { accepted != 0 }
     /// Those with options of the topic's own, by name.
     private var own: [String: ContainedCodec] = [:]
-    private var tasks: [PluginTask] = []
+    private var tasks: [String: PluginTask] = [:]
     var uses: [PluginUse] { registry.uses }
 
     /// Those of a topic without options of its own.
@@ -37,6 +37,7 @@ package struct TopicCodecs: Sendable {
             let codec: any CompressionCodec
             do throws(PluginError) {
                 codec = try registration.instance(in: containment.context(of: .codec, name, topic: topic), lookup)
+                tasks[name] = PluginTask(of: codec)
             } catch {
                 let last = previous?.own[name]?.codec
                 let without = last == nil ? "has its defaults" : "goes on as it was"
@@ -44,8 +45,8 @@ package struct TopicCodecs: Sendable {
                     "The codec '\(name)' cannot be made with the topic's options, and \(without): \(error.message)")
                 guard let last else { continue }
                 codec = last
+                tasks[name] = previous?.tasks[name]
             }
-            if let task = PluginTask(of: codec) { tasks.append(task) }
             let contained = containment.contained(codec, named: name, topic: topic)
             if self.registry.customType(named: name) == nil, codec.type.isCustom {
                 guard self.registry.add(contained, named: name) else {
