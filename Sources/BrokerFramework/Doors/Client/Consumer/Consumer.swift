@@ -57,7 +57,8 @@ public actor Consumer {
     // MARK: What to read
 
     /// Reads these partitions and no others. Those read already keep their positions; others begin where the group has
-    /// left them, else where the reset policy says, until they are sought. Ends a subscription.
+    /// left them, else where the reset policy says, until they are sought. Ends a subscription first, and forgets
+    /// its positions: commit before.
     public func assign(_ assignment: [TopicPartition]) {
         endSubscription()
         let dropped = partitions.keys.filter { !assignment.contains($0) }
