@@ -56,6 +56,19 @@ struct EligibleLeadersTests {
         #expect(try partition(cluster).leader == 3)
     }
 
+    @Test func `a replica is not elected by an end that it has told while another led`() throws {
+        var cluster = try cluster()
+        let end = LogEnd(epoch: 0, offset: 20)
+        try register(3, end: LogEnd(epoch: 0, offset: 30), &cluster)
+        for broker: NodeID in [3, 2, 1] { try cluster.commit(cluster.controller.fence(broker)) }
+        try register(3, end: nil, &cluster)
+        try register(2, end: end, &cluster)
+        try register(1, end: end, &cluster)
+        #expect(try partition(cluster).awaitsLogEnd(of: 3))
+        try register(3, end: LogEnd(epoch: 0, offset: 10), &cluster)
+        #expect(try partition(cluster).leader == 1)
+    }
+
     @Test func `who was in sync when too few were left may lead, and nobody else`() throws {
         var cluster = try cluster()
         try cluster.commit(cluster.controller.fence(3))

@@ -60,15 +60,10 @@ struct PartitionPlanner {
         if id != nil, usesEligibleLeaders {
             next.fallenReplicas = before.fallenReplicas.filter { $0.id != id } + fallen
         }
-        // Those that run have copied more since they told. An unclean election cannot wait to hear it.
-        for replica in next.replicas where replica != id {
-            let untold = FallenReplica(replica, logEnd: .unknown)
-            if !live.contains(replica) {
-                // One that has gone before it could tell more counts with what it had told.
-                if next.logEnds(of: replica).count > 1 { next.fallenReplicas.removeAll { $0 == untold } }
-            } else if next.isr.isEmpty, !before.isr.isEmpty, !allowsUnclean(topic), next.knowsLogEnd(of: replica) {
-                next.fallenReplicas.insert(untold, at: 0)
-            }
+        // Under a leader logs have grown, or were cut, since their ends were told. An unclean election cannot wait to hear it.
+        if next.isr.isEmpty, !before.isr.isEmpty, !allowsUnclean(topic) {
+            let outdated = next.replicas.filter { $0 != id && next.knowsLogEnd(of: $0) }
+            next.fallenReplicas.insert(contentsOf: outdated.map { FallenReplica($0, logEnd: .unknown) }, at: 0)
         }
         var last = before.leader == -1 ? before.lastKnownEligibleLeaderReplicas.first : before.leader
         // Before there were eligible leaders, the last one stayed in sync.
@@ -230,6 +225,11 @@ struct PartitionPlanner {
     private func leaderAtAPrice(
         of next: PartitionImage, after last: NodeID?, _ topic: TopicImage, _ election: Election
     ) -> NodeID? {
+        // By an outdated end a replica is waited for while it is away, but never elected.
+        var next = next
+        next.fallenReplicas.removeAll { [next] in
+            $0.logEnd == .unknown && !live.contains($0.id) && next.lastToldEnd(of: $0.id) != nil
+        }
         if usesEligibleLeaders, next.isr.isEmpty, next.eligibleLeaderReplicas.isEmpty,
             let leader = heirs(of: last, in: next, topic).first(where: live.contains)
         {
@@ -292,7 +292,9 @@ extension PartitionImage {
     }
 
     /// Whether it came back with a log that is not known to be empty.
-    func cameBackWithLog(_ replica: NodeID) -> Bool { logEnd(of: replica) ?? LogEnd.none != LogEnd.none }
+    func cameBackWithLog(_ replica: NodeID) -> Bool {
+        lastToldEnd(of: replica) ?? logEnd(of: replica) ?? LogEnd.none != LogEnd.none
+    }
 
     /// Where a replica's log ended when its broker came back; nil if it has not told.
     fileprivate func logEnd(of replica: NodeID) -> LogEnd? { fallenReplicas.first { $0.id == replica }?.logEnd }

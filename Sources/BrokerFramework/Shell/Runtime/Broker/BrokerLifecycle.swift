@@ -97,6 +97,7 @@ final class BrokerLifecycle: Sendable {
             timers.every(milliseconds: intervalMilliseconds) { [weak self] in self?.beginBeat() }
         }.get()
         repetitions.withLock { $0 = [look, beat] }
+        tellOfLogs()
     }
 
     /// Says that this broker goes, so that nobody has to miss it. Once said, it need not be said again.

@@ -81,8 +81,13 @@ public struct PartitionImage: Hashable, Sendable {
 
     /// Whether a broker's replica is being added, or has come back without records that count, and was not in sync since.
     package func hasNewCopy(on broker: NodeID) -> Bool {
-        let isEmptied = fallenReplicas.first { $0.id == broker }.map { $0.logEnd.epoch < 0 && $0.logEnd != .unknown }
+        let isEmptied = lastToldEnd(of: broker).map { $0.epoch < 0 }
         return (addingReplicas.contains(broker) || isEmptied == true) && !countedOn.contains(broker)
+    }
+
+    /// Where a fallen replica has last said that its log ends, though that may be outdated.
+    package func lastToldEnd(of broker: NodeID) -> LogEnd? {
+        fallenReplicas.first { $0.id == broker && $0.logEnd != .unknown }?.logEnd
     }
 
     /// The replicas that a clean election may come to.
