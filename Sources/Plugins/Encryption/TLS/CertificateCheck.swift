@@ -34,4 +34,5 @@ final class CertificateCheck: ChannelInboundHandler {
 
 extension NIOSSLCertificate {
     var hasExpired: Bool { notValidAfter < time(nil) }
+    var isEarly: Bool { notValidBefore > time(nil) }
 }

@@ -69,9 +69,10 @@ struct Endpoint: TLSEndpoint {
     func renewed() throws(PluginError) -> (any TLSEndpoint)? {
         let now = try Self.files(settings)
         guard now != files else { return nil }
-        if let path = settings.identity.path, now[0] != files[0], try Material(settings).chain.first?.hasExpired == true
+        if let path = settings.identity.path, now[0] != files[0], let own = try Material(settings).chain.first,
+            own.hasExpired || own.isEarly
         {
-            throw .reject("The certificate in \(path) has expired.")
+            throw .reject("The certificate in \(path) \(own.isEarly ? "is not valid yet" : "has expired").")
         }
         return try Endpoint(settings, isServer: isServer)
     }

@@ -63,8 +63,14 @@ struct BrokerAssembly {
         }
         watchPlugins(directory.containment, threads)
         // Also while it waits for a quorum, which its old certificate may keep it from.
+        let isRenewing = Atomic(false)
         let renewal = threads.timers.every(milliseconds: 10_000) { [logger] in
-            threads.workers.run {
+            guard !isRenewing.exchange(true, ordering: .relaxed) else {
+                return logger.warning("keys and certificates are still being read; does their volume hang?")
+            }
+            // No stop waits for these threads.
+            threads.longRequests.run {
+                defer { isRenewing.store(false, ordering: .relaxed) }
                 let console = operations.console?.encryption
                 security.renewCertificates(and: [console?.own, console?.others, door?.encryption], logger)
             }
