@@ -20,7 +20,8 @@ package struct HTTPListenerPlan: Hashable, Sendable {
             endpoints = []
             return
         }
-        guard var wanted = Endpoint("HTTP://" + String(text.trimmingPrefix("https://"))) else {
+        guard var wanted = Endpoint("HTTP://" + String(text.trimmingPrefix(isEncrypted ? "https://" : "http://")))
+        else {
             throw BrokerStartError(
                 "http.listener is '\(text)'; it must be host:port, such as 127.0.0.1:9644, https://host:port, or 'off'."
             )
