@@ -25,6 +25,7 @@ import Testing
     @Test func `a leader is deserted only when followers that it counts on have stayed away`() {
         #expect([0, 1].map(replica([1, 2]).isDeserted) == [false, true])
         #expect(!replica([1]).isDeserted(since: 1))
+        #expect(!replica([1, 2], leader: 2).isDeserted(since: 1))
     }
 
     @Test func `while replicas are added nothing is committed without one that the controller takes for eligible`() {
