@@ -1,4 +1,5 @@
 """Who belongs gets in, by every protocol and mechanism of every client; nobody else does."""
+import os
 import pathlib
 import shutil
 import socket
@@ -295,6 +296,15 @@ def test_a_token_lets_others_in_on_behalf_of_its_owner(with_tokens):
         assert len(java.get(admin.describeDelegationToken().delegationTokens())) == 0
     with java.producer(holder, **settings, max_block_ms=3000) as producer, pytest.raises(Exception, match="uthentication"):
         java.get(producer.send(java.record(name, "v")))
+
+
+def test_a_key_store_that_hangs_is_told_of_and_holds_up_no_stop(start_broker, tmp_path):
+    authority = Authority(tmp_path)
+    broker = guarded(start_broker, authority)
+    (tmp_path / "used.pem").unlink()
+    os.mkfifo(tmp_path / "used.pem")
+    until(lambda: "still being read" in broker.log(), 40)
+    assert broker.stop()[0] == 0
 
 
 def test_certificates_are_exchanged_without_a_broken_connection(start_broker, authority):
