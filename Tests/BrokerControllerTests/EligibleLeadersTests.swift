@@ -69,6 +69,17 @@ struct EligibleLeadersTests {
         #expect(try partition(cluster).leader == 1)
     }
 
+    @Test func `a longer log counts though it has more epochs than it can tell`() throws {
+        var cluster = try cluster()
+        let topic = try cluster.topic("t").id
+        for _ in 0..<12 { try cluster.commit([.partitionChange(.init(partitionID: 0, topicID: topic, leader: 1))]) }
+        let ends = [11, 10, 9, 8, 7, 6, 5, 4, 0].map { LogEnd(epoch: $0, offset: 10 + 10 * Offset($0)) }
+        for broker: NodeID in [3, 2, 1] { try cluster.commit(cluster.controller.fence(broker)) }
+        try register(2, end: ends[0], earlier: Array(ends.dropFirst()), &cluster)
+        try register(1, end: LogEnd(epoch: 2, offset: 30), &cluster)
+        #expect(try partition(cluster).leader == 2)
+    }
+
     @Test func `who was in sync when too few were left may lead, and nobody else`() throws {
         var cluster = try cluster()
         try cluster.commit(cluster.controller.fence(3))
