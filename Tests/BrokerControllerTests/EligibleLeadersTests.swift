@@ -64,6 +64,7 @@ struct EligibleLeadersTests {
         try register(3, end: nil, &cluster)
         try register(2, end: end, &cluster)
         try register(1, end: end, &cluster)
+        #expect(cluster.controller.electLeaderless(isPatient: false).isEmpty, "it may still have most")
         #expect(try partition(cluster).awaitsLogEnd(of: 3))
         try register(3, end: LogEnd(epoch: 0, offset: 10), &cluster)
         #expect(try partition(cluster).leader == 1)
@@ -180,7 +181,7 @@ struct EligibleLeadersTests {
         try register(2, end: nil, &cluster)
         try register(1, end: LogEnd(epoch: 0, offset: 3), &cluster)
         #expect(try partition(cluster).leader == -1)
-        try cluster.commit(goes ? cluster.controller.fence(2) : cluster.controller.electLeaderless())
+        try cluster.commit(goes ? cluster.controller.fence(2) : cluster.controller.electLeaderless(isPatient: false))
         #expect(try partition(cluster).leader == 1)
     }
 
@@ -349,7 +350,8 @@ struct EligibleLeadersTests {
         try cluster.commit([.partitionChange(change)])
         try cluster.commit(cluster.controller.balanceLeaders())
         #expect(try partition(cluster).leader == 1)
-        #expect(cluster.controller.balanceLeaders().isEmpty && cluster.controller.electLeaderless().isEmpty)
+        #expect(
+            cluster.controller.balanceLeaders().isEmpty && cluster.controller.electLeaderless(isPatient: false).isEmpty)
     }
 
     @Test(arguments: [(2, false), (1, true)] as [(NodeID, Bool)])

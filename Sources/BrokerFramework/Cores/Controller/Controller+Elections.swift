@@ -92,10 +92,13 @@ extension Controller {
 
     /// Finds leaders for partitions that have none, at any price where their topics allow that.
     ///
-    /// - Parameter arrived: a broker that can lead from now on.
-    package func electLeaderless(arrived: NodeID? = nil) -> [MetadataRecord] {
+    /// - Parameters:
+    ///   - arrived: a broker that can lead from now on.
+    ///   - isPatient: whether replicas still have time to tell where their logs end.
+    package func electLeaderless(arrived: NodeID? = nil, isPatient: Bool = true) -> [MetadataRecord] {
         var planner = PartitionPlanner(self)
-        if let arrived { planner.live.insert(arrived) } else { planner.isPatient = false }
+        if let arrived { planner.live.insert(arrived) }
+        planner.isPatient = isPatient
         return partitionChanges { topic, number, partition in
             partition.leader == -1 && partition.replicas.contains(where: planner.live.contains)
                 ? planner.change(number, of: topic) : nil

@@ -234,10 +234,10 @@ struct PartitionPlanner {
             let leader = heirs(of: last, in: next, topic).first(where: live.contains)
         {
             // One that has run all the time may have what the crash has taken from the others.
-            let isEarly =
-                !next.awaitsLogEnd(of: leader)
-                && next.replicas.contains { live.contains($0) && next.awaitsLogEnd(of: $0) }
-            return isEarly && isPatient && election != .unclean ? nil : leader
+            let silent = next.replicas.filter { live.contains($0) && next.awaitsLogEnd(of: $0) }
+            let hadMore = silent.contains { next.lastToldEnd(of: $0) ?? .unknown > next.logEnd(of: leader) ?? .unknown }
+            let waits = isPatient && !silent.isEmpty || hadMore && !allowsUnclean(topic)
+            return waits && !silent.contains(leader) && election != .unclean ? nil : leader
         }
         let isDue = suspects.isDisjoint(with: next.isr + next.eligibleLeaderReplicas)
         guard election == .unclean || allowsUnclean(topic) && isDue else { return nil }

@@ -54,11 +54,13 @@ struct ActiveController {
     /// The elections that nothing but time brings about. To be asked now and then.
     mutating func elections(at now: Int64) -> [MetadataRecord] {
         let config = controller.settings.config
+        let isWanted = leaderlessDue == .min
         // So long replicas have to tell where their logs end.
-        if exchange(&haveBrokersChanged, with: false), leaderlessDue > .min { leaderlessDue = now.later(by: 15_000) }
+        if exchange(&haveBrokersChanged, with: false) || isWanted { leaderlessDue = now.later(by: 15_000) }
+        if isWanted { return controller.electLeaderless() }
         if now >= leaderlessDue {
             leaderlessDue = now.later(by: config.long("unclean.leader.election.interval.ms"))
-            return controller.electLeaderless()
+            return controller.electLeaderless(isPatient: false)
         }
         guard now >= balanceDue else { return [] }
         let elections = config.flag("auto.leader.rebalance.enable") ? controller.balanceLeaders() : []
