@@ -81,6 +81,19 @@ struct EligibleLeadersTests {
         #expect(try partition(cluster).leader == 2)
     }
 
+    @Test func `a replica that is being added keeps the records with which it has come back`() {
+        var partition = PartitionImage(replicas: [1, 2], leader: 1, directories: [])
+        (partition.isr, partition.addingReplicas) = ([1], [2])
+        let (whole, doubted) = (LogEnd(epoch: 0, offset: 9), LogEnd(epoch: -1, offset: 9))
+        let cases: [([LogEnd], Bool)] = [
+            ([], true), ([.unknown, doubted], true), ([whole, doubted], true), ([whole, .none], false),
+        ]
+        for (ends, isNew) in cases {
+            partition.fallenReplicas = ends.map { FallenReplica(2, logEnd: $0) }
+            #expect(partition.hasNewCopy(on: 2) == isNew, "\(ends)")
+        }
+    }
+
     @Test func `who was in sync when too few were left may lead, and nobody else`() throws {
         var cluster = try cluster()
         try cluster.commit(cluster.controller.fence(3))

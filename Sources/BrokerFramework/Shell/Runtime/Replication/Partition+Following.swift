@@ -26,17 +26,17 @@ extension Partition {
         following.withLock { _ in
             let (id, isNew) = state.withLock { ($0.replica.id, $0.isNewCopy) }
             let isLater = log.beginsFollowing(in: image.leaderEpoch)
+            let isCompacted = settings.plugins.rewritesRecords
             let isCopied = image.hasNewCopy(on: id) || isNew && !image.countedOn.contains(id)
             // Before it asks in that epoch: no leader may have counted on a log that gets a gap.
-            if isLater, isCopied, settings.plugins.rewritesRecords {
-                log.openGap(at: log.logStartOffset)
-            }
+            if isLater, isCopied, isCompacted { log.openGap(at: log.logStartOffset) }
             tell { $0.assigned(image, at: world.monotonicMilliseconds) }
             let isEmpty = log.gap ?? log.logEndOffset <= log.logStartOffset
             state.withLock { state in
                 let isCountedOn = state.replica.partition.countedOn.contains(id)
                 state.isNewCopy = (isNew || isEmpty) && !isCountedOn
-                state.isResumed = isCopied && !isCountedOn && !isEmpty && (isLater || state.isResumed)
+                let mayBeNew = isCopied || image.addingReplicas.contains(id) && !isCompacted
+                state.isResumed = mayBeNew && !isCountedOn && !isEmpty && (isLater || state.isResumed)
             }
         }
     }

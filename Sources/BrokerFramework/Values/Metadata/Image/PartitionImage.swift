@@ -80,9 +80,13 @@ public struct PartitionImage: Hashable, Sendable {
     package var isLeaderRecovering: Bool { leaderRecoveryState == 1 }
 
     /// Whether a broker's replica is being added, or has come back without records that count, and was not in sync since.
+    ///
+    /// One that is being added and has come back with such was in sync until its crash: it may be the only copy beside the leader's.
     package func hasNewCopy(on broker: NodeID) -> Bool {
-        let isEmptied = lastToldEnd(of: broker).map { $0.epoch < 0 }
-        return (addingReplicas.contains(broker) || isEmptied == true) && !countedOn.contains(broker)
+        let isEmptied = lastToldEnd(of: broker).map {
+            fallenReplicas.contains(FallenReplica(broker, logEnd: LogEnd(epoch: -1, offset: $0.offset)))
+        }
+        return (isEmptied ?? addingReplicas.contains(broker)) && !countedOn.contains(broker)
     }
 
     /// Where a fallen replica has last said that its log ends, though that may be outdated.
