@@ -137,6 +137,14 @@ struct HandshakeTests {
         }
     }
 
+    @Test(arguments: [("fd00::", 16), ("fd00:1:2:3:4:5:6:", 16), ("::ffff:10.0.0.", 200), ("10.0.0.", 200)])
+    func `the addresses of an IPv6 subnet share sixteen turns at logging in`(prefix: String, count: Int) throws {
+        let addresses = try (0..<200).map {
+            try SocketAddress(ipAddress: prefix + String($0, radix: count == 16 ? 16 : 10), port: 0)
+        }
+        #expect(Set(addresses.map(\.stranger)).count == count)
+    }
+
     @Test func `who is served does not wait for the handshakes of all who come`() async throws {
         let (group, endpoint) = (MultiThreadedEventLoopGroup(numberOfThreads: 1), SlowHandshakes())
         // How many handshakes there were before each request.

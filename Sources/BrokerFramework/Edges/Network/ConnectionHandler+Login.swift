@@ -51,7 +51,7 @@ extension ConnectionHandler {
         let number = replies.open(byteCount: 0)
         hold(until: number)
         let (facts, handler, progress) = (session.facts, login.handler, login.progress)
-        handler.threads.run(for: facts.host) { [channel = context.channel, strangerBudget] in
+        handler.threads.run(for: context.remoteAddress?.stranger ?? "") { [channel = context.channel, strangerBudget] in
             var progress = progress
             // No limit holds for connections that are gone.
             let step = channel.isActive ? await handler.answer(frame, from: facts, &progress) : .refusal(nil)

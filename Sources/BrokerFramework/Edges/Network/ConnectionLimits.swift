@@ -160,7 +160,8 @@ final class ConnectionCounts: Sendable {
     /// Counts a connection, unless it is one too many. Where there is no room, it takes that of another host's stranger; and a few may
     /// show that they are not the owner's who has most.
     func open(_ channel: any Channel, from host: String, on listener: String) -> Bool {
-        counts.withLock { counts in
+        let stranger = channel.remoteAddress?.stranger ?? host
+        return counts.withLock { counts in
             let total = counts.maximum.total(on: listener)
             let origin = Origin(host: host, isReserved: counts.maximum.reserved?.listener == listener)
             // Those that were evicted count until they are closed.
@@ -168,7 +169,7 @@ final class ConnectionCounts: Sendable {
             guard counts.byHost[origin, default: 0] < counts.maximum.of(host) else { return false }
             if counts.all.count >= total, counts.strangers.names.count >= 16 || counts.hoarder(of: total) == nil {
                 guard closingCount < 32 else { return false }
-                guard let most = counts.strangers.greatest, most.count > counts.strangers.count(of: host) else {
+                guard let most = counts.strangers.greatest, most.count > counts.strangers.count(of: stranger) else {
                     return false
                 }
                 // Each of these is its host's only one, and among so few would be pushed out before it has logged in.
@@ -180,7 +181,7 @@ final class ConnectionCounts: Sendable {
             }
             counts.all[ObjectIdentifier(channel)] = (channel, origin)
             counts.byHost[origin, default: 0] += 1
-            counts.strangers.add(channel, of: host)
+            counts.strangers.add(channel, of: stranger)
             return true
         }
     }

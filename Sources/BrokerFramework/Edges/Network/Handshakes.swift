@@ -27,7 +27,7 @@ package final class Handshakes: Sendable {
             all[ObjectIdentifier(loop)] = own
             return own
         }
-        let gate = Gate(self, turns, host: channel.remoteAddress?.ipAddress ?? "")
+        let gate = Gate(self, turns, host: channel.remoteAddress?.stranger ?? "")
         try endpoint.protect(channel, host: nil)
         try channel.pipeline.syncOperations.addHandler(gate, position: .first)
         try channel.pipeline.syncOperations.addHandler(Completion(gate))

@@ -14,4 +14,11 @@ extension SocketAddress {
             ByteBuffer(bytes: UnsafeRawBufferPointer(start: address, count: size)[place])
         }
     }
+
+    /// Whose turns it takes before a login. One machine may have all addresses of an IPv6 subnet, so those count as sixteen hosts.
+    package var stranger: String {
+        let text = ipAddress ?? ""
+        guard !text.contains("."), let bytes = packedIPAddress.map(Array.init(buffer:)) else { return text }
+        return "\(bytes.prefix(8)) \(bytes[15] % 16)"
+    }
 }
