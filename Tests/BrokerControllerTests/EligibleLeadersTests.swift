@@ -1,3 +1,4 @@
+import BrokerTestKit
 import BrokerController
 import BrokerMetadata
 import BrokerModel
@@ -91,6 +92,39 @@ struct EligibleLeadersTests {
         for (ends, isNew) in cases {
             partition.fallenReplicas = ends.map { FallenReplica(2, logEnd: $0) }
             #expect(partition.hasNewCopy(on: 2) == isNew, "\(ends)")
+        }
+    }
+
+    @Test func `in whatever order replicas go and come, none is elected that has less than one that runs`() throws {
+        let (first, all) = (try cluster(), [1, 2, 3] as [NodeID])
+        for seed in 0..<UInt64(1000) {
+            var (cluster, random) = (first, SplitMix(seed: seed))
+            var lengths: [NodeID: Int] = [1: 3, 2: 3, 3: 3]
+            for step in 0..<30 {
+                let (broker, before) = (all[random.number(0...2)], try partition(cluster))
+                func tell(isDamaged: Bool = false) throws {
+                    let length = Offset(lengths[broker, default: 0])
+                    try register(
+                        broker, end: LogEnd(epoch: length == 0 ? -1 : 0, offset: length), isDamaged: isDamaged, &cluster
+                    )
+                }
+                let runs = cluster.controller.image.isThere(broker)
+                switch random.number(0...4) {
+                case 0: try cluster.commit(cluster.controller.fence(broker))
+                case 1: try register(broker, end: nil, &cluster)
+                case 2:
+                    lengths[broker] = random.number(0...lengths[broker, default: 0])
+                    try tell(isDamaged: random.number(0...3) == 0)
+                case _ where runs && before.awaitsLogEnd(of: broker): try tell()
+                case _ where runs && before.leader != -1 && !before.countedOn.contains(broker):
+                    lengths[broker] = random.number(0...3)
+                default: break
+                }
+                guard case let now = try partition(cluster), now.isLeaderRecovering else { continue }
+                let most = all.filter(cluster.controller.image.isThere).compactMap { lengths[$0] }.max()
+                try #require(lengths[now.leader] == most, "seed \(seed), step \(step): \(lengths), \(before), \(now)")
+                break
+            }
         }
     }
 

@@ -233,11 +233,13 @@ struct PartitionPlanner {
         if usesEligibleLeaders, next.isr.isEmpty, next.eligibleLeaderReplicas.isEmpty,
             let leader = heirs(of: last, in: next, topic).first(where: live.contains)
         {
+            // Nothing that others tell could be held against it.
+            if leader == last, !next.knowsLogEnd(of: leader) { return leader }
             // One that has run all the time may have what the crash has taken from the others.
-            let silent = next.replicas.filter { live.contains($0) && next.awaitsLogEnd(of: $0) }
+            let silent = next.replicas.filter { $0 != leader && live.contains($0) && next.awaitsLogEnd(of: $0) }
             let hadMore = silent.contains { next.lastToldEnd(of: $0) ?? .unknown > next.logEnd(of: leader) ?? .unknown }
             let waits = isPatient && !silent.isEmpty || hadMore && !allowsUnclean(topic)
-            return waits && !silent.contains(leader) && election != .unclean ? nil : leader
+            return waits && election != .unclean ? nil : leader
         }
         let isDue = suspects.isDisjoint(with: next.isr + next.eligibleLeaderReplicas)
         guard election == .unclean || allowsUnclean(topic) && isDue else { return nil }
