@@ -157,6 +157,21 @@ struct LimitTests {
         }
     }
 
+    @Test func `answers behind one that waits keep to their budget though all were begun before`() async throws {
+        let handler = TestHandler { _, _, _ in }
+        try await withServer(handler, .test(inFlight: 100_000)) { _, port in
+            let client = try await RawConnection.open(port: port)
+            for _ in 0..<6 { try await client.send(framed("x")) }
+            let requests = await handler.requests.first(6)
+            for request in requests.dropFirst() + requests.prefix(1) {
+                request.reply.send(String(repeating: "x", count: 60_000))
+            }
+            var count = 0
+            while count < 6, await client.frame() != nil { count += 1 }
+            #expect(count == 3)
+        }
+    }
+
     @Test func `what a client has left behind takes its memory until it is done`() async throws {
         let order = Mutex<[String]>([])
         let handler = TestHandler { frame, _, _ in order.withLock { $0.append(String(buffer: frame)) } }

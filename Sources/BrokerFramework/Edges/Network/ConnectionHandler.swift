@@ -455,8 +455,8 @@ final class ConnectionHandler: ChannelInboundHandler {
             closeIfDrained()
         } else {
             // Many requests may have been begun while there was room still.
-            let fits = outcome.memoryByteCount <= UntakenAnswers.large || !replies.budget.isExhausted
-            let outcome = fits ? outcome : .close
+            let isLittle = replies.heldByteCount + outcome.memoryByteCount <= UntakenAnswers.small
+            let outcome = isLittle || !replies.budget.isExhausted ? outcome : .close
             guard let byteCount = replies.complete(number, with: outcome, size: outcome.memoryByteCount) else { return }
             release(byteCount)
         }
