@@ -6,7 +6,8 @@ package struct Rights: Sendable {
     private enum Answers: Sendable {
         /// Everything is allowed, whatever it is.
         case everything
-        case allowed(Set<AuthorizableAction>)
+        /// Whether each is allowed.
+        case known([AuthorizableAction: Bool])
         /// Each is found out when it is wanted.
         case asked(@Sendable (AuthorizableAction) -> Bool)
     }
@@ -24,11 +25,13 @@ package struct Rights: Sendable {
     }
 
     package init(_ actions: [AuthorizableAction], _ results: [AuthorizationResult]) {
-        var allowed = Set(zip(actions, results).compactMap { $1 == .allowed ? $0 : nil })
-        for (index, action) in actions.enumerated() where index >= results.count || results[index] != .allowed {
-            allowed.remove(action)
-        }
-        self.init(answers: .allowed(allowed))
+        let answers = actions.enumerated().lazy.map { ($1, $0 < results.count && results[$0] == .allowed) }
+        self.init(answers: .known(Dictionary(answers) { $0 && $1 }))
+    }
+
+    /// False for an action that is denied only because the authorizer was not asked about it.
+    package func covers(_ action: AuthorizableAction) -> Bool {
+        if case .known(let answers) = answers { answers[action] != nil } else { true }
     }
 
     /// Whether rights are needed, and none of them is there.
@@ -46,7 +49,7 @@ package struct Rights: Sendable {
     package func allows(_ action: @autoclosure () -> AuthorizableAction) -> Bool {
         switch answers {
         case .everything: true
-        case .allowed(let actions): actions.contains(action())
+        case .known(let answers): answers[action()] == true
         case .asked(let isAllowed): isAllowed(action())
         }
     }

@@ -29,7 +29,7 @@ struct OffsetFetchHandler: APIHandler {
             actions.append(.group(.describe, group.groupID))
             let names =
                 group.topics.map { topics in topics.compactMap { name(of: $0, image) } }
-                ?? storedTopics(of: group.groupID, waits: request.groups.count <= 1)
+                ?? storedTopics(of: group.groupID)
             actions += names.map { .topic(.describe, $0) }
         }
         return actions
@@ -109,6 +109,12 @@ struct OffsetFetchHandler: APIHandler {
                 )
             }
             if let refusal { throw KafkaError(refusal) }
+            // Offsets that were loaded or committed since the authorizer was asked would seem not to be there.
+            if wanted.topics == nil,
+                stored?.topicNames.allSatisfy({ call.rights.covers(.topic(.describe, $0)) }) == false
+            {
+                throw KafkaError(.coordinatorLoadInProgress)
+            }
             let image = metadata.image
             answer.topics = wanted.topics.map { topics($0, stored, image, call) } ?? all(stored, image, call)
             if let isUndecided { answer.hide(isUndecided, image, from: call.peer) }
@@ -165,11 +171,8 @@ struct OffsetFetchHandler: APIHandler {
         topic.topicID == .zero ? (topic.name.isEmpty ? nil : topic.name) : image.topics[topic.topicID]?.name
     }
 
-    private func storedTopics(of group: String, waits: Bool) -> [String] {
-        do { return try groups.ask(group) { shard, _ in shard.offsets[group]?.topicNames ?? [] } } catch {
-            // It may be loaded by the time of the answer, which leaves out what the authorizer was not asked about.
-            return waits && error.code == .coordinatorLoadInProgress ? metadata.image.topics.all.map(\.name) : []
-        }
+    private func storedTopics(of group: String) -> [String] {
+        (try? groups.ask(group) { shard, _ in shard.offsets[group]?.topicNames ?? [] }) ?? []
     }
 }
 
