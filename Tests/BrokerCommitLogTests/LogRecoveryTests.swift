@@ -285,10 +285,10 @@ struct LogRecoveryTests {
 
     @Test func `an election is told where a log's uncommitted records begin, however many leaders wrote them`() throws {
         let log = try open(storage, LogConfiguration())
-        for epoch in 1...20 as ClosedRange<LeaderEpoch> { try log.append(batch(2), epoch: epoch) }
+        for epoch in 1...50 as ClosedRange<LeaderEpoch> { try log.append(batch(2), epoch: epoch) }
         log.highWatermark = 2
-        let ends = log.ends(upTo: 40)
-        #expect(ends.count == 9 && ends.last == LogEnd(epoch: 1, offset: 2))
+        let ends = log.ends(upTo: 100)
+        #expect(ends.count == 33 && ends.last == LogEnd(epoch: 1, offset: 2))
     }
 
     @Test func `S: changes of the metadata that shared a flush with one that was never written are set aside`() throws {

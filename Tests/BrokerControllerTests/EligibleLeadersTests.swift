@@ -71,7 +71,7 @@ struct EligibleLeadersTests {
         #expect(try partition(cluster).leader == 1)
     }
 
-    @Test func `a longer log counts though it has more epochs than it can tell`() throws {
+    @Test func `what a replica has written alone in many epochs replaces nothing of the last leader`() throws {
         var cluster = try cluster()
         let topic = try cluster.topic("t").id
         for _ in 0..<12 { try cluster.commit([.partitionChange(.init(partitionID: 0, topicID: topic, leader: 1))]) }
@@ -79,7 +79,7 @@ struct EligibleLeadersTests {
         for broker: NodeID in [3, 2, 1] { try cluster.commit(cluster.controller.fence(broker)) }
         try register(2, end: ends[0], earlier: Array(ends.dropFirst()), &cluster)
         try register(1, end: LogEnd(epoch: 2, offset: 30), &cluster)
-        #expect(try partition(cluster).leader == 2)
+        #expect(try partition(cluster).leader == 1)
     }
 
     @Test func `a replica that is being added keeps the records with which it has come back`() {

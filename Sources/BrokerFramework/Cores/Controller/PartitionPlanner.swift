@@ -311,12 +311,6 @@ extension PartitionImage {
     fileprivate func log(of replica: NodeID, includes end: LogEnd) -> Bool {
         let told = logEnds(of: replica)
         guard end.epoch >= 0, let lowest = told.last else { return true }
-        // Its epoch may be left out. So many leaders in a row have hardly written alone.
-        if told.count == RecoveredLog.mostEnds, let above = told.dropLast().last, lowest.epoch < end.epoch,
-            end.epoch < above.epoch
-        {
-            return above.offset > end.offset
-        }
         guard let own = told.first(where: { (0...end.epoch).contains($0.epoch) }) else {
             return lowest.offset >= end.offset
         }

@@ -19,9 +19,6 @@ package struct LogEnd: Hashable, Comparable, Sendable {
 
 /// A log that may lack records which clients have seen.
 package struct RecoveredLog: Hashable, Sendable {
-    /// Where there are so many `ends`, more may be left out before the last.
-    package static let mostEnds = 9
-
     package var topic: TopicID
     package var partition: PartitionIndex
     /// Where it ends; then where it ended before each leader of whom it has nothing committed, latest first. Never empty.

@@ -402,7 +402,6 @@ package final class PartitionLog: Sendable {
         let committed = highWatermark
         let starts = leaderEpochs.entries.map(\.startOffset).filter { $0 >= committed && $0 < offset }
         // What lies before the lowest counts as committed.
-        let told = starts.prefix(1) + starts.dropFirst().suffix(RecoveredLog.mostEnds - 2)
-        return ([offset] + told.reversed()).map(end(at:))
+        return ([offset] + (starts.prefix(1) + starts.dropFirst().suffix(31)).reversed()).map(end(at:))
     }
 }
