@@ -59,4 +59,11 @@ struct LargeReadersTests {
             readers.evict(10, for: "d", at: second)?.map { other in greedy.contains { $0 === other } } == [true, true])
         #expect(readers.evict(10, for: "d", at: second) == nil)
     }
+
+    @Test func `far beyond the budget there is no room even for a connection's first answer`() {
+        let untaken = UntakenAnswers(budget: InFlightBudget(limit: 0))
+        #expect(untaken.mayAdd(1 << 20) && !untaken.mayAdd(2 << 20))
+        untaken.budget.take(512 << 20)
+        #expect(!untaken.mayAdd(1 << 20))
+    }
 }
