@@ -19,7 +19,18 @@ final class Download: ChannelInboundHandler {
 
     private struct Redirect: Error { let location: String }
 
-    private static let maximumByteCount = 1 << 20
+    /// Stands before the decoder, which keeps any number of blanks in a header.
+    private final class Allowance: ChannelInboundHandler {
+        typealias InboundIn = ByteBuffer
+        private var left = 1 << 20
+
+        func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+            left -= unwrapInboundIn(data).readableBytes
+            guard left >= 0 else { return context.fireErrorCaught(PluginError.retry("it is too large")) }
+            context.fireChannelRead(data)
+        }
+    }
+
     private static let timeout = TimeAmount.seconds(10)
 
     private let request: HTTPRequestHead
@@ -64,6 +75,7 @@ final class Download: ChannelInboundHandler {
                 answer.futureResult.whenComplete { _ in channel.close(promise: nil) }
                 let pipeline = channel.pipeline.syncOperations
                 if let tls { try pipeline.addHandler(NIOSSLClientHandler.insisting(on: name, tls)) }
+                try pipeline.addHandler(Allowance())
                 try pipeline.addHTTPClientHandlers()
                 try pipeline.addHandler(Download(head, answer))
             }
@@ -94,11 +106,7 @@ final class Download: ChannelInboundHandler {
             } else if head.status != .ok {
                 answer.fail(PluginError.retry("it answered \(head.status)"))
             }
-        case .body(var part):
-            guard body.readableBytes + part.readableBytes <= Self.maximumByteCount else {
-                return answer.fail(PluginError.retry("it is too large"))
-            }
-            body.writeBuffer(&part)
+        case .body(var part): body.writeBuffer(&part)
         case .end: answer.succeed(body)
         }
     }
