@@ -1,8 +1,8 @@
-import BrokerTestKit
 import BrokerController
 import BrokerMetadata
 import BrokerModel
 import BrokerPrimitives
+import BrokerTestKit
 import BrokerWire
 import Testing
 

@@ -298,7 +298,7 @@ extension PartitionImage {
         lastToldEnd(of: replica) ?? logEnd(of: replica) ?? LogEnd.none != LogEnd.none
     }
 
-    /// Where a replica's log ended when its broker came back; nil if it has not told.
+    /// Where a replica's log ended when its broker came back; nil if it has not told, unknown if that is outdated.
     fileprivate func logEnd(of replica: NodeID) -> LogEnd? { fallenReplicas.first { $0.id == replica }?.logEnd }
 
     fileprivate func knowsLogEnd(of replica: NodeID) -> Bool { logEnd(of: replica) ?? .unknown != .unknown }

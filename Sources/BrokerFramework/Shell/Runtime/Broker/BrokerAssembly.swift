@@ -62,8 +62,8 @@ struct BrokerAssembly {
             await threads.stop()
         }
         watchPlugins(directory.containment, threads)
-        // Also while it waits for a quorum, which its old certificate may keep it from.
         let isRenewing = Atomic(false)
+        // Also while it waits for a quorum, which its old certificate may keep it from.
         let renewal = threads.timers.every(milliseconds: 10_000) { [logger] in
             guard !isRenewing.exchange(true, ordering: .relaxed) else {
                 return logger.warning("keys and certificates are still being read; does their volume hang?")

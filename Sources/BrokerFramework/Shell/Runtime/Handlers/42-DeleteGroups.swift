@@ -1,8 +1,8 @@
-import BrokerWorld
 import BrokerCoordinators
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
+import BrokerWorld
 
 /// Deletes groups without members, with their offsets.
 struct DeleteGroupsHandler: APIHandler {

@@ -1,7 +1,7 @@
-import BrokerNetwork
-import BrokerPrimitives
 import BrokerController
+import BrokerNetwork
 import BrokerPluginAPI
+import BrokerPrimitives
 import BrokerWire
 
 /// Takes what other brokers tell or ask of their own accord to this node's controller: heartbeats, changes of who is in sync

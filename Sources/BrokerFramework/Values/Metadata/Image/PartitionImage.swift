@@ -81,7 +81,7 @@ public struct PartitionImage: Hashable, Sendable {
 
     /// Whether a broker's replica is being added, or has come back without records that count, and was not in sync since.
     ///
-    /// One that is being added and has come back with such was in sync until its crash: it may be the only copy beside the leader's.
+    /// One that is being added and has told of such may have been in sync until a crash, and be the only copy beside the leader's.
     package func hasNewCopy(on broker: NodeID) -> Bool {
         let isEmptied = lastToldEnd(of: broker).map {
             fallenReplicas.contains(FallenReplica(broker, logEnd: LogEnd(epoch: -1, offset: $0.offset)))
