@@ -87,10 +87,10 @@ struct EligibleLeadersTests {
         (partition.isr, partition.addingReplicas) = ([1], [2])
         let (whole, doubted) = (LogEnd(epoch: 0, offset: 9), LogEnd(epoch: -1, offset: 9))
         let cases: [([LogEnd], Bool)] = [
-            ([], true), ([.unknown, doubted], true), ([whole, doubted], true), ([whole, .none], false),
+            ([], true), ([doubted], true), ([whole, doubted], true), ([whole, .none], false),
         ]
         for (ends, isNew) in cases {
-            partition.fallenReplicas = ends.map { FallenReplica(2, logEnd: $0) }
+            partition.fallenReplicas = ends.isEmpty ? [] : [FallenReplica(2, ends: ends)]
             #expect(partition.hasNewCopy(on: 2) == isNew, "\(ends)")
         }
     }
@@ -124,6 +124,55 @@ struct EligibleLeadersTests {
                 let most = all.filter(cluster.controller.image.isThere).compactMap { lengths[$0] }.max()
                 try #require(lengths[now.leader] == most, "seed \(seed), step \(step): \(lengths), \(before), \(now)")
                 break
+            }
+        }
+    }
+
+    /// A log is its records' epochs. All brokers crash, and leaders write what nobody copies.
+    @Test func `whatever one replica loses, every leader has all that was committed`() throws {
+        let first = try cluster()
+        // Chance alone seldom comes to figure 8 of the Raft paper, so each run begins with a part of it: brokers and what they do.
+        let opening = [(3, 0), (1, 5), (1, 0), (2, 5), (2, 5), (2, 0), (1, 5), (3, 5), (3, 3), (3, 2), (2, 2)]
+        for seed in 0..<UInt64(1200) {
+            var (cluster, random) = (first, SplitMix(seed: seed))
+            var (logs, committed) = ([[LeaderEpoch]](repeating: [], count: 4), [LeaderEpoch]())
+            for step in 0..<40 {
+                let (own, deed) = step < seed % 12 ? opening[step] : (random.number(1...3), random.number(0...7))
+                let before = try partition(cluster)
+                let (broker, leader) = (NodeID(own), Int(before.leader))
+                func tell(isDamaged: Bool = false) throws {
+                    let log = logs[own]
+                    let offsets = (1..<log.count + 1).filter { $0 == log.count || log[$0] != log[$0 - 1] }
+                    let ends = offsets.reversed().map { LogEnd(epoch: log[$0 - 1], offset: Offset($0)) } + [LogEnd.none]
+                    try register(broker, end: ends[0], earlier: Array(ends[1...]), isDamaged: isDamaged, &cluster)
+                }
+                let runs = cluster.controller.image.isThere(broker)
+                switch deed {
+                case 0, 1: try cluster.commit(cluster.controller.fence(broker))
+                case 2:
+                    let loses = own == 1 && random.number(0...1) == 0
+                    if loses { logs[own].removeLast(random.number(0...logs[own].count)) }
+                    try tell(isDamaged: loses && random.number(0...1) == 0)
+                case _ where !runs: try register(broker, end: nil, &cluster)
+                case _ where before.awaitsLogEnd(of: broker): try tell()
+                case _ where own == leader: logs[own] += repeatElement(before.leaderEpoch, count: random.number(1...3))
+                case 3...4 where leader != -1:
+                    logs[own] = logs[leader]
+                    let isr = before.isr.filter { $0 != broker } + [broker]
+                    let wanted = AlterPartitionRequest.PartitionData(
+                        leaderEpoch: before.leaderEpoch, newIsr: isr, partitionEpoch: before.partitionEpoch)
+                    let request = AlterPartitionRequest(
+                        brokerID: before.leader,
+                        brokerEpoch: cluster.controller.image.brokers[before.leader]?.epoch ?? -1,
+                        topics: [.init(topicID: try cluster.topic("t").id, partitions: [wanted])])
+                    try cluster.commit(cluster.controller.alterPartition(request).records)
+                    if isr.allSatisfy({ logs[Int($0)] == logs[own] }) { committed = logs[own] }
+                default: break
+                }
+                guard case let now = try partition(cluster), now.leader != -1 else { continue }
+                try #require(
+                    logs[Int(now.leader)].starts(with: committed),
+                    "seed \(seed), step \(step): \(logs), \(before), \(now)")
             }
         }
     }

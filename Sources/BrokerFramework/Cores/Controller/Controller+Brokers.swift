@@ -34,7 +34,7 @@ extension Controller {
                 || partition.isr.isEmpty && partition.replicas.contains(broker.id)
             {
                 return planner.change(
-                    number, of: topic, fallen: [FallenReplica(broker.id, logEnd: .none)], isDamaged: true)
+                    number, of: topic, fallen: FallenReplica(broker.id, ends: [.none]), isDamaged: true)
             }
             return partition.isr.contains(broker.id) ? planner.withdrawal(of: broker.id, from: number, of: topic) : nil
         }

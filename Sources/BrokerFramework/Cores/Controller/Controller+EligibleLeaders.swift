@@ -32,7 +32,7 @@ extension Controller {
     var forgettingEligibleLeaders: [MetadataRecord] {
         let planner = PartitionPlanner(self)
         return partitionChanges { topic, number, partition in
-            partition.eligibleLeaderReplicas.isEmpty ? nil : planner.change(number, of: topic)
+            partition.reliesOnAbsent ? planner.change(number, of: topic) : nil
         }
     }
 
@@ -55,7 +55,7 @@ extension Controller {
         guard isConcerned else { return [] }
         let (before, after) = (PartitionPlanner(self), PartitionPlanner(next))
         return partitionChanges { topic, number, partition in
-            guard partition.leader != -1, !partition.eligibleLeaderReplicas.isEmpty,
+            guard partition.leader != -1, partition.reliesOnAbsent,
                 before.minInSyncReplicas(of: topic) != after.minInSyncReplicas(of: topic)
             else { return nil }
             return after.change(number, of: topic, beginsEpoch: true)

@@ -47,7 +47,7 @@ struct PartitionPlanner {
     ///   - isDamaged: whether that one is known to lack some.
     ///   - beginsEpoch: whether readers must be able to tell what comes from now on from what was before.
     func change(
-        _ number: PartitionIndex, of topic: TopicImage, by election: Election = .online, fallen: [FallenReplica] = [],
+        _ number: PartitionIndex, of topic: TopicImage, by election: Election = .online, fallen: FallenReplica? = nil,
         isDamaged: Bool = false, beginsEpoch: Bool = false, _ edit: (inout PartitionImage) -> Void = { _ in }
     ) -> PartitionChangeRecord? {
         let before = topic.partitions[Int(number)]
@@ -55,15 +55,17 @@ struct PartitionPlanner {
         edit(&next)
         if next.isBeingReassigned { next.completeReassignment(with: counterpart(number, of: topic)) }
         next.keepDirectories(of: before, brokers: brokers)
-        let id = fallen.first?.id
+        let id = fallen?.id
         noteEligible(&next, before, topic, fallen: id)
-        if id != nil, usesEligibleLeaders {
-            next.fallenReplicas = before.fallenReplicas.filter { $0.id != id } + fallen
+        if var fallen, usesEligibleLeaders {
+            let wasEligible = (before.isr + before.eligibleLeaderReplicas).contains(fallen.id)
+            // A backup may be of a time when it had other records.
+            fallen.wasEligible = !isDamaged && (wasEligible || before.fallen(fallen.id)?.wasEligible == true)
+            next.fallenReplicas = before.fallenReplicas.filter { $0.id != id } + [fallen]
         }
         // Under a leader logs have grown, or were cut, since their ends were told. An unclean election cannot wait to hear it.
         if next.isr.isEmpty, !before.isr.isEmpty, !allowsUnclean(topic) {
-            let outdated = next.replicas.filter { $0 != id && next.knowsLogEnd(of: $0) }
-            next.fallenReplicas.insert(contentsOf: outdated.map { FallenReplica($0, logEnd: .unknown) }, at: 0)
+            next.editFallen { $0.isOutdated = $0.id != id && $0.ends != [.unknown] }
         }
         var last = before.leader == -1 ? before.lastKnownEligibleLeaderReplicas.first : before.leader
         // Before there were eligible leaders, the last one stayed in sync.
@@ -74,6 +76,9 @@ struct PartitionPlanner {
         // The one that was elected may be enough by itself, and the others will lack what it commits.
         if !next.eligibleLeaderReplicas.isEmpty, suffice(next.isr, next, topic) { next.eligibleLeaderReplicas = [] }
         next.fallenReplicas.removeAll { [next] in next.isr.contains($0.id) || !next.replicas.contains($0.id) }
+        if next.reliesOnAbsent, !usesEligibleLeaders || suffice(next.isr, next, topic) {
+            next.editFallen { $0.wasEligible = false }
+        }
         if next.isr.isEmpty, !usesEligibleLeaders { next.isr = before.isr }
         return PartitionChangeRecord(
             number, of: topic.id, from: before, to: next,
@@ -109,11 +114,11 @@ struct PartitionPlanner {
             }
         }
         // An epoch that never was is damage, and makes no log the newest.
-        let ends = (log?.ends ?? []).map {
+        let ends = log?.ends.map {
             $0.epoch > partition.leaderEpoch ? LogEnd(epoch: -1, offset: $0.offset) : $0
         }
         return change(
-            number, of: topic, fallen: ends.map { FallenReplica(broker, logEnd: $0) },
+            number, of: topic, fallen: ends.map { FallenReplica(broker, ends: $0) },
             isDamaged: log?.isDamaged == true,
             // It may be elected again at once, and would write other records where followers have those that it has lost.
             beginsEpoch: log != nil && partition.leader == broker
@@ -227,9 +232,7 @@ struct PartitionPlanner {
     ) -> NodeID? {
         // By an outdated end a replica is waited for while it is away, but never elected.
         var next = next
-        next.fallenReplicas.removeAll { [next] in
-            $0.logEnd == .unknown && !live.contains($0.id) && next.lastToldEnd(of: $0.id) != nil
-        }
+        next.editFallen { if !live.contains($0.id) { $0.isOutdated = false } }
         if usesEligibleLeaders, next.isr.isEmpty, next.eligibleLeaderReplicas.isEmpty,
             let leader = heirs(of: last, in: next, topic).first(where: live.contains)
         {
@@ -237,7 +240,7 @@ struct PartitionPlanner {
             if leader == last, !next.knowsLogEnd(of: leader) { return leader }
             // One that has run all the time may have what the crash has taken from the others.
             let silent = next.replicas.filter { $0 != leader && live.contains($0) && next.awaitsLogEnd(of: $0) }
-            let hadMore = silent.contains { next.lastToldEnd(of: $0) ?? .unknown > next.logEnd(of: leader) ?? .unknown }
+            let hadMore = silent.contains { next.fallen($0)?.ends[0] ?? .unknown > next.logEnd(of: leader) ?? .unknown }
             let waits = isPatient && !silent.isEmpty || hadMore && !allowsUnclean(topic)
             return waits && election != .unclean ? nil : leader
         }
@@ -270,13 +273,7 @@ struct PartitionPlanner {
         guard let end = partition.logEnd(of: last), end != .unknown else { return [last] }
         // That there never was a record needs a witness.
         if end == .none, heard.isEmpty, !others.isEmpty { return [] }
-        // A crash takes records from the end. A log that goes another way before is of a leader whom nobody followed (Raft §5.4.2).
-        let lastRecord = partition.logEnds(of: last).last { $0.offset == end.offset } ?? end
-        let rivals = heard.filter { rival in
-            guard let other = partition.logEnd(of: rival), other != end else { return true }
-            return other.offset > end.offset && partition.log(of: rival, includes: lastRecord)
-        }
-        return partition.longest(of: [last] + rivals)
+        return partition.longest(of: partition.continuing(last, among: [last] + heard))
     }
 }
 
@@ -293,32 +290,39 @@ extension PartitionImage {
             && replicas.contains(replica) && !knowsLogEnd(of: replica)
     }
 
-    /// Whether it came back with a log that is not known to be empty.
-    func cameBackWithLog(_ replica: NodeID) -> Bool {
-        lastToldEnd(of: replica) ?? logEnd(of: replica) ?? LogEnd.none != LogEnd.none
+    /// Whether anything is noted of replicas out of sync that holds only while nothing is committed without them.
+    var reliesOnAbsent: Bool { !eligibleLeaderReplicas.isEmpty || fallenReplicas.contains(where: \.wasEligible) }
+
+    fileprivate mutating func editFallen(_ edit: (inout FallenReplica) -> Void) {
+        for index in fallenReplicas.indices { edit(&fallenReplicas[index]) }
     }
 
+    /// Whether it came back with a log that is not known to be empty.
+    func cameBackWithLog(_ replica: NodeID) -> Bool { fallen(replica).map { $0.ends[0] != .none } == true }
+
     /// Where a replica's log ended when its broker came back; nil if it has not told, unknown if that is outdated.
-    fileprivate func logEnd(of replica: NodeID) -> LogEnd? { fallenReplicas.first { $0.id == replica }?.logEnd }
+    fileprivate func logEnd(of replica: NodeID) -> LogEnd? {
+        fallen(replica).map { $0.isOutdated ? .unknown : $0.ends[0] }
+    }
 
     fileprivate func knowsLogEnd(of replica: NodeID) -> Bool { logEnd(of: replica) ?? .unknown != .unknown }
 
-    fileprivate func logEnds(of replica: NodeID) -> [LogEnd] {
-        fallenReplicas.filter { $0.id == replica }.map(\.logEnd)
-    }
-
-    /// Whether a replica's log has the record before `end`, as far as it has told. What lies before all that it tells is committed.
-    fileprivate func log(of replica: NodeID, includes end: LogEnd) -> Bool {
-        let told = logEnds(of: replica)
-        guard end.epoch >= 0, let lowest = told.last else { return true }
-        guard let own = told.first(where: { (0...end.epoch).contains($0.epoch) }) else {
-            return lowest.offset >= end.offset
-        }
-        return own >= end
+    /// Those that have not told, and those that have all records of a replica which had all that is committed.
+    ///
+    /// A crash takes records from the end. A log that goes another way before is of a leader whom nobody followed (Raft §5.4.2).
+    fileprivate func continuing(_ replica: NodeID?, among some: [NodeID]) -> [NodeID] {
+        guard let model = replica.flatMap(fallen) else { return some }
+        return some.filter { fallen($0).map { !$0.isOutdated && $0.continues(model) } ?? true }
     }
 
     /// Those whose logs are known to go furthest. However far behind it is, one that has lost nothing has more than an empty disk.
     fileprivate func longest(of some: [NodeID]) -> [NodeID] {
+        // Of those that were eligible the one with most records has most that are committed, whatever their epochs.
+        let eligible = fallenReplicas.filter {
+            $0.wasEligible && !$0.isOutdated && $0.ends[0].epoch >= 0 && some.contains($0.id)
+        }
+        let best = eligible.max { ($0.ends[0].offset, $0.ends[0].epoch) < ($1.ends[0].offset, $1.ends[0].epoch) }
+        let some = continuing(best?.id, among: some)
         let most = some.compactMap(logEnd).max() ?? .none
         let whole = some.filter { !knowsLogEnd(of: $0) }
         return most <= .none && !whole.isEmpty ? whole : some.filter { logEnd(of: $0) == most }
@@ -379,11 +383,7 @@ extension PartitionChangeRecord {
         if next.eligibleLeaderReplicas != before.eligibleLeaderReplicas {
             eligibleLeaderReplicas = next.eligibleLeaderReplicas
         }
-        if next.fallenReplicas != before.fallenReplicas {
-            fallen = next.fallenReplicas.map {
-                .init(brokerID: $0.id, leaderEpoch: $0.logEnd.epoch, endOffset: $0.logEnd.offset)
-            }
-        }
+        if next.fallenReplicas != before.fallenReplicas { fallen = next.fallenReplicas.rows() }
         if next.lastKnownEligibleLeaderReplicas != before.lastKnownEligibleLeaderReplicas {
             lastKnownElr = next.lastKnownEligibleLeaderReplicas
         }

@@ -19,7 +19,7 @@ public struct PartitionImage: Hashable, Sendable {
     public var directories: [KafkaUUID]
     public var eligibleLeaderReplicas: [NodeID] = []
     public var lastKnownEligibleLeaderReplicas: [NodeID] = []
-    /// Replicas that may have lost records and were not in sync since, with an entry for each end that they told, latest first.
+    /// Replicas that may have lost records and were not in sync since.
     package var fallenReplicas: [FallenReplica] = []
 
     /// A new partition, led by its first replica, with all replicas in sync.
@@ -43,9 +43,7 @@ public struct PartitionImage: Hashable, Sendable {
         directories = record.directories
         eligibleLeaderReplicas = record.eligibleLeaderReplicas ?? []
         lastKnownEligibleLeaderReplicas = record.lastKnownElr ?? []
-        fallenReplicas = (record.fallen ?? []).map {
-            FallenReplica($0.brokerID, logEnd: LogEnd(epoch: $0.leaderEpoch, offset: $0.endOffset))
-        }
+        fallenReplicas = .init(rows: record.fallen ?? [])
     }
 
     /// What `change` makes of the partition. Any change raises the partition epoch; another leader raises the
@@ -63,11 +61,7 @@ public struct PartitionImage: Hashable, Sendable {
         if let directories = change.directories { self.directories = directories }
         if let eligible = change.eligibleLeaderReplicas { eligibleLeaderReplicas = eligible }
         if let last = change.lastKnownElr { lastKnownEligibleLeaderReplicas = last }
-        if let fallen = change.fallen {
-            fallenReplicas = fallen.map {
-                FallenReplica($0.brokerID, logEnd: LogEnd(epoch: $0.leaderEpoch, offset: $0.endOffset))
-            }
-        }
+        if let fallen = change.fallen { fallenReplicas = .init(rows: fallen) }
         partitionEpoch &+= 1
     }
 
@@ -83,16 +77,10 @@ public struct PartitionImage: Hashable, Sendable {
     ///
     /// One that is being added and has told of such may have been in sync until a crash, and be the only copy beside the leader's.
     package func hasNewCopy(on broker: NodeID) -> Bool {
-        let isEmptied = lastToldEnd(of: broker).map {
-            fallenReplicas.contains(FallenReplica(broker, logEnd: LogEnd(epoch: -1, offset: $0.offset)))
-        }
-        return (isEmptied ?? addingReplicas.contains(broker)) && !countedOn.contains(broker)
+        (fallen(broker)?.isEmptied ?? addingReplicas.contains(broker)) && !countedOn.contains(broker)
     }
 
-    /// Where a fallen replica has last said that its log ends, though that may be outdated.
-    package func lastToldEnd(of broker: NodeID) -> LogEnd? {
-        fallenReplicas.first { $0.id == broker && $0.logEnd != .unknown }?.logEnd
-    }
+    package func fallen(_ broker: NodeID) -> FallenReplica? { fallenReplicas.first { $0.id == broker } }
 
     /// The replicas that a clean election may come to.
     package var countedOn: [NodeID] { isr + eligibleLeaderReplicas + lastKnownEligibleLeaderReplicas }
@@ -115,19 +103,7 @@ public struct PartitionImage: Hashable, Sendable {
             leaderEpoch: leaderEpoch, partitionEpoch: partitionEpoch, directories: directories,
             eligibleLeaderReplicas: eligibleLeaderReplicas.isEmpty ? nil : eligibleLeaderReplicas,
             lastKnownElr: lastKnownEligibleLeaderReplicas.isEmpty ? nil : lastKnownEligibleLeaderReplicas)
-        record.fallen =
-            fallenReplicas.isEmpty
-            ? nil
-            : fallenReplicas.map { .init(brokerID: $0.id, leaderEpoch: $0.logEnd.epoch, endOffset: $0.logEnd.offset) }
+        record.fallen = fallenReplicas.isEmpty ? nil : fallenReplicas.rows()
         return record
     }
-}
-
-/// A replica that may lack committed records, and has told how far it is.
-package struct FallenReplica: Hashable, Sendable {
-    package var id: NodeID
-    /// Where its log ended when its broker came back, or before.
-    package var logEnd: LogEnd
-
-    package init(_ id: NodeID, logEnd: LogEnd) { (self.id, self.logEnd) = (id, logEnd) }
 }

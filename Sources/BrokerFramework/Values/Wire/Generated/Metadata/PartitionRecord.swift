@@ -85,17 +85,21 @@ public struct PartitionRecord: WireMetadataRecord, Equatable {
         public var brokerID: Int32
         public var leaderEpoch: Int32
         public var endOffset: Int64
+        /// Tag 0.
+        public var wasEligible: Bool
         public var unknownTaggedFields: [UnknownTaggedField]
 
         public init(
             brokerID: Int32 = 0,
             leaderEpoch: Int32 = 0,
             endOffset: Int64 = 0,
+            wasEligible: Bool = false,
             unknownTaggedFields: [UnknownTaggedField] = []
         ) {
             self.brokerID = brokerID
             self.leaderEpoch = leaderEpoch
             self.endOffset = endOffset
+            self.wasEligible = wasEligible
             self.unknownTaggedFields = unknownTaggedFields
         }
 
@@ -104,6 +108,7 @@ public struct PartitionRecord: WireMetadataRecord, Equatable {
             if left.brokerID != right.brokerID { return false }
             if left.leaderEpoch != right.leaderEpoch { return false }
             if left.endOffset != right.endOffset { return false }
+            if left.wasEligible != right.wasEligible { return false }
             if left.unknownTaggedFields != right.unknownTaggedFields { return false }
             return true
         }
@@ -207,8 +212,18 @@ extension PartitionRecord.Fallen: WireElement {
         self.brokerID = try reader.int32("BrokerId")
         self.leaderEpoch = try reader.int32("LeaderEpoch")
         self.endOffset = try reader.int64("EndOffset")
+        self.wasEligible = false
         self.unknownTaggedFields = []
-        try reader.unknownTags(into: &self.unknownTaggedFields)
+        var tags = try reader.beginTags()
+        while let tag = try reader.nextTag(&tags) {
+            switch tag {
+            case 0:
+                self.wasEligible = try reader.bool("WasEligible")
+            default:
+                self.unknownTaggedFields.append(try reader.unknownTag(tag))
+            }
+            try reader.endTag(&tags)
+        }
     }
 
     @inline(never)
@@ -216,6 +231,13 @@ extension PartitionRecord.Fallen: WireElement {
         writer.int32(self.brokerID)
         writer.int32(self.leaderEpoch)
         writer.int64(self.endOffset)
-        try writer.unknownTags(self.unknownTaggedFields)
+        var tags = writer.beginTags()
+        if self.wasEligible {
+            try writer.unknownTags(self.unknownTaggedFields, below: 0, &tags)
+            let mark = writer.beginTag(0, &tags)
+            writer.bool(self.wasEligible)
+            writer.endTag(mark)
+        }
+        try writer.endTags(&tags, self.unknownTaggedFields)
     }
 }
