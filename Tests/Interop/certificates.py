@@ -18,13 +18,13 @@ class Authority:
         openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", self.key,
                 "-out", self.certificate, "-days", 2, "-subj", "/CN=Authority")
 
-    def issue(self, name, subject, hosts="DNS:localhost,IP:127.0.0.1", days=2):
+    def issue(self, name, subject, hosts="DNS:localhost,IP:127.0.0.1", days=2, rsa_bits=None):
         """A PEM file with a private key, its certificate and the authority's."""
         key, request, signed = (self.directory / f"{name}.{kind}" for kind in ("key", "csr", "crt"))
         extension = self.directory / f"{name}.ext"
         extension.write_text(f"subjectAltName={hosts}\n")
-        openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", key,
-                "-out", request, "-utf8", "-subj", subject)
+        kind = [f"rsa:{rsa_bits}"] if rsa_bits else ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"]
+        openssl("req", "-newkey", *kind, "-nodes", "-keyout", key, "-out", request, "-utf8", "-subj", subject)
         openssl("x509", "-req", "-in", request, "-CA", self.certificate, "-CAkey", self.key, "-CAcreateserial",
                 "-out", signed, "-days", days, "-extfile", extension)
         whole = self.directory / f"{name}.pem"

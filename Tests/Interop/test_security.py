@@ -320,6 +320,8 @@ def test_certificates_are_exchanged_without_a_broken_connection(start_broker, au
     assert name == "Example"
     shutil.copy(authority.issue("old", "/O=Expired/CN=localhost", days=-1), authority.directory / "used.pem")
     until(lambda: "has expired" in broker.log(), 30)
+    shutil.copy(authority.issue("weak", "/O=Weak/CN=localhost", rsa_bits=512), authority.directory / "used.pem")
+    until(lambda: "fewer than 1024 bits" in broker.log(), 30)
     assert subject()[1] == "Example"
     shutil.copy(authority.issue("second", "/O=Renewed/CN=localhost"), authority.directory / "used.pem")
     until(lambda: subject()[1] == "Renewed", 30, 0.5, "the new certificate")

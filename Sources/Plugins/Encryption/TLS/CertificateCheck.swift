@@ -21,11 +21,8 @@ final class CertificateCheck: ChannelInboundHandler {
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if event is TLSUserEvent, let certificate = handler.peerCertificate {
             // Only a whole handshake looks at that, not one that resumes a session.
-            if certificate.hasExpired {
-                return context.fireErrorCaught(PluginError.reject("its certificate has expired"))
-            }
-            if let weakness = CertificateFields(certificate)?.weakness {
-                return context.fireErrorCaught(PluginError.reject("its certificate \(weakness)"))
+            if let flaw = certificate.flaw {
+                return context.fireErrorCaught(PluginError.reject("its certificate \(flaw)"))
             }
         }
         context.fireUserInboundEventTriggered(event)
@@ -33,6 +30,7 @@ final class CertificateCheck: ChannelInboundHandler {
 }
 
 extension NIOSSLCertificate {
-    var hasExpired: Bool { notValidAfter < time(nil) }
+    /// Why peers refuse it, as the rest of a sentence.
+    var flaw: String? { notValidAfter < time(nil) ? "has expired" : CertificateFields(self)?.weakness }
     var isEarly: Bool { notValidBefore > time(nil) }
 }

@@ -70,9 +70,9 @@ struct Endpoint: TLSEndpoint {
         let now = try Self.files(settings)
         guard now != files else { return nil }
         if let path = settings.identity.path, now[0] != files[0], let own = try Material(settings).chain.first,
-            own.hasExpired || own.isEarly
+            let flaw = own.isEarly ? "is not valid yet" : own.flaw
         {
-            throw .reject("The certificate in \(path) \(own.isEarly ? "is not valid yet" : "has expired").")
+            throw .reject("The certificate in \(path) \(flaw).")
         }
         return try Endpoint(settings, isServer: isServer)
     }
