@@ -5,7 +5,7 @@ extension AdminClient {
     /// Kafka's codes for any value.
     private static let any: Int8 = 1
 
-    /// All ACLs, or those of one principal; sorted by what they are about.
+    /// All ACLs, or those of one principal.
     ///
     /// - Parameter principal: `User:alice`; nil for all.
     public func acls(of principal: String? = nil) async throws(ClientError) -> [AccessControlEntry] {

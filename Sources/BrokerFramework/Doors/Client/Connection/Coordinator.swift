@@ -61,10 +61,8 @@ actor Coordinator {
     private func open(_ purpose: Purpose) async -> Result<BrokerConnection, ClientError> {
         do throws(ClientError) {
             let address = try await find().address
-            if let open = connections[purpose] {
-                if open.isOpen, open.address == address { return .success(open) }
-                open.close()
-            }
+            if let open = connections[purpose], open.isOpen, open.address == address { return .success(open) }
+            // The old one ends by itself: who waits on it must not hear `.closed`.
             connections[purpose] = nil
             let connection = try await BrokerConnection.open(to: address, configuration: cluster.configuration)
             connections[purpose] = connection

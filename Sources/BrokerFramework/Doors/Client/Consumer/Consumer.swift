@@ -182,13 +182,11 @@ public actor Consumer {
             guard !isClosed else { throw .closed }
             leaveReplacedTopics()
             takePartInGroup()
-            if let failure {
-                self.failure = nil
-                throw failure
-            }
+            if let failure = failure.take() { throw failure }
             let before = partitions.values.reduce(0) { $0 &+ ($1.nextOffset ?? 0) }
             let records = try drain()
             startFetches()
+            if records.isEmpty, let failure = failure.take() { throw failure }
             let moved = before != partitions.values.reduce(0) { $0 &+ ($1.nextOffset ?? 0) }
             // Markers and hidden batches move the position, and whoever waits for it wants to know.
             if !records.isEmpty || moved || now >= deadline || Task.isCancelled { return records }

@@ -130,6 +130,7 @@ public final class Producer: Sendable {
 
     /// Flushes and ends the producer. Records handed in afterwards are refused.
     public func close() async {
+        transactions?.close()
         driver.refuse()
         await driver.flush()
         driver.stop()

@@ -76,9 +76,10 @@ struct ProducerCore<Waiter: Sendable>: Sendable {
     }
 
     /// Whether `reserve` would take it. One record is always let in, however large.
-    func hasRoom(for byteCount: Int) -> Bool {
-        reservedByteCount == 0 || byteCount <= configuration.bufferByteCount - reservedByteCount
-    }
+    func hasRoom(for byteCount: Int) -> Bool { reservedByteCount == 0 || byteCount <= room }
+
+    /// How many bytes may still be reserved.
+    var room: Int { configuration.bufferByteCount - reservedByteCount }
 
     /// Gives back memory that no record was appended for.
     mutating func release(_ byteCount: Int) { reservedByteCount -= byteCount }

@@ -19,11 +19,14 @@ extension ProducerDriver {
         let configured = asked.flatMap { isOld($0.time, at: now) ? nil : $0.instance }
         let partitioner: (any Partitioner)? = if case .one(let one) = partitioning { one } else { configured }
         let limit = configuration.maximumRecordByteCount - RecordBatchHeader.byteCount
+        // Or the partitioner would be asked again for those that have to wait.
+        var room = state.withLock { $0.core.room }
         var tickets: [Ticket] = []
         tickets.reserveCapacity(min(records.count, Self.maximumTakenCount))
         for record in records.prefix(Self.maximumTakenCount) {
             let byteCount = record.estimatedByteCount
-            guard record.topic == name, byteCount <= limit,
+            room -= byteCount
+            guard record.topic == name, byteCount <= limit, room >= 0,
                 let index = record.partition ?? partitioner.map({ choosePartition(record, in: known.metadata, $0) }),
                 let partition = known.metadata[index]
             else { break }

@@ -15,8 +15,8 @@ final class TransactionSession: Sendable {
         /// Whether the next transaction can begin with `identity`; if not, the coordinator is to be asked.
         var isReady = false
         var isOpen = false
-        /// Once another producer has begun with the transactional id.
-        var fencing: ClientError?
+        /// Once it is closed, or another producer has begun with the transactional id.
+        var refusal: ClientError?
     }
 
     private let id: String
@@ -67,12 +67,15 @@ final class TransactionSession: Sendable {
         _ = try await begin()
     }
 
+    /// No further transaction begins.
+    func close() { state.withLock { $0.refusal = .closed } }
+
     private func open() throws(ClientError) {
-        let (wasOpen, fencing) = state.withLock { state in
-            defer { if state.fencing == nil { state.isOpen = true } }
-            return (state.isOpen, state.fencing)
+        let (wasOpen, refusal) = state.withLock { state in
+            defer { if state.refusal == nil { state.isOpen = true } }
+            return (state.isOpen, state.refusal)
         }
-        if let fencing { throw fencing }
+        if let refusal { throw refusal }
         if wasOpen { throw ClientError(.invalidArgument, "a transaction of '\(id)' is open; one follows the other") }
     }
 
@@ -146,7 +149,7 @@ final class TransactionSession: Sendable {
             .server,
             "the transactional id '\(id)' is another producer's by now, or a transaction took longer than \(timeoutMilliseconds) ms; make a new producer if this one is still to send",
             server: .producerFenced, underlying: error)
-        state.withLock { $0.fencing = fencing }
+        state.withLock { $0.refusal = fencing }
         return fencing
     }
 }
