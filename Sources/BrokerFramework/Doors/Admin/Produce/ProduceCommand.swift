@@ -158,14 +158,14 @@ struct ProduceCommand: AsyncParsableCommand {
             emptyIsNull: tombstones)
         var source = LineSource(delimiter: Escapes.bytes(delimiter), limit: Self.maximumLineByteCount)
         var progress = Progress()
-        var lineNumber = 0
+        var (lineNumber, sentCount) = (0, 0)
         // Asking an option for its value takes longer than making a record of a line.
         let (limit, isText, time) = (count ?? .max, input == .text, timestamp?.timestamp)
-        while lineNumber < limit, let lines = try await source.next() {
+        while sentCount < limit, let lines = try await source.next() {
             var records: [ProducerRecord] = []
             records.reserveCapacity(lines.count)
             var problem: (any Error)?
-            for line in lines where lineNumber < limit && problem == nil {
+            for line in lines where sentCount + records.count < limit && problem == nil {
                 lineNumber += 1
                 if isText {
                     var record = reader.record(line)
@@ -178,10 +178,11 @@ struct ProduceCommand: AsyncParsableCommand {
                 }
             }
             try await producer.enqueue(contentsOf: records) { tally.delivered($0) }
+            sentCount += records.count
             // What came before it is delivered.
             if let problem { throw problem }
             if tally.hasFailed { return }
-            progress.report("\(tally.deliveredCount) of \(lineNumber) records delivered")
+            progress.report("\(tally.deliveredCount) of \(sentCount) records delivered")
         }
     }
 

@@ -92,6 +92,11 @@ struct ApplyReassignmentCommand: AsyncParsableCommand {
         try await connection.withAdmin(topics: Set(targets.map(\.partition.topic)).sorted(), isStream: true) {
             admin in
             let (desk, limit) = (ReassignmentDesk(admin: admin), ReassignmentThrottle(admin: admin))
+            var isLimited = rate != nil
+            // Also where the plan is refused: some of it may be on its way.
+            defer {
+                if isLimited { Output.note("Take the limit away when everything is there: broker reassign unthrottle") }
+            }
             if let rate { try await limit.begin(rate, for: targets) }
             try await desk.apply(targets)
             Output.note(
@@ -100,12 +105,10 @@ struct ApplyReassignmentCommand: AsyncParsableCommand {
                 try await desk.waitForArrival(at: targets)
                 Output.note("Done.")
             }
-            guard rate != nil else { return }
             // The limit is also that of other moves.
-            if watch, try await admin.listReassignments().isEmpty {
-                return try await limit.end()
-            }
-            Output.note("Take the limit away when everything is there: broker reassign unthrottle")
+            guard isLimited, watch, try await admin.listReassignments().isEmpty else { return }
+            try await limit.end()
+            isLimited = false
         }
     }
 }

@@ -33,7 +33,7 @@ enum GluedOptions {
             }
             let value = argument.dropFirst(2)
             isValue = value.isEmpty
-            separated.append(isValue ? argument : "--\(option)=\(value)")
+            separated.append(isValue ? argument : "--\(option)=\(letter == "b" ? value.drop { $0 == "=" } : value)")
         }
         return separated
     }

@@ -54,7 +54,8 @@ struct AlterTopicCommand: AsyncParsableCommand {
             }
             if !changes.isEmpty { try await admin.alterConfigs(.topic(name), changes, validateOnly: dryRun) }
             if let partitions {
-                try await tell(of: partitions, admin)
+                // Who may alter a topic need not be allowed to see its configs.
+                try? await tell(of: partitions, admin)
                 try await admin.createPartitions(topic: name, total: partitions, validateOnly: dryRun)
             }
             output.line(

@@ -51,7 +51,7 @@ extension SetQuotas {
 extension RequestContext {
     /// The principal's name without its type, as quotas are set for it.
     public var userName: String {
-        principal.firstIndex(of: ":").map { String(principal[principal.index(after: $0)...]) } ?? principal
+        principal.utf8.contains(UInt8(ascii: ":")) ? PrincipalName.parts(of: principal).name : principal
     }
 }
 
