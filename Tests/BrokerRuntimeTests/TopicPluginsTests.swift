@@ -166,12 +166,12 @@ struct TopicPluginsTests {
 
         #expect(try await alter(client, "t", [("partitioner.mode", "count")]) == .none)
         #expect(try await client.produce(batch([("acme", "1"), ("other", "2")]), to: "t").errorCode == .none)
-        #expect(broker.partitions.traffic.partitions.map(\.traffic.misplacedRecords).reduce(0, +) == 3)
+        #expect(broker.partitions.led.map(\.traffic.misplacedRecords).reduce(0, +) == 3)
 
         #expect(try await alter(client, "t", [("partitioner.vip.keys", "acme,other")]) == .none)
         #expect(try await client.produce(batch([("other", "2")]), to: "t").errorCode == .none)
         #expect(
-            broker.partitions.traffic.partitions.map(\.traffic.misplacedRecords).reduce(0, +) == 3,
+            broker.partitions.led.map(\.traffic.misplacedRecords).reduce(0, +) == 3,
             "it is important now")
         await broker.stop()
     }

@@ -52,15 +52,10 @@ struct BrokerCollectors: Sendable {
     // MARK: Traffic
 
     private func collectTraffic(into page: inout MetricsPage) {
-        let (all, departed) = data.partitions.traffic
+        let (all, traffic) = (data.partitions.led, data.partitions.traffic)
         page.add(.unroutedRecords, all.reduce(0) { $0 + $1.unroutedCount })
-        var total = departed
-        var topics: [String: Traffic] = [:]
-        for partition in all {
-            let traffic = partition.traffic
-            total += traffic
-            topics[partition.topic.topic, default: Traffic()] += traffic
-        }
+        let total = traffic.values.reduce(into: Traffic(), +=)
+        let topics = traffic.compactMap { name, traffic in name.map { (key: $0, value: traffic) } }
         Self.add(total, [], to: &page)
         page.add(.isrShrinks, total.isrShrinks)
         page.add(.isrExpansions, total.isrExpansions)

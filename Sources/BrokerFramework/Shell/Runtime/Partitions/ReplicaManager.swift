@@ -37,13 +37,13 @@ package final class ReplicaManager: Sendable {
         var awaitingRouting: Set<TopicID> = []
         /// The metadata as it was last told.
         var image = MetadataImage()
-        /// What went in and out of partitions that are no longer here, so that the sum never shrinks.
-        var departed = Traffic()
+        /// What went in and out of partitions that are no longer here, so that no sum shrinks: by topic, nil for deleted ones.
+        var departed: [String?: Traffic] = [:]
 
         mutating func remove(_ key: Key) -> Partition? {
             guard let partition = partitions.removeValue(forKey: key) else { return nil }
             if byName[partition.topic] === partition { byName[partition.topic] = nil }
-            departed += partition.traffic
+            departed[partition.topic.topic, default: Traffic()] += partition.traffic
             return partition
         }
     }
@@ -322,9 +322,10 @@ package final class ReplicaManager: Sendable {
     /// The partitions that this broker leads, and that were touched.
     var led: [Partition] { state.withLock { Array($0.partitions.values) } }
 
-    /// The partitions that were touched, and what went in and out of those that are no longer here.
-    package var traffic: (partitions: [Partition], departed: Traffic) {
-        state.withLock { (Array($0.partitions.values), $0.departed) }
+    /// What has gone in and out here, by topic; nil for those that were deleted.
+    var traffic: [String?: Traffic] {
+        let (present, departed) = state.withLock { (Array($0.partitions.values) + $0.followed.values, $0.departed) }
+        return present.reduce(into: departed) { $0[$1.topic.topic, default: Traffic()] += $1.traffic }
     }
 
     /// Follows the metadata: leader epochs, configurations, deletions.
@@ -351,6 +352,11 @@ package final class ReplicaManager: Sendable {
         }
         for partition in gone { partition.leave() }
         for number in topic.partitions.indices { endFollowing(Key(topic: topic.id, partition: PartitionIndex(number))) }
+        state.withLock { state in
+            if let past = state.departed.removeValue(forKey: topic.name) {
+                state.departed[nil, default: Traffic()] += past
+            }
+        }
         containment.report([], of: topic.name)
         containment.metrics.forget(topic: topic.name)
     }

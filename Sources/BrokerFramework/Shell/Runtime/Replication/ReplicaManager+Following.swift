@@ -193,7 +193,11 @@ extension ReplicaManager {
         fetchers.forget(key)
         // It stays known until then, so that whoever comes meanwhile waits, too.
         partition.leave()
-        state.withLock { if $0.followed[key] === partition { $0.followed[key] = nil } }
+        state.withLock { state in
+            guard state.followed[key] === partition else { return }
+            state.followed[key] = nil
+            state.departed[partition.topic.topic, default: Traffic()] += partition.traffic
+        }
         // Who was to follow anew meanwhile has found the one that is gone now.
         if source(of: key) != nil { keepCopiesSoon(of: key.topic) }
     }
