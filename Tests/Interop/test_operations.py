@@ -283,6 +283,11 @@ def test_the_doctor_finds_what_is_wrong(executable, tmp_path):
     assert found["advertised"]["verdict"] == "fail"
 
 
+@pytest.mark.parametrize("setting", ["authorizer.class.name=com.example.Own", "log.dirs=a,b", "listeners=SSL://:0"])
+def test_the_doctor_refuses_what_a_start_refuses(executable, setting):
+    assert doctor(executable, "--override", setting, "--timeout", 1)["config.start"]["verdict"] == "fail"
+
+
 def test_the_doctor_says_that_a_wanted_broker_is_not_there(executable, tmp_path):
     found = doctor(executable, "--data", tmp_path / "new", "-b", f"127.0.0.1:{free_port()}", "--timeout", 1)
     assert found["listener"]["verdict"] == "fail" and found["directory"]["verdict"] == "ok"

@@ -12,7 +12,9 @@ enum ConfigurationChecks {
         }
     }
 
-    static func findings(_ joined: JoinedConfig, _ config: BrokerConfig) -> [Finding] {
+    /// - Parameter rehearsal: throws what a start would.
+    static func findings(_ joined: JoinedConfig, _ config: BrokerConfig, rehearsal: () throws -> Void = {}) -> [Finding]
+    {
         let schemas = AdminPlugins.schemas
         let schema = schemas.broker
         let stops = "The broker does not start until it is mended."
@@ -40,6 +42,9 @@ enum ConfigurationChecks {
         for warning in config.warnings(exceptOf: config.listenerNames) {
             findings.append(
                 .warn("config.listener", warning, advice: "See that the listener is protected as was meant."))
+        }
+        if !findings.contains(where: { $0.verdict == .fail }) {
+            do { try rehearsal() } catch { findings.append(.fail("config.start", "\(error)", advice: stops)) }
         }
         if findings.isEmpty {
             let count = joined.values.count == 1 ? "1 key is" : "\(joined.values.count) keys are"

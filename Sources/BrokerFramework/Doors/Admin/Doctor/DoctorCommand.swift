@@ -88,7 +88,9 @@ struct DoctorCommand: AsyncParsableCommand {
             Finding.ok(
                 "version", "broker \(BrokerRelease.version), with the protocol of Kafka \(BrokerRelease.kafkaVersion).")
         ]
-        findings += ConfigurationChecks.findings(joined, config)
+        findings += ConfigurationChecks.findings(joined, config) {
+            try BrokerConfig(layers: [values], plugins: AdminPlugins.current).rehearseStart()
+        }
         let directories =
             start.ephemeral || values["storage", default: "file"] != "file"
             ? [] : config.logDirectories.map(DirectoryFacts.gather)

@@ -35,7 +35,7 @@ struct BrokerAssembly {
         let door = try await OperationsServer.start(
             operations, config: config, tls: plugins.tls, logger: logger)
         shutdown.add { await door?.stop() }
-        try refuseWhatIsNotServed()
+        try config.refuseWhatIsNotServed()
         let listeners = try ListenerPlan(config)
         for warning in config.warnings + config.warnings(exceptOf: listeners.names) { logger.warning("\(warning)") }
         let security = try NodeSecurity(config, plugins, listeners: listeners.names, world: world, logger: logger)
@@ -168,42 +168,6 @@ struct BrokerAssembly {
                 operations: operations, containment: directory.containment, threads: threads, data: data,
                 controller: quorum.controller, life: life, clients: clients, periodicTasks: periodicTasks, world: world),
             shutdown: shutdown)
-    }
-
-    /// What is configured but not there yet must be said, not passed over.
-    private func refuseWhatIsNotServed() throws(BrokerStartError) {
-        let roles = config.list("process.roles")
-        guard !roles.isEmpty, roles.allSatisfy(["broker", "controller"].contains) else {
-            throw BrokerStartError("process.roles must be broker, controller, or both.")
-        }
-        if config.flag("remote.log.storage.system.enable") {
-            throw BrokerStartError(
-                "Tiered storage is not served: consumers would skip what is remote. If nothing is, remove remote.log.storage.system.enable."
-            )
-        }
-        // The placeholder would be the password.
-        for provider in config.list("config.providers") {
-            for (name, value) in config.values where value.contains("${\(provider):") {
-                throw BrokerStartError(
-                    "\(name) has a placeholder of config.providers, which this broker does not fill in. Give the value itself, in the file or in the environment."
-                )
-            }
-        }
-        if let name = config.text("authorizer.class.name"), !name.isEmpty, config.text("authorizer") != "acl" {
-            throw BrokerStartError(
-                "authorizer.class.name names '\(name)', which this broker was not assembled with. "
-                    + "Leave it empty, and choose one of the broker's own with authorizer.")
-        }
-        let guards = [
-            "builder.class", "server.callback.handler.class", "jwt.validator.class", "policy.class.name",
-            "engine.factory.class",
-        ]
-        for (name, value) in config.values
-        where guards.contains(where: name.hasSuffix) && !value.isEmpty && !value.hasPrefix("org.apache.kafka.") {
-            throw BrokerStartError(
-                "\(name) names a Java class, without which this broker would allow what that refuses. Choose a plug-in in its place ('broker plugins list'), and remove the key."
-            )
-        }
     }
 
     /// Kafka lets passwords and authorities be changed while it runs, and goes by that rather than by its file from then on.

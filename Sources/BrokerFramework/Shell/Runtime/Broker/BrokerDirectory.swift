@@ -21,12 +21,6 @@ struct BrokerDirectory {
         _ config: BrokerConfig, _ plugins: BrokerPlugins, isEphemeral: Bool, formats: Bool, clusterID: String?,
         world: World, logger: Logger
     ) throws -> BrokerDirectory {
-        guard config.logDirectories.count == 1, config.metadataDirectory == config.logDirectories[0] else {
-            throw BrokerStartError(
-                "Only one log directory is served so far. Stop Kafka in order, and move all partitions' directories into the first of log.dirs, __cluster_metadata-0 too: "
-                    + "what is left behind counts as lost. Join their log-start-offset-checkpoint, and keep the meta.properties that was "
-                    + "beside the metadata. Then set log.dirs to that one, and no metadata.log.dir.")
-        }
         let path = config.logDirectories[0]
         let backend: any StorageBackend
         do throws(StorageError) {
