@@ -71,15 +71,13 @@ package final class Dispatcher: FrameHandler {
             case .unsupportedVersion(let key, let version, let correlationID):
                 refuse(key, version, correlationID, peer, reply)
             case .unknownKey(let key, let version, _):
-                complain("a request of unknown API \(key) version \(version)", peer)
-                reply.close()
+                hangUp(over: "a request of unknown API \(key) version \(version)", peer, reply)
             }
         } catch { refuse(error, peer, reply) }
     }
 
     private func refuse(_ error: WireError, _ peer: Peer, _ reply: Reply) {
-        complain("a request that cannot be read: \(error)", peer)
-        reply.close()
+        hangUp(over: "a request that cannot be read: \(error)", peer, reply)
     }
 
     /// Those that go by what a waiting request may change or learn: a later answer must not tell of an earlier time. And fetches,
@@ -131,8 +129,7 @@ package final class Dispatcher: FrameHandler {
     /// answer that the client could read.
     private func refuse(_ key: APIKey, _ version: Int16, _ correlationID: Int32, _ peer: Peer, _ reply: Reply) {
         guard key == .apiVersions, let range = handlers[.apiVersions]?.versions else {
-            complain("a request of \(key.name) version \(version), which is not served", peer)
-            return reply.close()
+            return hangUp(over: "a request of \(key.name) version \(version), which is not served", peer, reply)
         }
         let response = ApiVersionsResponse(
             errorCode: .unsupportedVersion,
@@ -155,10 +152,11 @@ package final class Dispatcher: FrameHandler {
             to: logger)
     }
 
-    private func complain(_ what: String, _ peer: Peer) {
+    private func hangUp(over what: String, _ peer: Peer, _ reply: Reply) {
         complaints.log(
             .warning, "closing a connection: \(what)", ["client": "\(peer.host)", "listener": "\(peer.listener)"],
             to: logger)
+        reply.close()
     }
 
     func take<Handler: APIHandler>(
@@ -212,32 +210,30 @@ package final class Dispatcher: FrameHandler {
     private func takeLarge<Handler: APIHandler>(
         _ arrival: Arrival, _ body: ByteBuffer, to handler: Handler, _ metrics: RequestMetrics
     ) {
+        let key = Handler.Request.apiKey
         guard arrival.byteCount <= Handler.largestByteCount else {
-            complain(
-                "a \(Handler.Request.apiKey.name) request of \(arrival.byteCount) bytes; it can have "
-                    + "\(Handler.largestByteCount): ask for less at a time", arrival.peer)
-            return arrival.reply.close()
+            return hangUp(
+                over: "a \(key.name) request of \(arrival.byteCount) bytes; it can have "
+                    + "\(Handler.largestByteCount): ask for less at a time", arrival.peer, arrival.reply)
         }
         // Much is asked for, as a rule.
-        setAside(arrival, Handler.Request.apiKey)
+        setAside(arrival, key)
         let isKnown = nodes.withLock { $0.contains(arrival.peer.id) }
         let work: @Sendable () -> Void = { [self] in
-            if isAbandoned(arrival, Handler.Request.apiKey) { return arrival.reply.sendNothing() }
+            if isAbandoned(arrival, key) { return arrival.reply.sendNothing() }
             do throws(WireError) {
                 // After a crash it tells of every log, and a broker that cannot register does not start.
-                let isTrusted = Handler.Request.apiKey == .brokerRegistration && mayBeNode(arrival)
+                let isTrusted = key == .brokerRegistration && mayBeNode(arrival)
                 let request: Handler.Request = try arrival.decode(body, isTrusted: isTrusted)
                 if !isKnown, handler.isFromNode(request), mayBeNode(arrival) {
                     nodes.withLock { _ = $0.insert(arrival.peer.id) }
                 }
                 guard handler.isLong(request) else { return carryOut(request, handler, arrival, metrics) }
-                runLong(
-                    watched(later(request, handler, arrival, metrics), arrival, Handler.Request.apiKey), of: arrival)
+                runLong(watched(later(request, handler, arrival, metrics), arrival, key), of: arrival)
             } catch { refuse(error, arrival.peer, arrival.reply) }
         }
         // A follower of some hundred busy partitions must not wait behind clients. What is huge would hold up heartbeats.
         if isKnown, arrival.byteCount <= 1 << 20 { return (Handler.waitsForShards ? inquiries : side).runFirst(work) }
-        let key = Handler.Request.apiKey
         runLarge(watched(work, arrival, key), of: arrival, key, waitsForShards: Handler.waitsForShards)
     }
 
