@@ -170,7 +170,7 @@ extension Controller {
 
     /// What is set for good, which a request that replaces the rest need not repeat.
     private func fixed(of resource: ConfigResource) -> [String: String] {
-        if resource == Self.allBrokers { return image.config(of: resource).filter { $0.key == Self.minInSyncReplicas } }
+        if resource == .allBrokers { return image.config(of: resource).filter { $0.key == Self.minInSyncReplicas } }
         guard resource.kind == .topic else { return [:] }
         // The coordinators' topics would lose their compaction, and then offsets and transactions.
         let kept = TopicName.isInternal(resource.name) ? ["cleanup.policy", Self.minInSyncReplicas] : []

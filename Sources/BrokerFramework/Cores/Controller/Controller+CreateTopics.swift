@@ -50,8 +50,7 @@ extension Controller {
                 if !request.validateOnly {
                     decision.records += created.records
                     for (name, value) in configs.sorted(by: { $0.key < $1.key }) {
-                        let resource = ConfigResource(.topic, topic.name)
-                        decision.records.append(.config(.setting(name, to: value, of: resource)))
+                        decision.records.append(.config(.setting(name, to: value, of: .topic(topic.name))))
                     }
                 }
             } catch {
@@ -99,7 +98,7 @@ extension Controller {
                     .invalidConfig, "Null value not supported for topic configs: \(config.name.excerpt)")
             }
             guard let key = settings.config.schemas.topic[config.name] else {
-                throw unknown(config.name, ConfigResource(.topic, topic.name))
+                throw unknown(config.name, .topic(topic.name))
             }
             if let problem = key.problem(with: value) { throw KafkaError(.invalidConfig, problem) }
         }

@@ -7,7 +7,6 @@ package import BrokerWire
 /// which concludes from it who has them, must mean the same.
 extension Controller {
     static let minInSyncReplicas = "min.insync.replicas"
-    static let allBrokers = ConfigResource(.broker, "")
 
     var usesEligibleLeaders: Bool { image.features[BrokerFeatures.eligibleLeaders, default: 0] > 0 }
 
@@ -16,9 +15,9 @@ extension Controller {
 
     var sharedMinInSyncReplicas: [MetadataRecord] {
         var records: [MetadataRecord] = []
-        if image.config(of: Self.allBrokers)[Self.minInSyncReplicas] == nil {
+        if image.config(of: .allBrokers)[Self.minInSyncReplicas] == nil {
             let value = settings.config.text(Self.minInSyncReplicas) ?? "1"
-            records.append(.config(.setting(Self.minInSyncReplicas, to: value, of: Self.allBrokers)))
+            records.append(.config(.setting(Self.minInSyncReplicas, to: value, of: .allBrokers)))
         }
         for broker in image.configured(.broker) where !broker.isEmpty {
             let resource = ConfigResource(.broker, broker)

@@ -26,7 +26,7 @@ extension Controller {
         let standard = topicDefault("partitioner.mode")
         var count = image.topics.partitionCount
         let growing = topics.filter { topic in
-            let mode = image.config(of: ConfigResource(.topic, topic.name))["partitioner.mode"] ?? standard
+            let mode = image.config(of: .topic(topic.name))["partitioner.mode"] ?? standard
             let had = image.topics.intake(of: topic.id)?.partitions.count ?? 0
             guard !TopicName.isInternal(topic.name), mode == PartitionerMode.route.rawValue || had > 0 else {
                 return false
@@ -48,8 +48,8 @@ extension Controller {
             guard let intake else {
                 records += TopicImage(name: name, id: .random(using: &generator), partitions: partitions).records
                 let storage = PluginKind.storage.prefix
-                if let value = image.config(of: ConfigResource(.topic, topic.name))[storage] {
-                    records.append(.config(.setting(storage, to: value, of: ConfigResource(.topic, name))))
+                if let value = image.config(of: .topic(topic.name))[storage] {
+                    records.append(.config(.setting(storage, to: value, of: .topic(name))))
                 }
                 continue
             }

@@ -21,7 +21,7 @@ extension Controller {
     ///
     /// - Parameter assignments: the replicas of the new partitions, where the asker says them.
     func growth(of topic: TopicImage, to count: Int, assignments: [[NodeID]], isDryRun: Bool) -> TopicChange {
-        let before = description(of: topic, configs: image.config(of: ConfigResource(.topic, topic.name)))
+        let before = description(of: topic, configs: image.config(of: .topic(topic.name)))
         var after = before
         after.partitionCount = count
         after.assignments = assignments
@@ -30,7 +30,7 @@ extension Controller {
 
     /// What setting a topic's configs means, for a judge; nil where nothing changes.
     func alteration(of topic: TopicImage, to configs: [String: String], isDryRun: Bool) -> TopicChange? {
-        let present = image.config(of: ConfigResource(.topic, topic.name))
+        let present = image.config(of: .topic(topic.name))
         guard present != configs else { return nil }
         return TopicChange(
             .alterConfigs, before: description(of: topic, configs: present),

@@ -184,7 +184,7 @@ struct BrokerAssembly {
     /// A cluster begins with what its first controller says of it, and records depend on it.
     private func warnOfVoidConfig(_ image: MetadataImage) {
         let name = "min.insync.replicas"
-        guard let own = config.values[name], let shared = image.config(of: ConfigResource(.broker, ""))[name],
+        guard let own = config.values[name], let shared = image.config(of: .allBrokers)[name],
             own != shared
         else { return }
         logger.warning(

@@ -138,7 +138,7 @@ package final class LogManager: Sendable {
 
     /// The storage that a topic has chosen; nil for the broker's own.
     package func chosen(by topic: TopicImage) -> String? {
-        let name = metadata.image.config(of: ConfigResource(.topic, topic.name))[PluginKind.storage.prefix]
+        let name = metadata.image.config(of: .topic(topic.name))[PluginKind.storage.prefix]
         return name == choice.standard ? nil : name
     }
 

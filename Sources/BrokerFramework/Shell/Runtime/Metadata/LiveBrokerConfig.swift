@@ -32,9 +32,8 @@ package final class LiveBrokerConfig: Sendable {
 
     /// Follows the metadata: changes for this broker and for all of them.
     package func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
-        let own = ConfigResource(.broker, String(file.nodeID))
-        let all = ConfigResource(.broker, "")
-        guard delta.configsChanged.contains(own) || delta.configsChanged.contains(all) else { return }
+        let own = ConfigResource.broker(file.nodeID)
+        guard delta.configsChanged.contains(own) || delta.configsChanged.contains(.allBrokers) else { return }
         observers.withLock { observers in
             let next = file.changed(by: image)
             config.withLock { $0 = next }

@@ -43,7 +43,7 @@ extension ReplicaManager {
     private func rehearse(_ topics: [TopicImage], _ image: MetadataImage) {
         var known: [[String: String]: [String]] = [:]
         for topic in topics {
-            let set = image.config(of: ConfigResource(.topic, topic.name)).filter { name, _ in
+            let set = image.config(of: .topic(topic.name)).filter { name, _ in
                 ConfigSchema.topic[name] == nil || name == PluginKind.cleanupPolicy.prefix || name == "compression.type"
             }
             if known[set] == nil {
@@ -60,7 +60,7 @@ extension ReplicaManager {
         if let settings = state.withLock({ $0.settings[topic.id] }) { return settings }
         func sources(in image: MetadataImage) -> ([[String: String]], Bool) {
             let owner = TopicName.owner(ofIntake: topic.name).flatMap { image.topics[$0] } ?? topic
-            let resources = [ConfigResource(.topic, owner.name), .init(.broker, ""), .init(.broker, "\(nodeID)")]
+            let resources = [ConfigResource.topic(owner.name), .allBrokers, .broker(nodeID)]
             return (resources.map(image.config), image.topics.intake(of: topic.id) != nil)
         }
         var outdated: TopicSettings?
@@ -93,7 +93,7 @@ extension ReplicaManager {
                 throw PartitionError(.invalidConfig, problem)
             }
             let record = MetadataRecord.config(
-                .setting(schemas.topic.currentName(of: name), to: value, of: ConfigResource(.topic, topic.name)))
+                .setting(schemas.topic.currentName(of: name), to: value, of: .topic(topic.name)))
             do throws(MetadataError) { try image.apply(record, to: &delta) } catch {
                 throw PartitionError(.invalidConfig, "\(error)")
             }
@@ -113,7 +113,7 @@ extension ReplicaManager {
     func topicsWithNewIntakes(_ delta: MetadataDelta, _ image: MetadataImage) -> [ConfigResource] {
         delta.changedTopics.compactMap { image.topics[$0].flatMap { TopicName.owner(ofIntake: $0.name) } }
             .filter { owner in state.withLock { $0.settings[owner]?.hasIntake == false } }
-            .compactMap { image.topics[$0].map { ConfigResource(.topic, $0.name) } }
+            .compactMap { image.topics[$0].map { ConfigResource.topic($0.name) } }
     }
 
     /// Hands changed configs to the topics that they concern.
@@ -121,7 +121,7 @@ extension ReplicaManager {
         let topics = topics(concernedBy: resources, image)
         for topic in topics.used { reconfigure(topic, image) }
         // What they had is not known any more.
-        for topic in topics.unused where resources.contains(ConfigResource(.topic, topic.name)) {
+        for topic in topics.unused where resources.contains(ConfigResource.topic(topic.name)) {
             for logs in storages.open { logs.judgeAnew(topic) }
         }
         rehearse(topics.unused, image)

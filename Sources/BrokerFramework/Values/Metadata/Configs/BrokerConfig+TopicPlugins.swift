@@ -20,7 +20,7 @@ extension BrokerConfig {
         }
         let views = views(of: resource, from: current, to: next, image)
         var seen: Set<[String: String]> = []
-        let topics = image.configured(.topic).map { ($0, image.config(of: ConfigResource(.topic, $0))) }
+        let topics = image.configured(.topic).map { ($0, image.config(of: .topic($0))) }
         for (topic, set) in topics + [(nil, [:])] as [(String?, [String: String])] where seen.insert(set).inserted {
             for (before, after) in views {
                 let problems = schemas.problems(topicLookup(set, after))
@@ -48,12 +48,10 @@ extension BrokerConfig {
             ConfigLayers(broker: broker, allBrokers: all, file: values, schema: schemas.broker)
         }
         guard resource.name.isEmpty else {
-            let all = image.config(of: ConfigResource(.broker, ""))
+            let all = image.config(of: .allBrokers)
             return [(layers(current, all), layers(next, all))]
         }
-        let brokers = Set(image.brokers.keys).union([nodeID]).map {
-            image.config(of: ConfigResource(.broker, String($0)))
-        }
+        let brokers = Set(image.brokers.keys).union([nodeID]).map { image.config(of: .broker($0)) }
         return Set(brokers).map { (layers($0, current), layers($0, next)) }
     }
 

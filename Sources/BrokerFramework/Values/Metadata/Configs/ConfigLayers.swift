@@ -7,8 +7,8 @@ struct ConfigLayers {
 
     init(image: MetadataImage, config: BrokerConfig) {
         self.init(
-            broker: image.config(of: ConfigResource(.broker, String(config.nodeID))),
-            allBrokers: image.config(of: ConfigResource(.broker, "")), file: config.values,
+            broker: image.config(of: .broker(config.nodeID)),
+            allBrokers: image.config(of: .allBrokers), file: config.values,
             schema: config.schemas.broker)
     }
 

@@ -88,8 +88,7 @@ extension BrokerConfig {
     /// Finds what holds for a topic on this broker, by the name of a topic config; defaults included.
     public func topicLookup(_ topic: String, image: MetadataImage) -> ConfigLookup {
         let owner = TopicName.owner(ofIntake: topic).flatMap { image.topics[$0]?.name }
-        let lookup = topicLookup(
-            image.config(of: ConfigResource(.topic, owner ?? topic)), ConfigLayers(image: image, config: self))
+        let lookup = topicLookup(image.config(of: .topic(owner ?? topic)), ConfigLayers(image: image, config: self))
         return owner == nil ? lookup : Self.intakeLookup(lookup)
     }
 

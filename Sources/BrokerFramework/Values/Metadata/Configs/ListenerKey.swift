@@ -79,7 +79,7 @@ extension BrokerConfig {
     /// The keys that open or protect listeners, and that Kafka was told other values of than this has. None of them can be changed here, so
     /// no client of this broker adds to them.
     package func protectionOverridden(in image: MetadataImage) -> [String] {
-        image.config(of: ConfigResource(.broker, "\(nodeID)")).filter { key, value in
+        image.config(of: .broker(nodeID)).filter { key, value in
             let name = ListenerKey(key)?.name ?? key
             let kinds = ["ssl.", "sasl.", "listeners", "listener.security.protocol.map"]
             guard let definition = schemas.broker[name], definition.isReadOnly,

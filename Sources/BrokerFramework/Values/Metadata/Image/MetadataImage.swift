@@ -83,7 +83,7 @@ public struct MetadataImage: Sendable {
             for id in topics.clearEligibleLeaders(of: record.topicName) { delta.changed(id) }
         case .removeTopic(let record):
             guard let topic = topics.remove(record.topicID) else { throw .unknownTopic(record.topicID) }
-            set([:], of: ConfigResource(.topic, topic.name))
+            set([:], of: .topic(topic.name))
             delta.removed(topic)
         case .config(let record): apply(record, to: &delta)
         case .registerBroker(let record):
