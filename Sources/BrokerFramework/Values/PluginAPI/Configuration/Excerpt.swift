@@ -4,15 +4,10 @@ extension StringProtocol {
     /// At most 100 Unicode scalars, an ellipsis for the rest; a question mark in place of what would begin a line of its own, or
     /// speak to a terminal.
     package var excerpt: String {
-        guard !unicodeScalars.contains(where: \.isControl) else {
-            return String(String.UnicodeScalarView(unicodeScalars.prefix(101).map { $0.isControl ? "?" : $0 })).excerpt
-        }
         let limit = 100
         // Not characters: one of them can be of any length.
-        guard let end = unicodeScalars.index(startIndex, offsetBy: limit, limitedBy: endIndex), end < endIndex else {
-            return String(self)
-        }
-        return String(self[..<end]) + "…"
+        let shown = String(String.UnicodeScalarView(unicodeScalars.prefix(limit).map { $0.isControl ? "?" : $0 }))
+        return unicodeScalars.dropFirst(limit).isEmpty ? shown : shown + "…"
     }
 }
 
