@@ -34,7 +34,7 @@ extension Controller {
                 guard !repeated.contains(topic.id) else {
                     throw KafkaError(.invalidRequest, "Duplicate topic name or id.")
                 }
-                if let owner = TopicName.owner(ofIntake: topic.name).flatMap({ image.topics[$0] }) {
+                if let owner = image.topics.owner(ofIntake: topic.name) {
                     throw KafkaError(
                         .invalidTopicException,
                         "\(topic.name) holds what was sent to the topic \(owner.name), and goes with it.")

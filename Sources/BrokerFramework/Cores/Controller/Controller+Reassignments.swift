@@ -46,7 +46,7 @@ extension Controller {
     ) throws(KafkaError) -> PartitionChangeRecord? {
         let (found, partition) = try self.partition(wanted.partitionIndex, of: topic)
         // An intake follows its partition. Sent elsewhere, each might be elected on a broker that the other never comes to.
-        if let owner = TopicName.owner(ofIntake: topic).flatMap({ image.topics[$0] }),
+        if let owner = image.topics.owner(ofIntake: topic),
             try self.partition(wanted.partitionIndex, of: owner.name).1.replicasAfterReassignment
                 == partition.replicasAfterReassignment
         {

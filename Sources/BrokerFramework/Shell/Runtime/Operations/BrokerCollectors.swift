@@ -109,7 +109,7 @@ struct BrokerCollectors: Sendable {
         let node = config.nodeID
         let standard = TopicConfig(topic: "", image: image, config: config).minInSyncReplicas
         for topic in image.topics.all {
-            let owner = TopicName.owner(ofIntake: topic.name).flatMap { image.topics[$0] } ?? topic
+            let owner = image.topics.owner(ofIntake: topic.name) ?? topic
             let own = image.config(of: .topic(owner.name))["min.insync.replicas"]
             let minimum = own.flatMap { Int($0) } ?? standard
             for partition in topic.partitions {

@@ -59,7 +59,7 @@ extension ReplicaManager {
     func settings(of topic: TopicImage) -> TopicSettings {
         if let settings = state.withLock({ $0.settings[topic.id] }) { return settings }
         func sources(in image: MetadataImage) -> ([[String: String]], Bool) {
-            let owner = TopicName.owner(ofIntake: topic.name).flatMap { image.topics[$0] } ?? topic
+            let owner = image.topics.owner(ofIntake: topic.name) ?? topic
             let resources = [ConfigResource.topic(owner.name), .allBrokers, .broker(nodeID)]
             return (resources.map(image.config), image.topics.intake(of: topic.id) != nil)
         }

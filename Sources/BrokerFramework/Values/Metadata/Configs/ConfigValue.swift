@@ -87,7 +87,7 @@ public struct ConfigValue: Hashable, Sendable {
 extension BrokerConfig {
     /// Finds what holds for a topic on this broker, by the name of a topic config; defaults included.
     public func topicLookup(_ topic: String, image: MetadataImage) -> ConfigLookup {
-        let owner = TopicName.owner(ofIntake: topic).flatMap { image.topics[$0]?.name }
+        let owner = image.topics.owner(ofIntake: topic)?.name
         let lookup = topicLookup(image.config(of: .topic(owner ?? topic)), ConfigLayers(image: image, config: self))
         return owner == nil ? lookup : Self.intakeLookup(lookup)
     }

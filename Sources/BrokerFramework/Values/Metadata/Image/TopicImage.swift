@@ -36,6 +36,9 @@ public struct TopicsImage: Sendable {
     /// Where the records of a topic wait for its partitioner; nil if it never placed them itself.
     package func intake(of topic: TopicID) -> TopicImage? { self[TopicName.intake(of: topic)] }
 
+    /// The topic whose intake has that name; nil if it is no intake's, or the topic is gone.
+    package func owner(ofIntake name: String) -> TopicImage? { TopicName.owner(ofIntake: name).flatMap { byID[$0] } }
+
     /// The topic whose name would be the same as `name` in metrics, where `.` and `_` are.
     public func collision(with name: String) -> String? { Self.ambiguousForm(of: name).flatMap { metricForms[$0] } }
 
