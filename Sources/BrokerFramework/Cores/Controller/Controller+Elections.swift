@@ -15,7 +15,7 @@ extension Controller {
         var decision = Decision(reply: ElectLeadersResponse())
         let wanted =
             request.topicPartitions?.map { ($0.topic, $0.partitions) }
-            ?? image.topics.all.filter { TopicName.owner(ofIntake: $0.name) == nil }.sorted { $0.name < $1.name }.map {
+            ?? image.topics.all.filter { !TopicName.isIntake($0.name) }.sorted { $0.name < $1.name }.map {
                 topic in
                 (topic.name, topic.partitions.indices.map { PartitionIndex($0) })
             }

@@ -18,7 +18,7 @@ public enum TopicName {
 
     /// Whether only the broker itself writes to the topic.
     public static func isInternal(_ name: String) -> Bool {
-        kafkasInternalTopics.contains(name) || owner(ofIntake: name) != nil
+        kafkasInternalTopics.contains(name) || isIntake(name)
     }
 
     /// The topic that holds what clients have sent to another one, until the broker has brought it to the partitions that
@@ -29,6 +29,8 @@ public enum TopicName {
     public static func owner(ofIntake name: String) -> TopicID? {
         name.hasPrefix(intakePrefix) ? TopicID(name.dropFirst(intakePrefix.count)) : nil
     }
+
+    package static func isIntake(_ name: String) -> Bool { owner(ofIntake: name) != nil }
 
     /// The topic that holds the cluster's metadata. No client may create or write it.
     public static let clusterMetadata = "__cluster_metadata"

@@ -77,7 +77,7 @@ struct DrainCommand: AsyncParsableCommand {
         guard try await admin.describeCluster().liveBrokers.contains(where: { $0.id == node }) else { return }
         let seen = Set(try await admin.listTopics(includingInternal: true).map(\.name))
         let held = try await admin.describeLogDirectories(of: [node]).flatMap(\.replicas).map(\.partition.topic)
-        guard let hidden = held.first(where: { !seen.contains($0) && TopicName.owner(ofIntake: $0) == nil }) else {
+        guard let hidden = held.first(where: { !seen.contains($0) && !TopicName.isIntake($0) }) else {
             return
         }
         throw CommandFailure(

@@ -21,7 +21,7 @@ struct ReassignmentDesk {
         for name in topics { chosen.append(try await admin.describeTopic(name)) }
         if topics.isEmpty { chosen = try await admin.listTopics(includingInternal: true) }
         // An intake goes where its topic's partitions are, whatever a plan says.
-        if balances { chosen.removeAll { TopicName.owner(ofIntake: $0.name) != nil } }
+        if balances { chosen.removeAll { TopicName.isIntake($0.name) } }
         let live = try await admin.describeCluster().liveBrokers
         try CommandFailure.check(brokers ?? [], among: live.map(\.id))
         let sizes = try await sizes()
@@ -125,7 +125,7 @@ struct ReassignmentDesk {
     func waitForArrival(at targets: [(partition: TopicPartition, replicas: [NodeID]?)]) async throws {
         var wanted = Dictionary(targets.map { ($0.partition, $0.replicas) }) { $1 }.compactMapValues(\.self)
         // An intake goes where its topic's partitions are.
-        wanted = wanted.filter { TopicName.owner(ofIntake: $0.key.topic) == nil }
+        wanted = wanted.filter { !TopicName.isIntake($0.key.topic) }
         _ = try await waitForTheEnd(of: Set(targets.map(\.partition))) { name, partition in
             wanted[name].map { Set($0) != Set(partition.replicas) } ?? false
         }

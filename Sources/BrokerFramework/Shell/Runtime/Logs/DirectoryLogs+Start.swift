@@ -68,7 +68,7 @@ extension DirectoryLogs {
             guard entry.leaves == nil, let topic = image.topics[entry.topicID] else { return nil }
             let partition = topic.partitions[Int(name.partition)]
             let isAwaited = partition.replicas.count > 1 || !partition.fallenReplicas.isEmpty
-            return !wasInOrder || isAwaited || TopicName.owner(ofIntake: topic.name) != nil ? (name, topic) : nil
+            return !wasInOrder || isAwaited || TopicName.isIntake(topic.name) ? (name, topic) : nil
         }.sorted { $0.0 < $1.0 }
         if !owned.isEmpty {
             if !wasInOrder {

@@ -75,7 +75,7 @@ package final class Partition: Sendable {
         self.topic = topic
         self.id = id
         isInternal = TopicName.isInternal(topic.topic)
-        isIntake = TopicName.owner(ofIntake: topic.topic) != nil
+        isIntake = TopicName.isIntake(topic.topic)
         self.partitions = partitions
         self.log = log
         self.logs = logs

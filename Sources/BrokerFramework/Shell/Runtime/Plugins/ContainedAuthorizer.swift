@@ -75,5 +75,5 @@ struct ContainedAuthorizer: Authorizer {
 }
 
 extension AuthorizableAction {
-    fileprivate var isAboutIntake: Bool { resource == .topic && TopicName.owner(ofIntake: name) != nil }
+    fileprivate var isAboutIntake: Bool { resource == .topic && TopicName.isIntake(name) }
 }

@@ -43,13 +43,13 @@ extension ReplicaManager {
     func beginRouting() {
         isRouting.store(true, ordering: .releasing)
         let image = metadata.image
-        for topic in image.topics.all where TopicName.owner(ofIntake: topic.name) != nil { resumeRouting(topic, image) }
+        for topic in image.topics.all where TopicName.isIntake(topic.name) { resumeRouting(topic, image) }
     }
 
     /// Takes over where this broker leads a partition and its intake now.
     func resumeRouting(after delta: MetadataDelta, _ image: MetadataImage) {
         let changed = delta.changedTopics.compactMap { image.topics[$0] }.filter { topic in
-            TopicName.owner(ofIntake: topic.name) != nil || image.topics.intake(of: topic.id) != nil
+            TopicName.isIntake(topic.name) || image.topics.intake(of: topic.id) != nil
         }
         let new = state.withLock { state in changed.map(\.id).filter { state.awaitingRouting.insert($0).inserted } }
         guard !new.isEmpty else { return }
