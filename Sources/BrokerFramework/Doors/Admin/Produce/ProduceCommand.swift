@@ -109,7 +109,6 @@ struct ProduceCommand: AsyncParsableCommand {
             if Terminal.isInputTerminal { Output.note("Type a record per line; end with Control-D.") }
             var configuration = ProducerConfiguration()
             configuration.acknowledgements = try acknowledgements()
-            configuration.isIdempotent = configuration.acknowledgements == .all
             configuration.compressionLevel = compressionLevel
             configuration.batchByteCount = 1 << 17
             // What waits here counts against its time, and a file is read faster than any network takes it.

@@ -92,7 +92,7 @@ struct AclExplanation {
     /// The authorizer itself decides; each rule is put to it alone to see what it says.
     func answer(_ action: AuthorizableAction) -> Answer {
         // For a topic that right goes before all that is said of its name.
-        let creating = AuthorizableAction(.create, on: .cluster, named: "kafka-cluster")
+        let creating = AuthorizableAction.cluster(.create)
         if action.operation == .create, action.resource == .topic, allows(creating, entries, settings) {
             return answer(creating)
         }
