@@ -18,7 +18,7 @@ struct UntrustedTests {
 
     @Test(arguments: [
         ("name", 1, 4_000, true), ("é", 1, 500, true), ("é", 1, 1_100, false), ("é", 1_100, 0, false),
-        ("n", 300, 200, false),
+        ("n", 300, 200, false), ("name", 1, 4_100, false),
     ])
     func `who is in a hurry takes little that is slow to look up`(
         letter: String, length: Int, partitionCount: Int32, isTaken: Bool

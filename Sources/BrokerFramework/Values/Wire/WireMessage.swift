@@ -65,7 +65,7 @@ extension WireMessage {
     /// - Parameters:
     ///   - isUntrusted: refuses more than 500,000 elements of arrays, and strings with more than 30 combining marks in a row.
     ///   - isHurried: for a thread that others wait for: refuses, too, as `.excessiveMemory`, what is slow to look up, such as more
-    ///     than 2 KiB of untrusted names that are not ASCII.
+    ///     than 4,096 untrusted elements, or 2 KiB of untrusted names that are not ASCII.
     @inlinable
     public static func decode(
         consuming buffer: inout ByteBuffer, version: Int16, isUntrusted: Bool = false, isHurried: Bool = false
@@ -75,7 +75,7 @@ extension WireMessage {
         do {
             let message = try WireReader.read(buffer) { reader throws(WireError) in
                 reader.isUntrusted = isUntrusted
-                if isHurried { reader.slowBudget = 32 << 10 }
+                if isHurried { (reader.slowBudget, reader.elementBudget) = (32 << 10, 4096) }
                 let message = try Self(from: &reader, version: version)
                 byteCount = reader.position
                 return message

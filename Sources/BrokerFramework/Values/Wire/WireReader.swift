@@ -16,7 +16,7 @@ public struct WireReader: ~Copyable {
     /// Whether a client has written it, which is held to what takes the broker a bounded time.
     @usableFromInline var isUntrusted = false
     /// How many more elements the arrays of an untrusted message may have in all: each is looked up and answered.
-    private var elementBudget = 500_000
+    @usableFromInline var elementBudget = 500_000
     /// The length of the last string, if that is a name longer than any topic's. It counts for each element of the array behind it: a
     /// topic's name is hashed and judged for each of its partitions.
     private var overlongName = 0
