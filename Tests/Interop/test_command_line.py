@@ -184,6 +184,8 @@ def test_a_directory_is_formatted_once(executable, tmp_path):
     assert b"cluster.id=MkU3OEVBNTcwNTJENDM2Qg" in (data / "meta.properties").read_bytes()
     assert cli.run("format", "--data", data).returncode > 0
     assert cli.run("format", "--data", data, "--ignore-formatted").returncode == 0
+    for wrong in (["--data", data, "--cluster-id", "another"], ["--data", ""]):
+        assert cli.run("format", "--ignore-formatted", *wrong).returncode != 0
     broker = Broker(executable, data)
     try:
         assert broker.start().ready["clusterId"] == "MkU3OEVBNTcwNTJENDM2Qg"

@@ -54,6 +54,10 @@ public enum BrokerFormatter {
                 throw BrokerStartError(
                     "\(MetaProperties.fileName) is damaged; restore it, or format another directory.")
             }
+            if let clusterID, clusterID != owner.clusterID {
+                throw BrokerStartError(
+                    "\(path) is of the cluster \(owner.clusterID), not \(clusterID). Is it the right volume?")
+            }
             return Outcome(clusterID: owner.clusterID, nodeID: owner.nodeID, isNew: false)
         }
         guard lock != nil else { throw BrokerStartError("Another process is using \(path), or it cannot be written.") }

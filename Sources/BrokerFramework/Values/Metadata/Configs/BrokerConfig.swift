@@ -63,6 +63,10 @@ public struct BrokerConfig: Sendable {
         if lookup(PluginKind.authorizer.prefix) == "allow-all", values["super.users"]?.isEmpty == false {
             self.warnings.append("super.users is set, and everybody may do everything: ACLs count with authorizer=acl.")
         }
+        // As from a variable that is not set: the node would begin a new cluster somewhere else.
+        for name in ["log.dirs", "log.dir", "metadata.log.dir"] where values[name] != nil && list(name).isEmpty {
+            problems.append("'\(name)' is set, but empty. Name a directory, or leave it out.")
+        }
         if problems.isEmpty, topicLookup([:], file)("retention.ms") == "0" {
             problems.append("0 for 'log.retention.hours' or 'log.retention.minutes' keeps nothing; -1 is no limit.")
         }
