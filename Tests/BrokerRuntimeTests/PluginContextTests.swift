@@ -28,6 +28,9 @@ struct PluginContextTests {
         init(_ configuration: NoConfiguration, in context: PluginContext) {
             refused = Counter(
                 label: "refused", dimensions: [("topic", "t"), ("reason", "list")], factory: context.metrics)
+            for label in ["a", "b"] {
+                Counter(label: "seen", dimensions: [(label, "x")], factory: context.metrics).increment()
+            }
             for size in [5, 3] { Gauge(label: "size", factory: context.metrics).record(size) }
         }
 
@@ -54,6 +57,7 @@ struct PluginContextTests {
         while try await client.produce(record, to: "t").errorCode == .none { try Task.checkCancellation() }
         let page = try await get("/metrics", of: broker)
         #expect(page.contains(#"plugin_size{plugin="block-list",topic="t"} 3\#n"#))
+        #expect(page.contains(#"plugin_seen_total{plugin="block-list",topic="t",a="",b="x"}"#))
         #expect(page.contains("# TYPE plugin_refused_total counter"))
         #expect(page.contains(#"plugin_refused_total{plugin="block-list",topic="t",reason="list"} 1"#))
         _ = try await client.call(

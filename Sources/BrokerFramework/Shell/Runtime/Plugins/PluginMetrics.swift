@@ -9,7 +9,7 @@ internal import Logging
 package final class PluginMetrics: Sendable {
     fileprivate struct Key: Hashable {
         var metric: Metric
-        var values: [String]
+        var dimensions: [String: String]
     }
 
     /// Nobody's dimensions may fill the memory: what is made beyond is kept by no one.
@@ -32,16 +32,19 @@ package final class PluginMetrics: Sendable {
 
     /// Lets go of what was told for a topic that is gone.
     func forget(topic: String) {
-        series.withLock { series in
-            series = series.filter { key, _ in !zip(key.metric.labels, key.values).contains { $0 == ("topic", topic) } }
-        }
+        series.withLock { $0 = $0.filter { $0.key.dimensions["topic"] != topic } }
     }
 
     func collect(into page: inout MetricsPage) {
-        for (key, series) in series.withLock({ $0 }).sorted(by: {
-            $0.key.values.lexicographicallyPrecedes($1.key.values)
-        }) {
-            series.add(to: &page, key.metric, key.values)
+        for (first, all) in Dictionary(grouping: series.withLock { $0 }, by: \.key.metric) {
+            // Plug-ins can give one name different labels. To Prometheus an empty one is none.
+            let labels = Set(all.map(\.key.metric.labels)).sorted { $0.lexicographicallyPrecedes($1) }.flatMap(\.self)
+                .once { $0 }
+            let metric = Metric(first.name, first.kind, labels: labels, first.help)
+            let rows = all.map { key, series in (labels.map { key.dimensions[$0] ?? "" }, series) }
+            for (values, series) in rows.sorted(by: { $0.0.lexicographicallyPrecedes($1.0) }) {
+                series.add(to: &page, metric, values)
+            }
         }
     }
 
@@ -68,7 +71,8 @@ private struct PluginMetricsFactory: MetricsFactory {
         let all = (dimensions + own).once { Self.name($0.0) }
         let metric = Metric(
             "plugin_\(Self.name(label))\(suffix)", kind, labels: all.map { Self.name($0.0) }, "Told by a plug-in.")
-        return metrics.series(of: .init(metric: metric, values: all.map(\.1)))
+        return metrics.series(
+            of: .init(metric: metric, dimensions: Dictionary(uniqueKeysWithValues: zip(metric.labels, all.map(\.1)))))
     }
 
     /// What Prometheus takes for a name.
