@@ -2,7 +2,6 @@ public import BrokerClient
 public import BrokerModel
 internal import BrokerPluginAPI
 internal import BrokerWorld
-internal import Codecs
 internal import NIOCore
 internal import Partitioners
 
@@ -35,14 +34,14 @@ extension TestBroker {
     ) throws -> Producer {
         try Producer(
             cluster: cluster, configuration: configuration, partitioner: KeyHashPartitioner(),
-            codec: BuiltInCodecs.all.first { $0.type == compression })
+            codec: codecs.first { $0.type == compression })
     }
 
     /// A consumer of all partitions of some topics, from their beginning or as `configuration` says.
     public func consumer(
         of topics: String..., configuration: ConsumerConfiguration = .fromBeginning
     ) async throws -> Consumer {
-        let consumer = Consumer(cluster: cluster, configuration: configuration, codecs: BuiltInCodecs.all)
+        let consumer = Consumer(cluster: cluster, configuration: configuration, codecs: codecs)
         let assignment = try topics.flatMap { topic in
             try partitions(of: topic).map { TopicPartition(topic: topic, partition: $0) }
         }
@@ -57,7 +56,7 @@ extension TestBroker {
     ) async throws -> Consumer {
         var configuration = configuration
         if configuration.group?.groupID != group { configuration.group = GroupConfiguration(groupID: group) }
-        let consumer = Consumer(cluster: cluster, configuration: configuration, codecs: BuiltInCodecs.all)
+        let consumer = Consumer(cluster: cluster, configuration: configuration, codecs: codecs)
         try await consumer.subscribe(topics)
         return consumer
     }

@@ -4,7 +4,6 @@ public import BrokerModel
 internal import BrokerPluginAPI
 internal import BrokerRuntime
 internal import BrokerWorld
-internal import Codecs
 internal import NIOCore
 internal import Partitioners
 
@@ -13,10 +12,10 @@ extension TestBroker {
     /// Appends records to the logs, without a client: each record's timestamp is the broker's time unless it has one,
     /// and a record without a partition goes where Kafka's clients would send it by its key, to partition 0 without.
     ///
-    /// Returns when the leader has them: with one node they are there for consumers.
+    /// Returns when the leader has them: with one node they are there for consumers, unless the topic routes them.
     /// Takes no part in faults and the log of requests.
     ///
-    /// - Returns: the offsets, in the order of the records.
+    /// - Returns: the offsets, in the order of the records; −1 where the topic routes them.
     @discardableResult
     public func produce(_ records: [ProducerRecord]) throws -> [Offset] {
         var places: [(partition: TopicPartition, index: Int)] = []
@@ -43,7 +42,7 @@ extension TestBroker {
                 throw TestBrokerError("\(partition) did not take the records: \(error.message ?? "\(error.code)")")
             }
         }
-        return places.map { (bases[$0.partition] ?? -1) + Offset($0.index) }
+        return places.map { partition, index in bases[partition].flatMap { $0 < 0 ? nil : $0 + Offset(index) } ?? -1 }
     }
 
     /// Appends values, in their order, to one partition.
@@ -93,7 +92,7 @@ extension TestBroker {
                     let slice = try log.read(from: offset, maxBytes: 1 << 20, upperBound: log.logEndOffset)
                     guard !slice.isEmpty else { break }
                     for batch in try slice.batches() {
-                        records += try Self.records(in: batch, partition: number, from: offset)
+                        records += try self.records(in: batch, partition: number, from: offset)
                         offset = batch.header.nextOffset
                     }
                 }
@@ -102,13 +101,13 @@ extension TestBroker {
         return records
     }
 
-    private static func records(
+    private func records(
         in batch: RecordBatch, partition: PartitionIndex, from offset: Offset
     ) throws -> [StoredRecord] {
         guard !batch.header.attributes.contains(.control) else { return [] }
         let compression = batch.header.attributes.compression
         var payload = batch.payload
-        if let codec = BuiltInCodecs.all.first(where: { $0.type == compression }) {
+        if let codec = codecs.first(where: { $0.type == compression }) {
             payload = ByteBuffer()
             try codec.decompress(batch.payload, limit: 1 << 30, into: &payload)
         }

@@ -175,6 +175,11 @@ public final class TestBroker: Sendable {
     /// Ends `isolate()`. What was held up arrives now.
     public func reconnect() { membership?.network.heal(Int32(nodeID)) }
 
+    /// Those of `plugins` among them.
+    var codecs: [any CompressionCodec] {
+        composition.all(.codec).compactMap { try? $0.instance(of: (any CompressionCodec).self) { config[$0] } }
+    }
+
     /// Ends the broker for good, with the clients it made and the other nodes. `withTestBroker` does so by itself.
     public func shutDown() async {
         membership?.network.heal()
