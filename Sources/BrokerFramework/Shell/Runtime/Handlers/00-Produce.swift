@@ -90,6 +90,10 @@ struct ProduceHandler: APIHandler {
     ) throws(PartitionError) -> (work: ProducedBatch, place: PartitionPlace) {
         let place = try place(of: data.index, topic, call)
         guard let acks = Acks(rawValue: request.acks) else { throw PartitionError(.invalidRequiredAcks) }
+        // To wait in a partition's lane would take a hundred times its bytes.
+        guard data.records?.buffer?.readableBytes ?? 0 >= RecordBatchHeader.byteCount else {
+            throw BatchAdmission.refusal(ofScrap: data.records?.buffer)
+        }
         let batch = ProducedBatch(
             data.records?.buffer, version: call.version, isTransactional: request.transaction != nil, acks: acks,
             sender: call)

@@ -44,7 +44,7 @@ package struct BatchAdmission: Sendable {
         _ bytes: ByteBuffer?, version: Int16, isTransactional: Bool, config: TopicConfig, now: Timestamp,
         room: inout Int, intercept: ((RecordSequence) throws(PartitionError) -> [Record]?)? = nil
     ) throws(PartitionError) -> Admitted {
-        guard let bytes, bytes.readableBytes > 0 else { throw PartitionError(.invalidRecord, "there are no records") }
+        guard let bytes, bytes.readableBytes > 0 else { throw Self.refusal(ofScrap: bytes) }
         var batch = try batch(in: bytes)
         try checkHeader(batch, version: version, isTransactional: isTransactional, config: config)
         do { try batch.validateChecksum() } catch { throw PartitionError(.corruptMessage, error.description) }
@@ -81,6 +81,14 @@ package struct BatchAdmission: Sendable {
         // Interceptors and another codec may have added to it; Kafka looks again, too.
         try checkSize(admitted.header, config, isIntercepted: intercept != nil)
         return admitted
+    }
+
+    /// The answer to what is shorter than a batch's header.
+    static func refusal(ofScrap bytes: ByteBuffer?) -> PartitionError {
+        if let bytes, bytes.readableBytes > 0 {
+            do { _ = try RecordBatch(bytes) } catch { return PartitionError(.invalidRecord, error.description) }
+        }
+        return PartitionError(.invalidRecord, "there are no records")
     }
 
     private func summarize(_ batch: RecordBatch, _ payload: ByteBuffer) throws(PartitionError) -> RecordBatchSummary {
