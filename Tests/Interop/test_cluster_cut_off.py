@@ -274,6 +274,23 @@ def test_a_deletion_that_was_given_up_during_a_pause_is_not_made_after_it(execut
             assert wire.call(DELETE_TOPICS, 5, names=[topic]).topics[0].error == 0
 
 
+def test_what_lies_behind_damage_is_set_aside_for_a_leader_that_lacks_it(executable):
+    more = "replica.high.watermark.checkpoint.interval.ms=100\n"
+    with running(under_one_controller(executable, 2, 3, more=more)) as (first, second, third):
+        topic = create({1: first, 2: second, 3: third}, [2, 3], {"min.insync.replicas": 1})
+        for value in b"first", b"second", b"third":
+            put(second, topic, value)
+        third.stop()
+        put(second, topic, b"only here")
+        points = second.data / "replication-offset-checkpoint"
+        until(lambda: points.exists() and f"{topic} 0 4" in points.read_text())
+        second.kill()
+        log = second.data / f"{topic}-0" / f"{0:020}.log"
+        log.write_bytes(log.read_bytes().replace(b"second", b"SECOND"))
+        start_together([second, third])
+        until(lambda: any(b"only here" in file.read_bytes() for file in log.parent.glob("*.stray")), 30)
+
+
 def test_a_compacted_copy_with_damage_is_made_anew_from_its_beginning(executable):
     with running(under_one_controller(executable, 2, more="log.flush.offset.checkpoint.interval.ms=100\n")) as (first, second):
         topic = create({1: first, 2: second}, [1, 2], {"cleanup.policy": "compact", "flush.messages": 1})

@@ -16,6 +16,8 @@ extension Partition {
         var leaderEpoch: LeaderEpoch
         /// Also after a crash.
         var logStartOffset: Offset
+        /// Whether the log is to be copied anew from its gap on, so that `log` is not its end.
+        var hasGap: Bool { log == .unknown || log.offset == .max }
     }
 
     /// Follows what the metadata says of the partition, which another broker leads. Threads may bring images in any order.
@@ -87,7 +89,11 @@ extension Partition {
         }
         guard !isGone, log.failure == nil else { return nil }
         // One with a gap must not count as having anything. It asks out of range, which only a leader that is there tells it.
-        let end: LogEnd = log.gap != nil && !isInSync ? .unknown : log.end(at: log.logEndOffset)
+        // Behind damage may lie what nobody else has: asked beyond all offsets, the leader tells how much of that it has.
+        var end = log.end(at: log.logEndOffset)
+        if log.gap != nil, !isInSync {
+            end = log.recovery.firstGap == nil || log.isNameless ? .unknown : LogEnd(epoch: end.epoch, offset: .max)
+        }
         return FollowedEnd(log: end, leaderEpoch: epoch, logStartOffset: start ?? log.logStartOffset)
     }
 
@@ -191,7 +197,7 @@ extension Partition {
         let (start, end) = (min(diverging.endOffset, log.endOffset(for: diverging.epoch).endOffset), highWatermark)
         guard start < end, logs.threads == nil, !settings.config.allowsUncleanElection else { return nil }
         // The checkpoint of the high watermark may be behind.
-        return log.setAside(start..<max(end, asked.log.offset)) { followedEnd?.leaderEpoch == asked.leaderEpoch }
+        return log.setAside(start..<max(end, log.logEndOffset)) { followedEnd?.leaderEpoch == asked.leaderEpoch }
     }
 
     /// Cuts what the leader does not have: its log has the last epoch of this one only up to `end`. May block.
@@ -217,7 +223,7 @@ extension Partition {
         }
     }
 
-    /// After a crash something may be missing in the middle: the leader that has answered has it, and all that comes behind. May block.
+    /// After a crash something may be missing in the middle: it is copied from the leader that has answered, with all behind it. May block.
     func mendGap(askedAt asked: FollowedEnd) throws(LogError) {
         _ = try whileFollowing(from: asked) { () throws(LogError) in
             guard let gap = log.gap else { return }

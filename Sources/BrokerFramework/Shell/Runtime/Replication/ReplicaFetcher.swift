@@ -303,7 +303,7 @@ final class ReplicaFetcher: Sendable {
                 if makesFiles { fileMakerCount += 1 }
                 if makesFiles, fileMakerCount > Self.awaitedFileMakerCount { appendAside(answer) } else { take(answer) }
             }
-            findStarts(answers.filter { $0.data.errorCode == .offsetOutOfRange && $0.asked.log != .unknown })
+            findStarts(answers.filter { $0.data.errorCode == .offsetOutOfRange && !$0.asked.hasGap })
             next()
         }
     }
@@ -318,8 +318,12 @@ final class ReplicaFetcher: Sendable {
             cutAside(partition) { [self, diverging = answer.data.divergingEpoch] () throws(LogError) in
                 let committed = partition.highWatermark
                 let kept = partition.keepCommitted(beyond: diverging, askedAt: asked)
-                try partition.cut(epoch: diverging.epoch, end: diverging.endOffset, askedAt: asked)
-                if case let end = partition.log.logEndOffset, end < committed {
+                if asked.hasGap {
+                    try partition.mendGap(askedAt: asked)
+                } else {
+                    try partition.cut(epoch: diverging.epoch, end: diverging.endOffset, askedAt: asked)
+                }
+                if case let end = partition.log.logEndOffset, end < committed, kept != nil || !asked.hasGap {
                     surroundings.logger.error(
                         "records that were committed are cut off, since the leader does not have them\(partition.settings.plugins.rewritesRecords ? "; it may have cleaned them away" : "")",
                         metadata: [
@@ -332,7 +336,7 @@ final class ReplicaFetcher: Sendable {
         where partition.restarts(taking: answer.records, leaderStart: answer.data.logStartOffset, askedAt: asked):
             appendAside(answer)
         case .none: do throws(LogError) { try append(answer) } catch { failed(partition, error) }
-        case .offsetOutOfRange where asked.log == .unknown:
+        case .offsetOutOfRange where asked.hasGap:
             cutAside(partition) { () throws(LogError) in try partition.mendGap(askedAt: asked) }
         case .offsetOutOfRange: backOff(partition.key, mayLast: true)
         default: backOff(partition.key)
