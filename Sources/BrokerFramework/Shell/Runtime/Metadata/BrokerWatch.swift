@@ -19,21 +19,30 @@ package final class BrokerWatch: Sendable {
         package var epoch: Int64
     }
 
-    private struct State {
-        var watched: [Life: Endpoint] = [:]
-        var connections: [Life: OutboundConnection] = [:]
-        var pulses: [Life: AnswerPulse] = [:]
-        /// Those that closed their connection and have not taken another, and since when, in nanoseconds.
-        var away: [Life: Int64] = [:]
-        /// Those whose processes have ended.
-        var gone: Set<Life> = []
-        /// Those that have taken a connection. Others' refusals mean nothing: Kafka's brokers register first and listen then, and
+    /// What is known of one.
+    private struct Watched {
+        let life: Life
+        var endpoint: Endpoint
+        var connection: OutboundConnection?
+        var pulse: AnswerPulse?
+        /// When it closed its connection, if it has not taken another; in nanoseconds.
+        var awaySince: Int64?
+        /// Whether its process has ended.
+        var isGone = false
+        /// Whether it has taken a connection. Refusals before that mean nothing: Kafka's brokers register first and listen then, and
         /// from a controller their address may lead elsewhere.
-        var reached: Set<Life> = []
+        var wasReached = false
+    }
+
+    private struct State {
+        var watched: [NodeID: Watched] = [:]
         /// Until when clients are still told of those that are fenced now, in nanoseconds.
         var left: [NodeID: Int64] = [:]
         var whenGone: (@Sendable (Life) -> Void)?
         var isStopped = false
+
+        subscript(life: Life) -> Watched? { watched[life.broker].flatMap { $0.life == life ? $0 : nil } }
+        var isAnyAway: Bool { watched.values.contains { $0.awaySince != nil } }
     }
 
     private let nodeID: NodeID
@@ -63,15 +72,15 @@ package final class BrokerWatch: Sendable {
     }
 
     /// Those whose processes have ended, and that the metadata still counts on.
-    package var gone: Set<Life> { state.withLock { $0.gone } }
+    package var gone: Set<Life> { state.withLock { Set($0.watched.values.filter(\.isGone).map(\.life)) } }
 
     /// Whether any broker has closed its connection.
     package var isAnyoneAway: Bool { isAnyAway.load(ordering: .relaxed) }
 
     /// Whether a broker has just closed its connection: clients need not be sent there before it takes another.
     package func isAway(_ broker: NodeID) -> Bool {
-        guard isAnyoneAway else { return false }
-        return state.withLock { $0.away.contains { $0.broker == broker && timers.now() - $1 < Self.longestDoubt } }
+        guard isAnyoneAway, let since = state.withLock({ $0.watched[broker]?.awaySince }) else { return false }
+        return timers.now() - since < Self.longestDoubt
     }
 
     /// In nanoseconds. If the controller counts on a broker for longer than that, it may be this node alone that cannot reach it.
@@ -96,29 +105,27 @@ package final class BrokerWatch: Sendable {
     /// Watches the brokers that clients are told of.
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         guard delta.brokersChanged else { return }
-        var watched: [Life: Endpoint] = [:]
+        var endpoints: [Life: Endpoint] = [:]
         let isStranger = configuration.security.login == nil && configuration.security.encryption == nil
         for broker in image.liveBrokers where broker.id != nodeID {
             // A controller that has no login for brokers would wait among all strangers, and take that for silence.
             guard let endpoint = broker.endpoint(on: listener), endpoint.securityProtocol == 0 || !isStranger else {
                 continue
             }
-            watched[Life(broker: broker.id, epoch: broker.epoch)] = endpoint
+            endpoints[Life(broker: broker.id, epoch: broker.epoch)] = endpoint
         }
         let new = state.withLock { state in
             // The metadata may still change while the broker ends.
             guard !state.isStopped else { return [Life]() }
-            let new = watched.keys.filter { state.watched[$0] == nil }
-            for life in state.watched.keys where watched[life] == nil {
-                state.left[life.broker] = timers.deadline(afterMilliseconds: Self.mentionedMilliseconds)
+            for (broker, known) in state.watched where endpoints[known.life] == nil {
+                state.watched[broker] = nil
+                state.left[broker] = timers.deadline(afterMilliseconds: Self.mentionedMilliseconds)
             }
-            state.watched = watched
-            state.connections = state.connections.filter { watched[$0.key] != nil }
-            state.pulses = state.pulses.filter { watched[$0.key] != nil }
-            state.gone = state.gone.filter { watched[$0] != nil }
-            state.away = state.away.filter { watched[$0.key] != nil }
-            state.reached.formIntersection(watched.keys)
-            isAnyAway.store(!state.away.isEmpty, ordering: .relaxed)
+            let new = endpoints.keys.filter { state.watched[$0.broker] == nil }
+            for (life, endpoint) in endpoints {
+                state.watched[life.broker, default: Watched(life: life, endpoint: endpoint)].endpoint = endpoint
+            }
+            isAnyAway.store(state.isAnyAway, ordering: .relaxed)
             return new
         }
         for life in new { connect(to: life) }
@@ -140,14 +147,15 @@ package final class BrokerWatch: Sendable {
         let now = timers.now() / 1_000_000
         let (due, silent) = state.withLock { state in
             var (due, silent) = ([(Life, OutboundConnection)](), [Life]())
-            for life in Set(state.connections.keys).union(state.pulses.keys) {
-                let connection = state.connections[life]
-                switch state.pulses[life, default: AnswerPulse()].beat(at: now, longestSilence: longest) {
-                case .ask: if let connection { due.append((life, connection)) }
+            for (broker, known) in state.watched where known.connection != nil || known.pulse != nil {
+                var pulse = known.pulse ?? AnswerPulse()
+                switch pulse.beat(at: now, longestSilence: longest) {
+                case .ask: if let connection = known.connection { due.append((known.life, connection)) }
                 case .wait: break
-                case .silent where connection?.isLoggingIn.load(ordering: .relaxed) == true: state.pulses[life] = nil
-                case .silent: silent.append(life)
+                case .silent where known.connection?.isLoggingIn.load(ordering: .relaxed) == true: pulse = AnswerPulse()
+                case .silent: silent.append(known.life)
                 }
+                state.watched[broker]?.pulse = pulse
             }
             return (due, silent)
         }
@@ -160,10 +168,10 @@ package final class BrokerWatch: Sendable {
 
     private func answered(_ life: Life) {
         let now = timers.now() / 1_000_000
-        note(life) { state in
-            state.pulses[life]?.answered(at: now)
+        note(life) { known in
+            known.pulse?.answered(at: now)
             // It was only slow.
-            state.gone.remove(life)
+            known.isGone = false
         }
     }
 
@@ -171,10 +179,8 @@ package final class BrokerWatch: Sendable {
     func heard(from node: NodeID) {
         let now = timers.now() / 1_000_000
         state.withLock { state in
-            guard let life = state.pulses.keys.first(where: { $0.broker == node }),
-                state.pulses[life]?.heard(at: now, longestSilence: longestSilenceMilliseconds ?? 0) == true
-            else { return }
-            state.gone.remove(life)
+            let isExcused = state.watched[node]?.pulse?.heard(at: now, longestSilence: longestSilenceMilliseconds ?? 0)
+            if isExcused == true { state.watched[node]?.isGone = false }
         }
     }
 
@@ -183,23 +189,17 @@ package final class BrokerWatch: Sendable {
     /// - Parameter pause: before it is tried again, in milliseconds. Not long at first: a process that ends may still take a connection, and
     ///   drop it.
     private func connect(to life: Life, pause: Int64 = 4) {
-        guard let endpoint = state.withLock({ $0.watched[life] }) else { return }
+        guard let endpoint = state.withLock({ $0[life]?.endpoint }) else { return }
         OutboundConnection.open(
             host: endpoint.host, port: endpoint.port, configuration: configuration
         ) { [self] result in
             switch result {
             case .success(let connection):
-                note(life) { state in
-                    (state.connections[life], state.pulses[life]) = (connection, nil)
-                    state.away[life] = nil
-                    state.gone.remove(life)
-                    state.reached.insert(life)
-                }
+                note(life) { $0 = Watched(life: life, endpoint: $0.endpoint, connection: connection, wasReached: true) }
                 let known = ObjectIdentifier(connection)
                 connection.whenClosed { [weak self] in self?.closed(known, to: life) }
             case .failure(let error):
-                let (isWatched, wasReached) = state.withLock { ($0.watched[life] != nil, $0.reached.contains(life)) }
-                guard isWatched else { return }
+                guard let wasReached = state.withLock({ $0[life]?.wasReached }) else { return }
                 if error.isRefused, wasReached { noteGone(life) }
                 _ = timers.schedule(afterMilliseconds: pause) { [weak self] in
                     self?.connect(to: life, pause: min(2 * pause, Self.longestPause))
@@ -212,29 +212,29 @@ package final class BrokerWatch: Sendable {
 
     /// - Parameter connection: one that another has taken the place of says nothing.
     private func closed(_ connection: ObjectIdentifier, to life: Life) {
-        let isCurrent = state.withLock { state in
-            guard state.connections[life].map(ObjectIdentifier.init) == connection else { return false }
-            state.connections[life] = nil
+        var isCurrent = false
+        note(life) { known in
+            isCurrent = known.connection.map(ObjectIdentifier.init) == connection
+            guard isCurrent else { return }
+            (known.connection, known.awaySince) = (nil, timers.now())
             // Its silence goes on until it takes another.
-            if state.pulses[life]?.isOverdue != true { state.pulses[life] = nil }
-            return true
+            if known.pulse?.isOverdue != true { known.pulse = nil }
         }
-        guard isCurrent else { return }
-        note(life) { $0.away[life] = $0.away[life] ?? timers.now() }
-        connect(to: life)
+        if isCurrent { connect(to: life) }
     }
 
     /// Changes what is known of a broker, if it is still watched.
-    private func note(_ life: Life, _ change: (inout State) -> Void) {
+    private func note(_ life: Life, _ change: (inout Watched) -> Void) {
         state.withLock { state in
-            guard state.watched[life] != nil else { return }
-            change(&state)
-            isAnyAway.store(!state.away.isEmpty, ordering: .relaxed)
+            guard var known = state[life] else { return }
+            change(&known)
+            state.watched[life.broker] = known
+            isAnyAway.store(state.isAnyAway, ordering: .relaxed)
         }
     }
 
     private func noteGone(_ life: Life) {
-        note(life) { $0.gone.insert(life) }
-        state.withLock { $0.watched[life] == nil ? nil : $0.whenGone }?(life)
+        note(life) { $0.isGone = true }
+        state.withLock { $0[life] == nil ? nil : $0.whenGone }?(life)
     }
 }
