@@ -10,47 +10,25 @@ package struct TopicCodecs: Sendable {
     private var accepted: UInt8 = 0
     /// Whether batches of a codec that is not Kafka's come in.
     var takesCustom: Bool { accepted != 0 }
-    /// Those with options of the topic's own, by name.
-    private var own: [String: ContainedCodec] = [:]
-    private var tasks: [String: PluginTask] = [:]
     var uses: [PluginUse] { registry.uses }
 
     /// Those of a topic without options of its own.
     package init(_ registry: CodecRegistry) { self.registry = registry }
 
     /// Those of a topic for whose configs `lookup` finds the values.
-    ///
-    /// - Parameters:
-    ///   - previous: what the topic had so far: a codec that can no longer be made stays as it was.
-    ///   - problems: gets what could not be made, in words for the log.
-    package init(
-        _ registry: CodecRegistry, topic: String, plugins: PluginSet, previous: TopicCodecs?,
-        containment: PluginContainment, problems: inout [String], lookup: ConfigLookup
-    ) {
-        self.registry = registry.contained(by: containment, for: topic)
+    init(_ registry: CodecRegistry, _ maker: inout TopicPlugins.Maker, _ lookup: ConfigLookup) {
+        self.registry = registry.contained(by: maker.containment, for: maker.topic)
         let custom = ConfigDefinition.items(of: lookup("compression.custom") ?? "")
-        for registration in plugins.all(.codec) where !registration.definitions.isEmpty {
-            guard custom.contains(registration.name) || CompressionType(name: registration.name) != nil else {
-                continue
-            }
+        for registration in maker.plugins.all(.codec) where !registration.definitions.isEmpty {
             let name = registration.name
-            let codec: any CompressionCodec
-            do throws(PluginError) {
-                codec = try registration.instance(in: containment.context(of: .codec, name, topic: topic), lookup)
-                tasks[name] = PluginTask(of: codec)
-            } catch {
-                let last = previous?.own[name]?.codec
-                let without = last == nil ? "has its defaults" : "goes on as it was"
-                problems.append(
-                    "The codec '\(name)' cannot be made with the topic's options, and \(without): \(error.message)")
-                guard let last else { continue }
-                codec = last
-                tasks[name] = previous?.tasks[name]
-            }
-            let contained = containment.contained(codec, named: name, topic: topic)
+            guard custom.contains(name) || CompressionType(name: name) != nil,
+                let (codec, _, _) = maker.make(
+                    (any CompressionCodec).self, .codec, name, lookup, without: "the broker's own takes its place")
+            else { continue }
+            let contained = maker.containment.contained(codec, named: name, topic: maker.topic)
             if self.registry.customType(named: name) == nil, codec.type.isCustom {
                 guard self.registry.add(contained, named: name) else {
-                    problems.append(
+                    maker.problems.append(
                         "The codec '\(name)' has the number \(codec.type.rawValue), as '\(registry.name(of: codec.type))' has, "
                             + "and is not served.")
                     continue
@@ -58,9 +36,8 @@ package struct TopicCodecs: Sendable {
             } else {
                 self.registry[codec.type] = contained
             }
-            own[name] = contained
         }
-        accept(custom, plugins, &problems, lookup)
+        accept(custom, maker.plugins, &maker.problems, lookup)
     }
 
     private mutating func accept(

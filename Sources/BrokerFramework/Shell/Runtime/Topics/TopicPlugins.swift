@@ -47,9 +47,7 @@ package struct TopicPlugins: Sendable {
     ) {
         var maker = Maker(
             plugins: schemas.plugins, topic: topic, containment: containment, previous: previous?.made ?? [:])
-        self.codecs = TopicCodecs(
-            codecs, topic: topic, plugins: schemas.plugins, previous: previous?.codecs, containment: containment,
-            problems: &maker.problems, lookup: lookup)
+        self.codecs = TopicCodecs(codecs, &maker, lookup)
         for name in ConfigDefinition.items(of: lookup(PluginKind.cleanupPolicy.prefix) ?? "") {
             if let (policy, use, options) = maker.make(
                 (any CleanupPolicy).self, .cleanupPolicy, name, lookup, without: "nothing is cleaned by it")
@@ -87,14 +85,14 @@ package struct TopicPlugins: Sendable {
     }
 
     /// An instance, and what it found when it asked for its options.
-    private struct Made: Sendable {
+    struct Made: Sendable {
         var instance: any Sendable
         var options: [String: String?]
         var task: PluginTask?
     }
 
     /// Makes instances and their uses.
-    private struct Maker {
+    struct Maker {
         let plugins: PluginSet
         let topic: String
         let containment: PluginContainment
