@@ -150,23 +150,13 @@ extension GroupShard {
     /// - Parameter heartbeat: what has brought it about; nil if the group has changed by itself.
     mutating func changed(_ id: String, by records: [GroupCoordinatorRecord], for heartbeat: ConsumerHeartbeat?) {
         if consumerGroups[id] == nil { endClassic(id) }
-        let isEnd = records.contains { if case .consumerGroupMetadata(_, nil) = $0 { true } else { false } }
-        let ended = isEnd ? consumerGroups[id].map { Array($0.members.keys) } ?? [] : []
         for record in records { replay(record) }
         consumerGroups[id]?.take(heartbeat?.matchers ?? [])
         if records.contains(where: { if case .consumerGroupTargetAssignmentMetadata = $0 { true } else { false } }) {
             consumerGroups[id]?.sharedAt = context.now.monotonic
         }
-        guard let group = consumerGroups[id] else {
-            for member in ended {
-                context.cancel(.consumer(member), of: id)
-                context.cancel(.revocation(member), of: id)
-            }
-            return beginClassic(id)
-        }
-        consumerGroups[id]?.emptiedAt = group.members.isEmpty ? context.now.monotonic : nil
         for case .consumerGroupCurrentMemberAssignment(let key, let value) in records {
-            guard value != nil, let member = group.members[key.memberID] else {
+            guard value != nil, let member = consumerGroups[id]?.members[key.memberID] else {
                 context.cancel(.consumer(key.memberID), of: id)
                 context.cancel(.revocation(key.memberID), of: id)
                 continue
@@ -182,6 +172,8 @@ extension GroupShard {
                 context.cancel(.revocation(member.id), of: id)
             }
         }
+        guard let group = consumerGroups[id] else { return beginClassic(id) }
+        consumerGroups[id]?.emptiedAt = group.members.isEmpty ? context.now.monotonic : nil
     }
 
     /// Takes out, in one change, those who are missed.
