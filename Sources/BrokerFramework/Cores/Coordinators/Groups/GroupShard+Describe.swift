@@ -32,14 +32,12 @@ extension GroupShard {
         return described
     }
 
-    /// How many groups are in each state, and how many offsets are kept, for the metrics.
-    package var census: GroupCensus {
-        var census = GroupCensus()
+    /// Adds how many groups are in each state, and how many offsets are kept, for the metrics.
+    package func count(in census: inout GroupCensus) {
         for group in groups.values { census.groups[group.state, default: 0] += 1 }
         for group in consumerGroups.values { census.consumerGroups[group.state, default: 0] += 1 }
         for known in offsets.values { census.offsetCount += known.count }
-        census.rebalanceCount = context.rebalanceCount
-        return census
+        census.rebalanceCount += context.rebalanceCount
     }
 }
 
@@ -51,13 +49,4 @@ package struct GroupCensus: Hashable, Sendable {
     package var rebalanceCount = 0
 
     package init() {}
-
-    package static func + (left: GroupCensus, right: GroupCensus) -> GroupCensus {
-        var sum = left
-        sum.groups.merge(right.groups, uniquingKeysWith: +)
-        sum.consumerGroups.merge(right.consumerGroups, uniquingKeysWith: +)
-        sum.offsetCount += right.offsetCount
-        sum.rebalanceCount += right.rebalanceCount
-        return sum
-    }
 }

@@ -144,9 +144,9 @@ struct BrokerCollectors: Sendable {
         page.add(.coordinatorsLoading, data.groups.loadingCount)
         page.add(.coordinatorsFailed, data.groups.failedCount)
         collectTransactions(into: &page)
+        var census = GroupCensus()
         // Half a census would look as if groups had gone.
-        guard let censuses = try? data.groups.askAll({ shard, _ in shard.census }) else { return }
-        let census = censuses.reduce(GroupCensus(), +)
+        guard (try? data.groups.askAll({ shard, _ in shard.count(in: &census) })) != nil else { return }
         page.add(.groupCount, census.groups.values.reduce(0, +) + census.consumerGroups.values.reduce(0, +))
         for (metric, state) in [
             (Metric.groupsPreparing, ClassicGroup.State.preparingRebalance),
