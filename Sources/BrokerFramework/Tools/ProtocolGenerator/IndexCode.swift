@@ -82,10 +82,6 @@ struct IndexCode {
         }
     }
 
-    func hasCoordinatorRecords(family: String) -> Bool {
-        schemas.contains { if case .coordinator(family, _) = $0.kind { true } else { false } }
-    }
-
     func coordinatorRecord(family: String, type: String, to code: inout CodeWriter) {
         let records = schemas.compactMap { schema -> (stem: String, member: String)? in
             guard case .coordinator(family, _) = schema.kind else { return nil }
