@@ -19,8 +19,7 @@ function parseField(words, structs) {
     if (word === "=") {
       field.initial = { null: null, true: true, false: false }[words[++index]];
       if (field.initial === undefined) field.initial = Number(words[index]);
-    } else if (word[0] === "#") field.tag = Number(word.slice(1));
-    else if (word === "rigid") field.isRigid = true;
+    } else if (word[0] === "#") field.isTagged = true;
     else if (word !== "~") field.versions = range(word);
   }
   if (!(type in primitives)) field.struct = structs[type] ??= [];
@@ -39,10 +38,11 @@ export function learn(text) {
         open[depth] = structs[words[1]] ??= [];
       } else {
         const field = parseField(words, structs);
-        open[depth - 1].push(field);
+        // No page needs a tagged field.
+        if (!field.isTagged) open[depth - 1].push(field);
         open[depth] = field.struct;
       }
-    } else if (words[0] === "error") errors[words[1]] = words[2].replace(/[A-Z]/g, (letter) => "_" + letter).toUpperCase();
+    } else if (words[0] === "error") errors[words[1]] = words[2];
     else if (words[0] === "api") api = apis[words[1]] = { name: words[1], key: Number(words[2]) };
     else if (words[0] === "versions") api.last = Math.min(range(words[1])[1], lastWithNames[api.name] ?? Infinity);
     else if (words[0] === "flexible") api.flexible = words[1] === "never" ? Infinity : range(words[1])[0];
@@ -105,6 +105,12 @@ class Reader {
       if (byte < 128) return value;
     }
   }
+  skipTags() {
+    for (let count = this.varint(); count > 0; count--) {
+      this.varint();
+      this.skip(this.varint());
+    }
+  }
   raw(count) {
     return new Uint8Array(this.view.buffer, this.view.byteOffset + this.skip(count), count);
   }
@@ -153,7 +159,7 @@ function writeLength(writer, length, isCompact, isShort) {
 function writeOne(writer, field, value, version, isFlexible) {
   if (field.struct) return write(writer, field.struct, value, version, isFlexible);
   const type = primitives[field.type];
-  if (type.size) writeLength(writer, value === null ? -1 : type.size(value), isFlexible && !field.isRigid, type.short);
+  if (type.size) writeLength(writer, value === null ? -1 : type.size(value), isFlexible, type.short);
   if (value !== null) type.write(writer, value);
 }
 
@@ -164,22 +170,11 @@ function writeField(writer, field, value, version, isFlexible) {
 }
 
 function write(writer, fields, values, version, isFlexible) {
-  const tagged = [];
   for (const field of fields) {
-    if (!has(field, version)) continue;
     const value = values[field.name];
-    if (field.tag === undefined) writeField(writer, field, value === undefined ? initial(field) : value, version, isFlexible);
-    else if (value !== undefined) tagged.push(field);
+    if (has(field, version)) writeField(writer, field, value === undefined ? initial(field) : value, version, isFlexible);
   }
-  if (!isFlexible) return;
-  writer.varint(tagged.length);
-  for (const field of tagged) {
-    const part = new Writer();
-    writeField(part, field, values[field.name], version, true);
-    writer.varint(field.tag);
-    writer.varint(part.at);
-    writer.raw(part.bytes);
-  }
+  if (isFlexible) writer.varint(0);
 }
 
 function readLength(reader, isCompact, isShort) {
@@ -191,7 +186,7 @@ function readOne(reader, field, version, isFlexible) {
   if (field.struct) return read(reader, field.struct, version, isFlexible);
   const type = primitives[field.type];
   if (!type.size) return type.read(reader);
-  const length = readLength(reader, isFlexible && !field.isRigid, type.short);
+  const length = readLength(reader, isFlexible, type.short);
   return length < 0 ? null : type.read(reader, length);
 }
 
@@ -207,17 +202,9 @@ function readField(reader, field, version, isFlexible) {
 function read(reader, fields, version, isFlexible) {
   const values = {};
   for (const field of fields) {
-    const isHere = has(field, version) && field.tag === undefined;
-    values[field.name] = isHere ? readField(reader, field, version, isFlexible) : initial(field);
+    values[field.name] = has(field, version) ? readField(reader, field, version, isFlexible) : initial(field);
   }
-  if (!isFlexible) return values;
-  for (let count = reader.varint(); count > 0; count--) {
-    const [tag, size] = [reader.varint(), reader.varint()];
-    const field = fields.find((field) => field.tag === tag && has(field, version));
-    const end = reader.at + size;
-    if (field) values[field.name] = readField(reader, field, version, true);
-    reader.at = end;
-  }
+  if (isFlexible) reader.skipTags();
   return values;
 }
 
@@ -345,10 +332,7 @@ export class Connection {
     try {
       if (primitives.int32.read(reader) !== id) throw new Error("An answer to another request.");
       const isFlexible = version >= api.flexible;
-      if (isFlexible && api.key !== 18) for (let tags = reader.varint(); tags > 0; tags--) {
-        reader.varint();
-        reader.skip(reader.varint());
-      }
+      if (isFlexible && api.key !== 18) reader.skipTags();
       const answer = read(reader, api.response, version, isFlexible);
       answer.errorCode ? reject(new KafkaError(answer.errorCode, answer.errorMessage)) : resolve(answer);
     } catch (error) {

@@ -15,7 +15,7 @@ enum ConsolePages {
     /// What the page goes by to speak Kafka's protocol: the names of the errors, and the requests in the notation of
     /// `Protocol`, without comments and the room between columns, which are for people.
     private static var protocolText: String {
-        let errors = ErrorCode.known.map { "error \($0.rawValue) \($0)".lowercased() }
+        let errors = ErrorCode.known.map { "error \($0.rawValue) \($0)" }
         let schemas = EmbeddedFiles.texts(in: "Protocol/requests").flatMap { _, text in
             text.split(separator: "\n").filter { !$0.hasPrefix("#") }.map { line -> String in
                 line.prefix { $0 == " " } + line.split(separator: " ").joined(separator: " ")
