@@ -1,5 +1,5 @@
 import { salt } from "./cluster.js";
-import { KafkaError } from "./protocol.js";
+import { checked } from "./protocol.js";
 import { Table, h, note, propose, uuid } from "./view.js";
 
 const OPERATIONS = ["unknown", "any", "all", "read", "write", "create", "delete", "alter", "describe", "cluster action",
@@ -40,8 +40,7 @@ export function accessPage(cluster) {
   const newRule = mayChange ? ruleForm() : h("div");
 
   async function make(change) {
-    const failed = (await change()).find((result) => result.errorCode);
-    if (failed) throw new KafkaError(failed.errorCode, failed.errorMessage);
+    (await change()).forEach(checked);
     await refresh();
   }
 

@@ -1,4 +1,4 @@
-import { Connection, KafkaError, errors } from "./protocol.js";
+import { Connection, checked, errors } from "./protocol.js";
 import { place, some } from "./view.js";
 
 const utf8 = new TextEncoder();
@@ -65,7 +65,7 @@ export class Cluster {
     const topics = new Map();
     if (!names) this.known = topics;
     for (const topic of answer.topics) {
-      if (topic.errorCode && mustBeThere && names?.length === 1) throw new KafkaError(topic.errorCode);
+      if (mustBeThere && names?.length === 1) checked(topic);
       topic.partitions.sort((a, b) => a.partitionIndex - b.partitionIndex);
       topics.set(topic.name, topic);
     }
@@ -148,8 +148,7 @@ export class Cluster {
 
   async coordinator(group) {
     const { coordinators } = await this.ask("FindCoordinator", { keyType: 0, coordinatorKeys: [group] });
-    if (coordinators[0].errorCode) throw new KafkaError(coordinators[0].errorCode, coordinators[0].errorMessage);
-    return coordinators[0].nodeId;
+    return checked(coordinators[0]).nodeId;
   }
 
   /**
@@ -192,8 +191,7 @@ export class Cluster {
     const { results: [answer] } = await this.ask("DescribeConfigs", {
       resources: [{ ...resource, configurationKeys: null }], includeSynonyms: true, includeDocumentation: true,
     }, node);
-    if (answer.errorCode) throw new KafkaError(answer.errorCode, answer.errorMessage);
-    return answer.configs;
+    return checked(answer).configs;
   }
 }
 

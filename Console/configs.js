@@ -1,5 +1,5 @@
 import { removals } from "./cleanup.js";
-import { KafkaError } from "./protocol.js";
+import { checked } from "./protocol.js";
 import { bytes, duration, h, note, number, propose } from "./view.js";
 
 const SOURCES = { 1: "set here", 2: "set for the broker", 3: "set for all brokers", 4: "server.properties", 5: "default", 8: "set here" };
@@ -53,7 +53,7 @@ export function configsTab(cluster, name) {
       const { responses: [answer] } = await cluster.ask("IncrementalAlterConfigs", {
         resources: [{ ...resource, configs: [{ name: config.name, configOperation: operation, value }] }], validateOnly,
       }, isTopic ? undefined : name);
-      if (answer.errorCode) throw new KafkaError(answer.errorCode, answer.errorMessage);
+      checked(answer);
     };
     await ask(true);
     // Each broker cleans its replicas by its own default.

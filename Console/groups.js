@@ -1,4 +1,4 @@
-import { KafkaError, assignment } from "./protocol.js";
+import { KafkaError, assignment, checked } from "./protocol.js";
 import { judge, lagOf } from "./verdict.js";
 import { Table, chart, facts, h, link, note, number, place, propose } from "./view.js";
 
@@ -155,8 +155,7 @@ function mover(cluster, group, current) {
         name, partitions: moves.map((move) => ({ partitionIndex: move.partition, committedOffset: move.to, committedMetadata: "" })),
       })),
     }, await cluster.coordinator(group));
-    const failed = answer.topics.flatMap((topic) => topic.partitions).find((partition) => partition.errorCode);
-    if (failed) throw new KafkaError(failed.errorCode);
+    answer.topics.flatMap((topic) => topic.partitions).forEach(checked);
   }
 
   const show = () => propose(preview, async () => {

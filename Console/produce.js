@@ -1,4 +1,4 @@
-import { KafkaError } from "./protocol.js";
+import { checked } from "./protocol.js";
 import { h, note } from "./view.js";
 
 const table = Uint32Array.from({ length: 256 }, (_, byte) => {
@@ -77,8 +77,7 @@ export function produceTab(cluster, name) {
           headers: headers.split("\n").filter(Boolean).map((line) => [line.split(":")[0].trim(), line.split(":").slice(1).join(":").trim()]) });
         const { responses } = await cluster.ask("Produce", { acks: -1, timeoutMs: 20_000,
           topicData: [{ name, partitionData: [{ index: place.partitionIndex, records }] }] }, place.leaderId);
-        const done = responses[0].partitionResponses[0];
-        if (done.errorCode) throw new KafkaError(done.errorCode, done.errorMessage);
+        const done = checked(responses[0].partitionResponses[0]);
         const where = done.baseOffset < 0 ? "where the topic's partitioner wants it" : `to partition ${done.index} at offset ${done.baseOffset}`;
         answer.replaceChildren(note(`Written ${where}.`, "good"));
       } catch (error) {

@@ -230,6 +230,12 @@ export class KafkaError extends Error {
   }
 }
 
+/** An answer, or a part of one; throws if it tells of an error. */
+export function checked(answer) {
+  if (answer.errorCode) throw new KafkaError(answer.errorCode, answer.errorMessage);
+  return answer;
+}
+
 /** How long a broker may be silent, in milliseconds: what it only looks up takes no time. */
 const patience = (name) => (/^(ApiVersions|Metadata|OffsetFetch|List|Describe)/.test(name) ? 8000 : 120_000);
 
@@ -333,8 +339,7 @@ export class Connection {
       if (primitives.int32.read(reader) !== id) throw new Error("An answer to another request.");
       const isFlexible = version >= api.flexible;
       if (isFlexible && api.key !== 18) reader.skipTags();
-      const answer = read(reader, api.response, version, isFlexible);
-      answer.errorCode ? reject(new KafkaError(answer.errorCode, answer.errorMessage)) : resolve(answer);
+      resolve(checked(read(reader, api.response, version, isFlexible)));
     } catch (error) {
       reject(error);
     }

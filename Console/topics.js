@@ -1,7 +1,7 @@
 import { cleanupTab } from "./cleanup.js";
 import { configsTab } from "./configs.js";
 import { readersTab } from "./groups.js";
-import { KafkaError } from "./protocol.js";
+import { checked } from "./protocol.js";
 import { produceTab } from "./produce.js";
 import { recordsTab } from "./records.js";
 import { Table, bytes, chart, facts, h, link, number, uuid } from "./view.js";
@@ -68,7 +68,7 @@ export function topicsPage(cluster) {
         const { topics: [made] } = await cluster.ask("CreateTopics", {
           topics: [{ name, numPartitions: Number(partitions) || -1, replicationFactor: -1 }], timeoutMs: 20_000, validateOnly: false,
         });
-        if (made.errorCode) throw new KafkaError(made.errorCode, made.errorMessage);
+        checked(made);
         location.hash = `#/topics/${encodeURIComponent(name)}`;
       } catch (error) {
         problem.textContent = error.message;
