@@ -7,7 +7,7 @@ import BrokerWire
 import NIOCore
 
 /// The partition in which a coordinator keeps what it knows, as records of one kind.
-struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
+struct CoordinatorLog<Shard: CoordinatorShard>: Sendable {
     let partition: Partition
     /// For a record that fits no batch otherwise: that of a classic group has all its members.
     let compression: CompressionType
@@ -18,12 +18,10 @@ struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
     ///
     /// - Parameters:
     ///   - transaction: the client in whose transaction they are written, if there is one.
-    ///   - growth: how many bytes a record must leave free in a batch of its own.
     ///   - isTorn: false; set if it throws with some of the batches in the log.
     ///   - put: appends a batch to the partition. Each is let go before the next is made: all of them may take gigabytes.
     func append(
-        _ records: [Record], in transaction: TransactionalWriter?, version: (Record) -> Int16, growth: (Record) -> Int,
-        now: Timestamp, isTorn: inout Bool,
+        _ records: [Shard.Record], in transaction: TransactionalWriter?, now: Timestamp, isTorn: inout Bool,
         put: (ByteBuffer, AppendOrigin) throws(PartitionError) -> (end: Offset, isAcknowledged: Bool)
     ) throws(PartitionError) -> (end: Offset, isAcknowledged: Bool) {
         let limit = partition.settings.config.maxMessageBytes
@@ -36,13 +34,13 @@ struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
             ?? .coordinator
         var builder = empty
         for record in records {
-            let (key, value, byteCount) = try Self.encoded(record, version: version(record))
-            let spare = growth(record)
+            let (key, value, byteCount) = try Self.encoded(record)
+            let spare = Shard.growth(after: record)
             if spare > 0, empty.byteCount + byteCount + spare > limit { throw PartitionError(.messageTooLarge) }
             if !builder.isEmpty, builder.byteCount + byteCount > limit {
                 // Nothing that a client sends may tear a write.
                 for other in isTorn ? [] : records {
-                    let (key, value, byteCount) = try Self.encoded(other, version: version(other))
+                    let (key, value, byteCount) = try Self.encoded(other)
                     guard empty.byteCount + byteCount > limit else { continue }
                     var alone = empty
                     alone.append(timestamp: now, key: key, value: value)
@@ -69,11 +67,11 @@ struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
     }
 
     private static func encoded(
-        _ record: Record, version: Int16
+        _ record: Shard.Record
     ) throws(PartitionError) -> (key: ByteBuffer, value: ByteBuffer?, byteCount: Int) {
         do throws(WireError) {
             let key = try record.encodedKey()
-            let value = try record.encodedValue(version: version)
+            let value = try record.encodedValue(version: Shard.valueVersion(of: record))
             return (key, value, key.readableBytes + (value?.readableBytes ?? 0) + recordOverhead)
         } catch { throw PartitionError(.unknownServerError, "\(error)") }
     }
@@ -82,9 +80,7 @@ struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
     private static var recordOverhead: Int { 40 }
 
     /// Lets a shard hear all that is in the log, in order; answers how many records could not be read. May block.
-    func replay<Shard: CoordinatorShard>(
-        to shard: inout Shard
-    ) throws -> (count: Int, unreadable: Int) where Shard.Record == Record {
+    func replay(to shard: inout Shard) throws -> (count: Int, unreadable: Int) {
         var (count, unreadable) = (0, 0)
         var offset = partition.log.logStartOffset
         let end = partition.log.logEndOffset
@@ -112,7 +108,7 @@ struct CoordinatorLog<Record: WireCoordinatorRecord>: Sendable {
                 var records = batch.records(from: payload)
                 while let stored = try records.next() {
                     // What a newer broker wrote, or nobody: the rest still counts.
-                    guard let key = stored.key, let record = try? Record(key: key, value: stored.value) else {
+                    guard let key = stored.key, let record = try? Shard.Record(key: key, value: stored.value) else {
                         unreadable += 1
                         continue
                     }

@@ -47,7 +47,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         var waiting: [@Sendable () -> Void]? = []
     }
 
-    let log: CoordinatorLog<Shard.Record>
+    let log: CoordinatorLog<Shard>
     let lane: SideLane
     /// Clients' steps come into the lane by these, one of each owner at a time.
     let turns = TurnsByName()
@@ -64,7 +64,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     private let appending = Mutex(())
     private let timer = Mutex<(timer: Timers.Timer, number: UInt64)?>(nil)
 
-    init(log: CoordinatorLog<Shard.Record>, lane: SideLane, blank: Shard) {
+    init(log: CoordinatorLog<Shard>, lane: SideLane, blank: Shard) {
         self.log = log
         self.lane = lane
         self.blank = blank
@@ -248,10 +248,8 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
                 case .write(let records, let transaction, let token):
                     var isTorn = false
                     write(token, &state, &followUp, now) { () throws(PartitionError) in
-                        try log.append(
-                            records, in: transaction, version: Shard.valueVersion, growth: Shard.growth,
-                            now: now.wall, isTorn: &isTorn
-                        ) { batch, origin throws(PartitionError) in
+                        try log.append(records, in: transaction, now: now.wall, isTorn: &isTorn) {
+                            batch, origin throws(PartitionError) in
                             try whileActive { () throws(PartitionError) in try log.partition.append(batch, from: origin)
                             }
                         }
