@@ -1,3 +1,4 @@
+import BrokerWorld
 import NIOCore
 import Synchronization
 
@@ -8,36 +9,12 @@ import Synchronization
 final class LoopTurns: Sendable {
     private typealias Turn = @Sendable () -> Void
 
-    /// Turns in the order in which they came, but each owner has one place at a time, however many connections it has.
-    private struct Waiting {
-        private var places: CircularBuffer<(owner: String?, turn: Turn)> = []
-        /// Has every owner that has a place.
-        private var behind: [String: CircularBuffer<Turn>] = [:]
-
-        var first: Turn? { places.first?.turn }
-
-        /// Answers whether it is the only one.
-        mutating func append(_ turn: @escaping Turn, of owner: String?) -> Bool {
-            if let owner {
-                if behind[owner]?.append(turn) != nil { return false }
-                behind[owner] = CircularBuffer(initialCapacity: 1)
-            }
-            places.append((owner, turn))
-            return places.count == 1
-        }
-
-        mutating func removeFirst() {
-            guard let owner = places.removeFirst().owner else { return }
-            if let next = behind[owner]?.popFirst() { places.append((owner, next)) } else { behind[owner] = nil }
-        }
-    }
-
     private let eventLoop: any EventLoop
-    private let waiting = Mutex(Waiting())
+    private let waiting = Mutex(FairQueue())
     /// For how many nanoseconds connections have had the event loop since it last showed that it gets to other things.
     private let busy = Atomic<Int64>(0)
     /// Those who found the loop crowded.
-    private let queue = Mutex(Waiting())
+    private let queue = Mutex(FairQueue())
     /// Whether any stand in the queue, and it is not their turn.
     private let isQueueing = Atomic(false)
     /// How many connections wait that have used up a turn.
@@ -106,9 +83,9 @@ final class LoopTurns: Sendable {
         eventLoop.afterPoll { [self] in
             isQueueing.store(false, ordering: .relaxed)
             busy.store(0, ordering: .relaxed)
-            while busy.load(ordering: .relaxed) < 20_000_000, let turn = queue.withLock({ $0.first }) {
+            while busy.load(ordering: .relaxed) < 20_000_000, let turn = queue.withLock({ $0.first?.work }) {
                 turn()
-                queue.withLock { $0.removeFirst() }
+                queue.withLock { _ = $0.popFirst() }
             }
             guard queue.withLock({ $0.first != nil }) else { return }
             isQueueing.store(true, ordering: .relaxed)
@@ -150,9 +127,9 @@ final class LoopTurns: Sendable {
         var (isMore, count) = (true, 0)
         // A few at a time: what they leave for later is a part of them, and comes before the next.
         repeat {
-            waiting.withLock { $0.first }?()
+            waiting.withLock { $0.first }?.work()
             isMore = waiting.withLock { waiting in
-                waiting.removeFirst()
+                waiting.popFirst()
                 return waiting.first != nil
             }
             count += 1

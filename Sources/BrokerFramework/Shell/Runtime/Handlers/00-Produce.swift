@@ -50,11 +50,7 @@ struct ProduceHandler: APIHandler {
             return
         }
         let mayTransact = request.transaction.map { call.rights.allows(.transaction(.write, $0)) }
-        // librdkafka numbers anew what it has given up in an abort: held up by the network, that would fit into its next transaction.
-        if mayTransact == true, call.peer.isLibrdkafka, gate.isOvertaken(request.transaction ?? "", over: call.peer.id)
-        {
-            return call.close(.networkException)
-        }
+        if mayTransact == true, isGivenUp(request, call) { return call.close(.networkException) }
         var round = PartitionRound(Answers(request), room: Self.quickDecompressedByteCount)
         for (topicIndex, topic) in request.topicData.enumerated() {
             for (index, data) in topic.partitionData.enumerated() {
@@ -65,6 +61,11 @@ struct ProduceHandler: APIHandler {
             }
         }
         end(round, request, call)
+    }
+
+    /// librdkafka numbers anew what it has given up in an abort: held up on its way, that would fit into its next transaction.
+    private func isGivenUp(_ request: ProduceRequest, _ call: Call<ProduceRequest>) -> Bool {
+        call.peer.isLibrdkafka && gate.isOvertaken(request.transaction ?? "", over: call.peer.id)
     }
 
     private func end(_ round: PartitionRound<Answers>, _ request: ProduceRequest, _ call: Call<ProduceRequest>) {
@@ -107,6 +108,10 @@ struct ProduceHandler: APIHandler {
     ) {
         let asked = answers.unverified
         guard let producer = asked.first?.batch else { return }
+        // In a lane the marker of its transaction may have passed it.
+        if call.peer.hasLeft.load(ordering: .relaxed) || isGivenUp(request, call) {
+            return call.close(.networkException)
+        }
         // What comes next may be the next batches of the same producer.
         if call.eventLoop.inEventLoop { call.holdNext() }
         let change = TransactionChange(

@@ -14,7 +14,7 @@ package protocol PartitionWork: Sendable {
 
 /// What is done with a partition's records, by which it is decided on which threads.
 package enum RecordUse: Sendable {
-    /// They are appended, after all that was handed in before.
+    /// They are appended, after all that their owner has handed in before.
     case appending
     /// They are taken or left as they are.
     case asTheyAre

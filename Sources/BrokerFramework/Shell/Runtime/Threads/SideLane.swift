@@ -1,13 +1,13 @@
-internal import DequeModule
+internal import BrokerWorld
 internal import Synchronization
 
-/// The way to one partition on threads where work may take its time: what is appended goes one after the other.
+/// The way to one partition on threads where work may take its time: what is appended goes one after the other, and owners take turns.
 ///
 /// Safe on any thread.
 package final class SideLane: Sendable {
     private struct State {
         var isWanted: Bool
-        var waiting: Deque<(owner: String?, work: @Sendable () -> Void)> = []
+        var waiting = FairQueue()
         var isRunning = false
         /// How much other work is under way.
         var otherCount = 0
@@ -65,7 +65,7 @@ package final class SideLane: Sendable {
         inTurn(for: owner, work)
     }
 
-    /// Runs `work` when all before it is done.
+    /// Runs `work` when all that its owner has brought before is done, and nothing else runs.
     ///
     /// - Parameter owner: the client whose turn it takes on the threads.
     func inTurn(for owner: String? = nil, _ work: @escaping @Sendable () -> Void) {
@@ -78,7 +78,7 @@ package final class SideLane: Sendable {
     /// Answers whether it is the first.
     private func add(_ work: @escaping @Sendable () -> Void, of owner: String?) -> Bool {
         state.withLock { state in
-            state.waiting.append((owner, work))
+            state.waiting.append(work, of: owner)
             inUse.store(true, ordering: .relaxed)
             return !exchange(&state.isRunning, with: true)
         }
@@ -86,9 +86,9 @@ package final class SideLane: Sendable {
 
     /// One at a time, so that lanes take turns on the threads.
     private func runNext() {
-        state.withLock { $0.waiting.popFirst() }?.work()
+        state.withLock { $0.waiting.popFirst() }?()
         let next = state.withLock { state in
-            state.isRunning = !state.waiting.isEmpty
+            state.isRunning = state.waiting.count > 0
             stuckAppends.store(false, ordering: .relaxed)
             inUse.store(state.isWanted || state.isRunning, ordering: .relaxed)
             return state.waiting.first
