@@ -20,7 +20,7 @@ export function transactionsPage(cluster) {
     async () => {
       const { transactionStates: [now] } = await cluster.ask("DescribeTransactions", { transactionalIds: [transactionalId] }, node);
       if (now.transactionState !== "Ongoing" || now.transactionStartTimeMs !== since) throw new Error("That transaction has ended meanwhile.");
-      await cluster.ask("InitProducerId", { transactionalId, transactionTimeoutMs: 60_000, producerId: -1, producerEpoch: -1 }, node);
+      await cluster.ask("InitProducerId", { transactionalId, transactionTimeoutMs: now.transactionTimeoutMs, producerId: -1, producerEpoch: -1 }, node);
       await refresh();
     },
   ]);

@@ -106,7 +106,7 @@ public struct BrokerPlugins: Sendable {
             }
         } catch { throw BrokerStartError(error.message) }
         let all: [any Sendable] = [authorizer] + policies.all + codecs + mechanisms.values.map { $0 as any Sendable }
-        tasks = all.compactMap { PluginTask(of: $0) }
+        tasks = (all + (tls.map { [$0] } ?? [])).compactMap { PluginTask(of: $0) }
     }
 
     static func chosen(_ kind: PluginKind, _ config: BrokerConfig) -> PluginRegistration? {

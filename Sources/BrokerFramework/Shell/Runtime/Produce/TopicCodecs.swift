@@ -19,9 +19,12 @@ package struct TopicCodecs: Sendable {
     init(_ registry: CodecRegistry, _ maker: inout TopicPlugins.Maker, _ lookup: ConfigLookup) {
         self.registry = registry.contained(by: maker.containment, for: maker.topic)
         let custom = ConfigDefinition.items(of: lookup("compression.custom") ?? "")
-        for registration in maker.plugins.all(.codec) where !registration.definitions.isEmpty {
-            let name = registration.name
-            guard custom.contains(name) || CompressionType(name: name) != nil,
+        let all = maker.plugins.all(.codec).filter { !$0.definitions.isEmpty }
+        let used = all.filter { custom.contains($0.name) || CompressionType(name: $0.name) != nil }
+        // What was stored by one that producers may no longer use needs its options, too.
+        let configured = all.filter { $0.definitions.contains { lookup($0.name) ?? $0.standard != $0.standard } }
+        for name in (used + configured).map(\.name).once(by: { $0 }) {
+            guard
                 let (codec, _, _) = maker.make(
                     (any CompressionCodec).self, .codec, name, lookup, without: "the broker's own takes its place")
             else { continue }
