@@ -497,4 +497,11 @@ struct LogRecoveryTests {
     @Test func `every row of the table has a letter of its own`() {
         #expect(Set(LogRecoveryRow.allCases.map(\.rawValue)) == Set("ABCDEFGHIJKLMNOPQRS"))
     }
+
+    @Test(arguments: [true, false]) func `a last batch whose offset was raised is a gap`(clean: Bool) throws {
+        _ = try written(closed: clean)
+        let file = storage.file(path(12, .log))
+        try file.write(ByteBuffer(integer: Int64(16 + 256)), at: file.size() / 3 * 2)
+        #expect(try reopen(clean: clean).gap == 16)
+    }
 }

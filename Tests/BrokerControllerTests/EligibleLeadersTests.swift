@@ -477,4 +477,13 @@ struct EligibleLeadersTests {
         try register(3, end: LogEnd(epoch: 0, offset: 5), &cluster)
         #expect(try partition(cluster).leader == -1)
     }
+
+    @Test func `a last leader with an epoch that never was gives way to one that has as much`() throws {
+        var cluster = try cluster()
+        for broker: NodeID in [3, 2, 1] { try cluster.commit(cluster.controller.fence(broker)) }
+        for (broker, epoch): (NodeID, LeaderEpoch) in [(1, 64), (2, 0), (3, 0)] {
+            try register(broker, end: LogEnd(epoch: epoch, offset: 9), &cluster)
+        }
+        #expect(try partition(cluster).leader == 2)
+    }
 }

@@ -119,7 +119,7 @@ struct PartitionPlanner {
         }
         return change(
             number, of: topic, fallen: ends.map { FallenReplica(broker, ends: $0) },
-            isDamaged: log?.isDamaged == true,
+            isDamaged: log?.isDamaged == true || ends != log?.ends,
             // It may be elected again at once, and would write other records where followers have those that it has lost.
             beginsEpoch: log != nil && partition.leader == broker
         ) { next in

@@ -131,7 +131,8 @@ extension DirectoryLogs {
                 if log.isNameless { try? log.makeDirectory() }
                 // Where all depends on one other replica, the controller has to know who comes next.
                 let isTold =
-                    !wasInOrder || isDamaged || eligible.count <= 1 && !eligible.contains(broker)
+                    !wasInOrder || isDamaged || ends[0].epoch > partition.leaderEpoch
+                    || eligible.count <= 1 && !eligible.contains(broker)
                 return isTold ? RecoveredLog(topic.id, name.partition, ends: ends, isDamaged: isDamaged) : nil
             }
     }
