@@ -504,4 +504,14 @@ struct LogRecoveryTests {
         try file.write(ByteBuffer(integer: Int64(16 + 256)), at: file.size() / 3 * 2)
         #expect(try reopen(clean: clean).gap == 16)
     }
+
+    @Test func `a cut forgets nothing of producers behind damage that nobody has met`() throws {
+        let log = try open(storage)
+        for sequence in 0..<6 as Range<Int32> {
+            try log.append(batch(1, value: 5000, producer: 5, producerEpoch: 0, sequence: sequence))
+        }
+        try damage(0, at: 16)
+        try log.truncate(to: 5, now: 0)
+        #expect(log.activeProducers.map(\.lastSequence) == [4])
+    }
 }

@@ -223,14 +223,10 @@ struct LogLoader: ~Copyable {
     private func soundBatch(
         behind broken: SegmentScan.Break, _ file: any StorageFile, _ segment: Segment, _ offsets: Range<Offset>
     ) throws(StorageError) -> SegmentScan.SoundBatch? {
-        if let next = try SegmentScan.continuation(
-            behind: broken.position, in: file, limit: segment.size, offsets: offsets)
-        {
-            return next
-        }
         // A batch that was cut short has nothing behind it, and what is in it is no batch. One that was flushed has a wrong length.
-        if case .truncated = broken.reason, offsets.lowerBound >= facts.recoveryPoint { return nil }
-        return try SegmentScan.nextSoundBatch(in: file, after: broken.position, limit: segment.size, offsets: offsets)
+        let isTorn = if case .truncated = broken.reason { offsets.lowerBound >= facts.recoveryPoint } else { false }
+        return try SegmentScan.soundBatch(
+            behind: broken.position, in: file, limit: segment.size, offsets: offsets, guesses: !isTorn)
     }
 
     /// Whether a break above the recovery point is no torn tail: something was written behind it, which is done only when

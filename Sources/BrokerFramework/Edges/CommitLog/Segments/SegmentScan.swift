@@ -75,13 +75,19 @@ struct SegmentScan {
             && next.baseOffset > segment.nextOffset + Offset(header.lastOffsetDelta)
     }
 
-    /// Reads all of a segment, stepping over what is known to be damaged; what else is broken ends it.
+    /// Reads all of a segment, stepping over what is damaged: the batches behind that are served, and so have to count.
     mutating func runPastDamage(_ file: any StorageFile, of known: Segment) throws(StorageError) {
         offsetLimit = known.nextOffset
-        while let broken = try run(file, to: known.size) {
-            guard let damage = known.damage.first(where: { $0.positions.contains(broken.position) }) else { return }
-            segment.size = damage.positions.upperBound
-            segment.nextOffset = damage.offsets.upperBound
+        while let broken = try run(file, to: known.size)?.position {
+            if let damage = known.damage.first(where: { $0.positions.contains(broken) }) {
+                (segment.size, segment.nextOffset) = (damage.positions.upperBound, damage.offsets.upperBound)
+                continue
+            }
+            guard segment.nextOffset < offsetLimit,
+                let sound = try Self.soundBatch(
+                    behind: broken, in: file, limit: known.size, offsets: segment.nextOffset..<offsetLimit)
+            else { return }
+            (segment.size, segment.nextOffset) = (sound.position, sound.header.baseOffset)
         }
     }
 
@@ -120,8 +126,10 @@ struct SegmentScan {
 
     /// Where sound batches go on behind a broken one: at the end that its header states, or that of the next broken one.
     /// Whatever else looks like a batch may be part of a record, and those hold what producers like.
-    static func continuation(
-        behind broken: Int, in file: any StorageFile, limit: Int, offsets: Range<Offset>
+    ///
+    /// - Parameter guesses: whether one is searched for where no header leads to any.
+    static func soundBatch(
+        behind broken: Int, in file: any StorageFile, limit: Int, offsets: Range<Offset>, guesses: Bool = true
     ) throws(StorageError) -> SoundBatch? {
         var scanner = BatchScanner(file, from: broken, limit: limit)
         var next = offsets.lowerBound
@@ -135,7 +143,7 @@ struct SegmentScan {
             }
             next = header.nextOffset
         }
-        return nil
+        return guesses ? try nextSoundBatch(in: file, after: broken, limit: limit, offsets: offsets) : nil
     }
 
     /// The position after `position` of the next batch that is sound, lies within `offsets`, and from which batches lead
