@@ -16,6 +16,8 @@ struct JoinGroupHandler: APIHandler {
     func isQuick(_ request: JoinGroupRequest) -> Bool { true }
 
     func handle(_ request: JoinGroupRequest, _ call: Call<JoinGroupRequest>) {
+        let client = GroupClient(id: call.context.clientID ?? "", address: call.context.host)
+        let call = call.lightened
         @Sendable func refuse(_ code: ErrorCode) {
             call.respond(.failure(code, memberID: request.memberID, version: call.version))
         }
@@ -23,7 +25,6 @@ struct JoinGroupHandler: APIHandler {
         guard request.protocols.count <= GroupSettings.maximumProtocolCount else {
             return refuse(.inconsistentGroupProtocol)
         }
-        let client = GroupClient(id: call.context.clientID ?? "", address: call.context.host)
         let names = [request.groupID, request.groupInstanceID ?? client.id] + request.protocols.map(\.name)
         // An id that was given out here is one of those names, a hyphen and a UUID.
         let stem = String(request.memberID.unicodeScalars.dropLast(37))

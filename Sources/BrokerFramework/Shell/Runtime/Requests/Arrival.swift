@@ -7,7 +7,7 @@ import NIOCore
 struct Arrival: Sendable {
     let version: Int16
     let correlationID: Int32
-    let clientID: String?
+    var clientID: String?
     let byteCount: Int
     let peer: Peer
     let reply: Reply

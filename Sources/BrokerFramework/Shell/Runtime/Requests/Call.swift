@@ -81,6 +81,16 @@ package final class Call<Request: WireRequest>: Sender {
     /// Lets the connection's next request begin after all.
     func letNext() { reply.letNext() }
 
+    /// The same call, fit to wait for long outside all budgets: a client's id can have 32 KB.
+    var lightened: Call {
+        guard let id = arrival.clientID, id.utf8.count > 512 else { return self }
+        var arrival = arrival
+        arrival.clientID = id.excerpt
+        return Call(
+            arrival, rights: rights, isCharged: isCharged, dispatcher: dispatcher, metrics: metrics,
+            diversion: diversion)
+    }
+
     /// Says that what is needed of a request has been copied, for one whose answer may take days.
     func releaseFrame() { reply.releaseFrame() }
 
