@@ -52,12 +52,8 @@ extension GroupMember {
     /// The coordinator refused a join or sync.
     mutating func refused(_ error: ErrorCode, _ what: String) {
         switch error {
-        case .unknownMemberId:
-            lose(keepsID: false)
-        case .illegalGeneration:
-            lose(keepsID: true)
-        case .fencedInstanceId:
-            fence()
+        case .unknownMemberId, .illegalGeneration, .fencedInstanceId:
+            expelled(by: error)
         case .rebalanceInProgress where phase == .syncing:
             // The group has begun anew; what the member holds is still its own.
             phase = .wantsJoin
@@ -84,9 +80,7 @@ extension GroupMember {
         case .rebalanceInProgress:
             lastSign = now
             wantRejoin("the group rebalances")
-        case .unknownMemberId: lose(keepsID: false)
-        case .illegalGeneration: lose(keepsID: true)
-        case .fencedInstanceId: fence()
+        case .unknownMemberId, .illegalGeneration, .fencedInstanceId: expelled(by: code)
         // Whatever else is wrong, joining again brings it to light.
         default: if !code.isRetriable { wantRejoin("a heartbeat was refused: \(code)") }
         }
@@ -99,9 +93,7 @@ extension GroupMember {
         case _ where refused != identity || !phase.isActive: break
         // The join may have made a new generation, of which its answer is still to tell.
         case .unknownMemberId where phase == .joining, .illegalGeneration where phase == .joining: break
-        case .unknownMemberId: lose(keepsID: false)
-        case .illegalGeneration: lose(keepsID: true)
-        case .fencedInstanceId: fence()
+        case .unknownMemberId, .illegalGeneration, .fencedInstanceId: expelled(by: error)
         case .rebalanceInProgress where phase == .stable: wantRejoin("a commit met a rebalance")
         default: break
         }
@@ -131,9 +123,9 @@ extension GroupMember {
         }
     }
 
-    /// Another process has the member's place.
-    mutating func fence() {
-        lose(keepsID: false)
-        phase = .fenced
+    /// The coordinator does not know the member, or only in another generation, or has given its place to another process.
+    private mutating func expelled(by error: ErrorCode) {
+        lose(keepsID: error == .illegalGeneration)
+        if error == .fencedInstanceId { phase = .fenced }
     }
 }
