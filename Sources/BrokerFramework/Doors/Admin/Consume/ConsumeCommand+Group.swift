@@ -111,9 +111,8 @@ private struct GroupReader {
 
     /// Leaves records that were not written to whoever reads next.
     private func giveBack(_ records: ArraySlice<ConsumerRecord>) async {
-        let starts = Dictionary(records.map { ($0.topicPartition, $0.offset) }) { first, _ in first }
         // A partition that is not ours any more is read on by its owner.
-        for (partition, offset) in starts { try? await consumer.seek(partition, to: .offset(offset)) }
+        for (partition, offset) in records.firstOffsets { try? await consumer.seek(partition, to: .offset(offset)) }
     }
 
     /// Commits where the member is, so that the group is known to be at the end of partitions that gave it no records.

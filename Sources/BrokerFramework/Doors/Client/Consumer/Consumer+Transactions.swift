@@ -29,7 +29,7 @@ extension Consumer {
     /// How far the records, all that the last poll gave out, have brought the consumer.
     func progress(over records: [ConsumerRecord]) throws(ClientError) -> ConsumerProgress {
         let group = try membership()
-        let starts = Dictionary(records.map { ($0.topicPartition, $0.offset) }) { first, _ in first }
+        let starts = records.firstOffsets
         let ends = positions(starts.keys)
         return ConsumerProgress(
             ranges: starts.reduce(into: [:]) { ranges, start in

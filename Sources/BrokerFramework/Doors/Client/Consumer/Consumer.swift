@@ -117,18 +117,11 @@ public actor Consumer {
     func withdraw(_ withdrawn: some Sequence<TopicPartition>) {
         let withdrawn = Set(withdrawn)
         guard handout.rest.contains(where: { withdrawn.contains($0.topicPartition) }) else { return }
-        var kept: [ConsumerRecord] = []
-        var next: [TopicPartition: Offset] = [:]
-        for record in handout.takeRest() {
-            let partition = record.topicPartition
-            if !withdrawn.contains(partition) {
-                kept.append(record)
-            } else if next[partition] == nil {
-                next[partition] = record.offset
-            }
+        let rest = handout.takeRest()
+        handout = Handout(rest.filter { !withdrawn.contains($0.topicPartition) })
+        for (partition, offset) in rest.firstOffsets where withdrawn.contains(partition) {
+            partitions[partition]?.seek(.offset(offset), generation: nextGeneration())
         }
-        handout = Handout(kept)
-        for (partition, offset) in next { partitions[partition]?.seek(.offset(offset), generation: nextGeneration()) }
     }
 
     /// The offset of the next record to be given out; nil while that is still to be found out.
@@ -138,8 +131,8 @@ public actor Consumer {
     func positions(_ asked: some Sequence<TopicPartition>) -> [TopicPartition: Offset] {
         var positions: [TopicPartition: Offset] = [:]
         for partition in asked { positions[partition] = partitions[partition]?.nextOffset }
-        for record in handout.rest.reversed() where positions[record.topicPartition] != nil {
-            positions[record.topicPartition] = record.offset
+        for (partition, offset) in handout.rest.firstOffsets where positions[partition] != nil {
+            positions[partition] = offset
         }
         return positions
     }

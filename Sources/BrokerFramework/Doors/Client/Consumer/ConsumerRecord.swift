@@ -31,6 +31,13 @@ public struct ConsumerRecord: Sendable, Hashable {
     public var topicPartition: TopicPartition { TopicPartition(topic: topic, partition: partition) }
 }
 
+extension Sequence<ConsumerRecord> {
+    /// Where the records of each partition begin.
+    package var firstOffsets: [TopicPartition: Offset] {
+        Dictionary(map { ($0.topicPartition, $0.offset) }) { first, _ in first }
+    }
+}
+
 /// Where to read on in a partition.
 public enum SeekPosition: Sendable, Hashable {
     case offset(Offset)
