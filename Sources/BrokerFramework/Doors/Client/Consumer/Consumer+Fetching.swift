@@ -228,12 +228,10 @@ extension Consumer {
                 partition: item.partition.partition, currentLeaderEpoch: -1, fetchOffset: item.offset,
                 lastFetchedEpoch: version >= 12 ? item.lastEpoch : -1,
                 partitionMaxBytes: configuration.maximumPartitionFetchByteCount)
-            if topics.last?.topic == item.partition.topic, topics.last?.topicID == item.topicID {
-                topics[topics.count - 1].partitions.append(partition)
-            } else {
-                topics.append(
-                    .init(topic: item.partition.topic, topicID: item.topicID, partitions: [partition]))
+            if topics.last?.topic != item.partition.topic || topics.last?.topicID != item.topicID {
+                topics.append(.init(topic: item.partition.topic, topicID: item.topicID, partitions: []))
             }
+            topics[topics.count - 1].partitions.append(partition)
         }
         return FetchRequest(
             maxWaitMs: configuration.maximumFetchWaitMilliseconds, minBytes: configuration.minimumFetchByteCount,
@@ -244,12 +242,8 @@ extension Consumer {
     // MARK: Answers
 
     private func take(_ response: FetchResponse, _ asked: [Asked], isByID: Bool) {
-        var items: [TopicPartition: Asked] = [:]
-        var names: [TopicID: String] = [:]
-        for item in asked {
-            items[item.partition] = item
-            names[item.topicID] = item.partition.topic
-        }
+        let items = Dictionary(asked.map { ($0.partition, $0) }) { $1 }
+        let names = Dictionary(asked.map { ($0.topicID, $0.partition.topic) }) { $1 }
         for topic in response.responses {
             guard let name = isByID ? names[topic.topicID] : topic.topic else { continue }
             for answer in topic.partitions {

@@ -222,15 +222,10 @@ public actor Consumer {
                 continue
             }
             defer { partitions[partition]?.lastEpoch = fetched.lastEpoch }
-            var isAtEnd = false
             // Taken out while it is read, so that its buffers are not shared.
             partitions[partition]?.fetched = nil
             do throws(ClientError) {
-                while records.count < configuration.maximumPollRecordCount {
-                    guard let record = try fetched.next(reader) else {
-                        isAtEnd = true
-                        break
-                    }
+                while records.count < configuration.maximumPollRecordCount, let record = try fetched.next(reader) {
                     records.append(record)
                 }
             } catch {
@@ -242,8 +237,10 @@ public actor Consumer {
             }
             lastServed = partition
             partitions[partition]?.position = .offset(fetched.position)
-            if !isAtEnd { partitions[partition]?.fetched = fetched }
-            if records.count >= configuration.maximumPollRecordCount { break }
+            if records.count >= configuration.maximumPollRecordCount {
+                partitions[partition]?.fetched = fetched
+                break
+            }
         }
         return records
     }
