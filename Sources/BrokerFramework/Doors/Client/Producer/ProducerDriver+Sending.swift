@@ -202,7 +202,6 @@ extension ProducerDriver {
                     state.connections[node] = connection
                     state.core.setReady(node, true)
                     state.nodeFailures[node] = nil
-                    state.connecting.remove(node)
                 }
             } catch {
                 state.withLock { $0.core.missed(error) }
@@ -213,8 +212,8 @@ extension ProducerDriver {
                     if let known = await cluster.cached(topic) { learn(known) }
                 }
                 await pause(cluster.configuration.reconnectBackoff, after: false, \.nodeFailures[node])
-                state.withLock { _ = $0.connecting.remove(node) }
             }
+            state.withLock { _ = $0.connecting.remove(node) }
             wake()
         }
     }
@@ -232,18 +231,12 @@ extension ProducerDriver {
                     try response.errorCode.check("producer id")
                     return ProducerIdentity(id: response.producerID, epoch: response.producerEpoch)
                 }
-                state.withLock { state in
-                    state.core.setIdentity(identity)
-                    state.isAskingForIdentity = false
-                }
+                state.withLock { $0.core.setIdentity(identity) }
             } catch {
                 // Without an id nothing can be sent: what waits has failed, for this reason.
-                let deliveries = state.withLock { state in
-                    state.isAskingForIdentity = false
-                    return state.abandon(error)
-                }
-                settle(deliveries)
+                settle(state.withLock { $0.abandon(error) })
             }
+            state.withLock { $0.isAskingForIdentity = false }
             wake()
         }
     }
