@@ -36,15 +36,12 @@ extension AdminClient {
     public func describeLogDirectories(
         of brokers: [NodeID]? = nil, topics: [String]? = nil
     ) async throws(ClientError) -> [LogDirectoryDescription] {
-        var wanted: [DescribeLogDirsRequest.DescribableLogDirTopic]?
-        if let topics {
-            wanted = []
-            for name in topics {
-                let topic = try await describeTopic(name)
-                wanted?.append(.init(topic: name, partitions: topic.partitions.map(\.index)))
-            }
+        var wanted: [DescribeLogDirsRequest.DescribableLogDirTopic] = []
+        for name in topics ?? [] {
+            let topic = try await describeTopic(name)
+            wanted.append(.init(topic: name, partitions: topic.partitions.map(\.index)))
         }
-        let request = DescribeLogDirsRequest(topics: wanted)
+        let request = DescribeLogDirsRequest(topics: topics == nil ? nil : wanted)
         return try await cluster.retrying { () async throws(ClientError) in
             try await cluster.refresh([])
             let known = await cluster.metadata.brokers.keys.sorted()

@@ -89,7 +89,7 @@ final class TransactionSession: Sendable {
         let request = InitProducerIdRequest(
             transactionalID: id, transactionTimeoutMs: Int32(clamping: timeoutMilliseconds), producerID: known.id,
             producerEpoch: known.epoch)
-        let response = try await ask(request, within: 3...6, \.errorCode)
+        let response = try await ask(request, within: 3...6)
         return TransactionIdentity(transactionalID: id, producer: adopt(response.producerID, response.producerEpoch))
     }
 
@@ -99,7 +99,7 @@ final class TransactionSession: Sendable {
         let request = EndTxnRequest(
             transactionalID: id, producerID: transaction.producer.id, producerEpoch: transaction.producer.epoch,
             committed: isCommitted)
-        let response = try await ask(request, within: 5...5, \.errorCode)
+        let response = try await ask(request, within: 5...5)
         _ = adopt(response.producerID, response.producerEpoch)
     }
 
@@ -114,14 +114,14 @@ final class TransactionSession: Sendable {
 
     /// Asks the coordinator, wherever it is by then, until it succeeds.
     private func ask<Request: WireRequest>(
-        _ request: Request, within versions: ClosedRange<Int16>, _ error: (Request.Response) -> ErrorCode
-    ) async throws(ClientError) -> Request.Response {
+        _ request: Request, within versions: ClosedRange<Int16>
+    ) async throws(ClientError) -> Request.Response where Request.Response: TopLevelErrorResponse {
         do throws(ClientError) {
             return try await cluster.retrying { () async throws(ClientError) in
                 do throws(ClientError) {
                     let connection = try await coordinator.connection(for: .transactions)
                     let response = try await connection.send(request, within: versions)
-                    try error(response).check("transactional id '\(id)'")
+                    try response.errorCode.check("transactional id '\(id)'")
                     return response
                 } catch {
                     // One that does not answer may not be the coordinator any more.
