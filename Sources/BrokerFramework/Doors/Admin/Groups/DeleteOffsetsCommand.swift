@@ -37,9 +37,8 @@ struct DeleteOffsetsCommand: AsyncParsableCommand {
                 }
             }.sorted()
             guard !partitions.isEmpty else {
-                if committed.isEmpty, case .failure(let error)? = await admin.describeGroups([group]).first {
-                    throw await admin.failure(error, ofGroup: group, connection)
-                }
+                // Says so if there is no such group.
+                if committed.isEmpty { _ = try await admin.describeGroup(group, connection) }
                 throw CommandFailure(
                     "Group '\(group)' has committed nothing there.", kind: .notFound,
                     advice: "See what it has with 'broker groups describe'.")

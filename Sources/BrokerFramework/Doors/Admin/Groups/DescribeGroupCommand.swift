@@ -34,12 +34,8 @@ struct DescribeGroupCommand: AsyncParsableCommand {
         try await connection.withAdmin { admin in
             let groups = all ? try await admin.listGroups().map(\.id) : names
             var out = Output()
-            for (id, result) in zip(groups, await admin.describeGroups(groups)) {
-                let group: GroupDescription
-                do throws(ClientError) { group = try result.get() } catch {
-                    out.flush()
-                    throw await admin.failure(error, ofGroup: id, connection)
-                }
+            for id in groups {
+                let group = try await admin.describeGroup(id, connection)
                 let held = group.members.flatMap { $0.assignment ?? [] }
                 let progress = try await admin.groupLag(group.id, others: held)
                 switch output {

@@ -22,6 +22,13 @@ extension AdminClient {
         return failure
     }
 
+    func describeGroup(_ id: String, _ connection: ConnectionOptions) async throws -> GroupDescription {
+        switch await describeGroups([id])[0] {
+        case .success(let group): return group
+        case .failure(let error): throw await failure(error, ofGroup: id, connection)
+        }
+    }
+
     /// The group whose name is like this one; nil if there is none.
     func nearestGroup(to group: String) async -> String? {
         guard let known = try? await listGroups().map(\.id) else { return nil }

@@ -60,11 +60,8 @@ struct GroupLagCommand: AsyncParsableCommand {
     private func look(
         at groups: [String], _ known: inout [String: Progress], _ admin: AdminClient
     ) async throws {
-        for (id, result) in zip(groups, await admin.describeGroups(groups)) {
-            let group: GroupDescription
-            do throws(ClientError) { group = try result.get() } catch {
-                throw await admin.failure(error, ofGroup: id, connection)
-            }
+        for id in groups {
+            let group = try await admin.describeGroup(id, connection)
             let lags = try await admin.groupLag(id, others: group.members.flatMap { $0.assignment ?? [] })
             let now = admin.cluster.configuration.world.monotonicMilliseconds
             var progress = known[id] ?? Progress()
