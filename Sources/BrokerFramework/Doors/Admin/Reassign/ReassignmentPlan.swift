@@ -27,7 +27,6 @@ struct ReassignmentPlan {
     private(set) var changes: [Change] = []
     var copiedByteCount: Int64 { changes.reduce(0) { $0 + $1.copiedByteCount } }
 
-    private let brokers: [Broker]
     private let racks: [NodeID: String]
     private let meanByteCount: Int64
     private var load: [NodeID: Int64] = [:]
@@ -41,7 +40,6 @@ struct ReassignmentPlan {
     init(
         _ partitions: [Partition], on brokers: [Broker], replicationFactor: Int? = nil, balances: Bool
     ) throws(CommandFailure) {
-        self.brokers = brokers.sorted { $0.id < $1.id }
         racks = Dictionary(brokers.map { ($0.id, $0.rack ?? "broker \($0.id)") }) { first, _ in first }
         meanByteCount = partitions.reduce(0) { $0 + $1.byteCount } / Int64(max(partitions.count, 1))
         let largestFirst = partitions.sorted { ($1.byteCount, $0.partition) < ($0.byteCount, $1.partition) }
@@ -52,7 +50,7 @@ struct ReassignmentPlan {
                 throw CommandFailure(
                     "\(partition.partition) would have \(factor) replicas on \(HumanUnits.count(brokers.count, "broker")).",
                     advice: "Start more brokers, or have fewer replicas: broker reassign plan --replication-factor "
-                        + "\(brokers.count)" + self.brokers.map { " --broker \($0.id)" }.joined())
+                        + "\(brokers.count)" + racks.keys.sorted().map { " --broker \($0)" }.joined())
             }
             next.append(Array(partition.replicas.filter { racks[$0] != nil }.prefix(factor)))
             for replica in next[next.count - 1] { load[replica, default: 0] += weight(partition) }
@@ -82,10 +80,10 @@ struct ReassignmentPlan {
     /// The broker with least to do, of a rack that has no replica yet if there is one.
     private func best(beside replicas: [NodeID]) -> NodeID? {
         let taken = Set(replicas.compactMap { racks[$0] })
-        return brokers.filter { !replicas.contains($0.id) }.min { left, right in
-            (taken.contains(racks[left.id] ?? "") ? 1 : 0, load[left.id, default: 0], left.id)
-                < (taken.contains(racks[right.id] ?? "") ? 1 : 0, load[right.id, default: 0], right.id)
-        }?.id
+        func rank(_ broker: NodeID) -> (Int, Int64, NodeID) {
+            (taken.contains(racks[broker] ?? "") ? 1 : 0, load[broker, default: 0], broker)
+        }
+        return racks.keys.filter { !replicas.contains($0) }.min { rank($0) < rank($1) }
     }
 
     /// Moves replicas from brokers that would still have more to do than those that take them, and to racks that have none.
