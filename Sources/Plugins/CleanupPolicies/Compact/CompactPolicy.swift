@@ -58,7 +58,7 @@ public struct CompactPolicy: RecordCleanupPolicy, Plugin {
         NewestByKey(
             keyCountLimit: max(1, log.memoryByteCount / NewestByKey.keyByteCount),
             firstUnseen: log.firstUncleanedOffset, now: log.now,
-            deleteRetention: configuration.deleteRetentionMilliseconds)
+            deleteHorizon: log.now + configuration.deleteRetentionMilliseconds)
     }
 }
 
@@ -67,20 +67,13 @@ struct NewestByKey: RecordFilter {
     /// What it takes in memory to remember a key.
     static let keyByteCount = 50
 
-    private let keyCountLimit: Int
-    private let firstUnseen: Offset
-    private let now: Timestamp
+    let keyCountLimit: Int
+    let firstUnseen: Offset
+    let now: Timestamp
     let deleteHorizon: Timestamp?
-    private var newest: [KeyDigest: Offset] = [:]
+    var newest: [KeyDigest: Offset] = [:]
     /// Whether tombstones of the batch that is looked at may go.
-    private var isPastHorizon = false
-
-    init(keyCountLimit: Int, firstUnseen: Offset, now: Timestamp, deleteRetention: Int64) {
-        self.keyCountLimit = keyCountLimit
-        self.firstUnseen = firstUnseen
-        self.now = now
-        deleteHorizon = now + deleteRetention
-    }
+    var isPastHorizon = false
 
     mutating func begin(deleteHorizon: Timestamp?) { isPastHorizon = deleteHorizon.map { $0 <= now } ?? false }
 
