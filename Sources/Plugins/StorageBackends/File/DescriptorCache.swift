@@ -46,7 +46,8 @@ final class DescriptorCache: Sendable {
 
     /// Notes that `slot` holds a descriptor now, and makes others give theirs up if there are too many.
     func opened(_ slot: Slot) {
-        let evicted: [StorageDescriptor] = clock.withLockedValue { clock in
+        // What is evicted is returned, so that it is closed outside the lock.
+        _ = clock.withLockedValue { clock -> [StorageDescriptor] in
             // Another thread may have taken it away again.
             if slot.place < 0, slot.held.withLock({ $0 != nil }) {
                 slot.place = clock.slots.count
@@ -55,16 +56,11 @@ final class DescriptorCache: Sendable {
             let leased = max(0, openCount.load(ordering: .relaxed) - clock.slots.count)
             return evict(downTo: max(1, limit - leased), sparing: slot, in: &clock)
         }
-        // Closing happens here, outside the lock.
-        _ = evicted
     }
 
     /// Gives up a quarter of the descriptors, for when the system has none left.
     func shrink() {
-        let evicted: [StorageDescriptor] = clock.withLockedValue { clock in
-            evict(downTo: clock.slots.count * 3 / 4, sparing: nil, in: &clock)
-        }
-        _ = evicted
+        _ = clock.withLockedValue { clock in evict(downTo: clock.slots.count * 3 / 4, sparing: nil, in: &clock) }
     }
 
     /// Takes `slot`'s descriptor away.
