@@ -93,14 +93,13 @@ struct ModelLog: Equatable {
     private(set) var active: Segment
     private var highWatermark: Offset
     private var firstUncleaned: Offset = 0
-    private let now: Timestamp
+    private let now = CleanupPolicyExam.now
     /// What a pass may take for what it notes: in some logs next to nothing.
     private let memoryByteCount: Int
 
     init(seed: UInt64) {
         var chance = SeededChance(seed: seed)
         memoryByteCount = seed % 3 == 0 ? 200 : 1 << 20
-        now = CleanupPolicyExam.now
         var offset: Offset = 0
         var time = now - Int64.random(in: 0...40, using: &chance) * 86_400_000
         var all: [Segment] = []
@@ -170,13 +169,8 @@ struct ModelLog: Equatable {
         let chosen = committed.indices.filter {
             range.lowerBound <= segments[$0].base && segments[$0].next <= range.upperBound
         }
-        var end = chosen.last.map { segments[$0].next } ?? range.lowerBound
-        observing: for index in chosen {
-            for record in segments[index].records where !filter.observe(record) {
-                end = record.offset
-                break observing
-            }
-        }
+        let unseen = chosen.flatMap { segments[$0].records }.first { !filter.observe($0) }
+        let end = unseen?.offset ?? chosen.last.map { segments[$0].next } ?? range.lowerBound
         for index in chosen {
             segments[index].records.removeAll { $0.offset < end && !filter.keeps($0) }
         }

@@ -169,9 +169,7 @@ struct StorageClaim {
     }
 
     private static func exists(_ path: String, _ storage: any StorageBackend) throws -> Bool {
-        let slash = path.lastIndex(of: "/")
-        let directory = slash.map { String(path[..<$0]) } ?? ""
-        let name = slash.map { String(path[path.index(after: $0)...]) } ?? path
-        return try storage.list(directory).contains { $0.name == name }
+        let parts = path.split(separator: "/").map { String($0) }
+        return try storage.list(parts.dropLast().joined(separator: "/")).contains { $0.name == parts.last }
     }
 }
