@@ -105,15 +105,14 @@ extension TestBroker {
         in batch: RecordBatch, partition: PartitionIndex, from offset: Offset
     ) throws -> [StoredRecord] {
         guard !batch.header.attributes.contains(.control) else { return [] }
-        let compression = batch.header.attributes.compression
         var payload = batch.payload
-        if let codec = codecs.first(where: { $0.type == compression }) {
+        if let codec = codecs.first(where: { $0.type == batch.header.attributes.compression }) {
             payload = ByteBuffer()
             try codec.decompress(batch.payload, limit: 1 << 30, into: &payload)
         }
         var records = batch.records(from: payload)
         // The log may begin in the middle of a batch.
         return try records.collect().filter { $0.offset >= offset }
-            .map { StoredRecord($0, partition: partition, header: batch.header, compression: compression) }
+            .map { StoredRecord($0, partition: partition, header: batch.header) }
     }
 }

@@ -41,13 +41,8 @@ public struct APIVersions: Sendable, Hashable {
                         + KafkaRelease.all.map(\.key).joined(separator: ", ") + ".")
             }
             return { api, served in
-                guard !missing.contains(api) else { return nil }
-                var newest = served.upperBound
-                if let released {
-                    guard let version = released[api] else { return nil }
-                    newest = min(newest, version)
-                }
-                if let cap = caps[api] { newest = min(newest, cap) }
+                guard !missing.contains(api), released == nil || released?[api] != nil else { return nil }
+                let newest = min(served.upperBound, released?[api] ?? .max, caps[api] ?? .max)
                 return newest >= served.lowerBound ? served.lowerBound...newest : nil
             }
         }
