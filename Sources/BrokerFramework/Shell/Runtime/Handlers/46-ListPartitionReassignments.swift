@@ -30,9 +30,7 @@ struct ListPartitionReassignmentsHandler: APIHandler {
     static func answer(
         _ request: ListPartitionReassignmentsRequest, _ rights: Rights, _ image: MetadataImage
     ) -> ListPartitionReassignmentsResponse {
-        guard rights.allows(.cluster(.describe)) else {
-            return .init(errorCode: .clusterAuthorizationFailed, errorMessage: "Not authorized.")
-        }
+        guard rights.allows(.cluster(.describe)) else { return .init(KafkaError.noRight) }
         var response = ListPartitionReassignmentsResponse(errorMessage: nil)
         let topics = request.topics?.once(by: \.name).compactMap { image.topics[$0.name] } ?? Array(image.topics.all)
         response.topics = topics.compactMap { topic in

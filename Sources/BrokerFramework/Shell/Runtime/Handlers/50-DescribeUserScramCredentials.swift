@@ -1,3 +1,4 @@
+import BrokerController
 import BrokerMetadata
 import BrokerPluginAPI
 import BrokerPrimitives
@@ -16,18 +17,16 @@ struct DescribeUserScramCredentialsHandler: APIHandler {
     func handle(
         _ request: DescribeUserScramCredentialsRequest, _ call: Call<DescribeUserScramCredentialsRequest>
     ) {
-        guard call.rights.allows(.cluster(.describe)) else {
-            return call.respond(.init(errorCode: .clusterAuthorizationFailed, errorMessage: "Not authorized."))
-        }
+        guard call.rights.allows(.cluster(.describe)) else { return call.respond(.init(KafkaError.noRight)) }
         var response = DescribeUserScramCredentialsResponse(errorMessage: nil)
         let scram = metadata.image.scram
         let asked = (request.users ?? []).map(\.name)
-        let counts = Dictionary(asked.map { ($0, 1) }, uniquingKeysWith: +)
-        let names = asked.isEmpty ? scram.names : counts.keys.sorted()
+        let repeated = asked.repeated
+        let names = asked.isEmpty ? scram.names : Set(asked).sorted()
         response.results = names.map { name in
             var result = Result(user: name, errorMessage: nil)
             let mechanisms = scram.mechanisms(of: name)
-            if counts[name, default: 1] > 1 {
+            if repeated.contains(name) {
                 result.errorCode = .duplicateResource
                 result.errorMessage = "The user '\(name.excerpt)' is named more than once."
             } else if !mechanisms.isEmpty {

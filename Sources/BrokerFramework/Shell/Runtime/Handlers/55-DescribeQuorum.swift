@@ -1,4 +1,5 @@
 import BrokerConsensus
+import BrokerController
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
@@ -25,9 +26,7 @@ struct DescribeQuorumHandler: APIHandler {
         _ request: DescribeQuorumRequest, _ version: Int16, _ rights: Rights, for payer: (any Payer)? = nil,
         _ then: @escaping @Sendable (DescribeQuorumResponse) -> Void
     ) {
-        guard rights.allows(.cluster(.describe)) else {
-            return then(DescribeQuorumResponse(errorCode: .clusterAuthorizationFailed, errorMessage: "Not authorized."))
-        }
+        guard rights.allows(.cluster(.describe)) else { return then(.init(KafkaError.noRight)) }
         controller.describeQuorum { [controller, isForClients] quorum in
             @Sendable func respond(_ answer: DescribeQuorumResponse) {
                 var answer = answer
