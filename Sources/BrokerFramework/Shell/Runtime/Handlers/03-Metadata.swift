@@ -189,28 +189,20 @@ struct MetadataHandler: APIHandler {
     private func answer(
         _ wanted: MetadataRequest.MetadataRequestTopic, _ image: MetadataImage, _ call: Call<MetadataRequest>
     ) -> MetadataResponse.MetadataResponseTopic {
-        var refusal = MetadataResponse.MetadataResponseTopic(name: wanted.name, topicID: wanted.topicID)
         guard let name = wanted.name else {
+            // Ids are in earlier requests, but not to ask by; and an answer must have a name.
             guard call.version >= 12 else {
-                // Ids are in these requests, but not to ask by; and an answer must have a name.
-                (refusal.name, refusal.errorCode) = ("", .invalidRequest)
-                return refusal
+                return .init(errorCode: .invalidRequest, name: "", topicID: wanted.topicID)
             }
             guard let topic = image.topics[wanted.topicID], call.rights.allows(.topic(.describe, topic.name)) else {
-                refusal.errorCode = .unknownTopicId
-                return refusal
+                return .init(errorCode: .unknownTopicId, name: nil, topicID: wanted.topicID)
             }
             return describe(topic, image)
         }
-        refusal.topicID = .zero
         guard call.rights.allows(.topic(.describe, name)) else {
-            refusal.errorCode = .topicAuthorizationFailed
-            return refusal
+            return .init(errorCode: .topicAuthorizationFailed, name: name)
         }
-        guard let topic = image.topics[name] else {
-            refusal.errorCode = TopicName.problem(with: name) == nil ? .unknownTopicOrPartition : .invalidTopicException
-            return refusal
-        }
+        guard let topic = image.topics[name] else { return .init(errorCode: .ofMissingTopic(name), name: name) }
         return describe(topic, image)
     }
 
@@ -256,6 +248,12 @@ extension MetadataResponse {
                 return told
             }
         }
+    }
+}
+
+extension ErrorCode {
+    static func ofMissingTopic(_ name: String) -> ErrorCode {
+        TopicName.problem(with: name) == nil ? .unknownTopicOrPartition : .invalidTopicException
     }
 }
 

@@ -77,10 +77,9 @@ struct DescribeConfigsHandler: APIHandler {
         switch resource.kind {
         case .topic:
             guard image.topics[resource.name] != nil else {
-                let problem = TopicName.problem(with: resource.name)
-                throw KafkaError(
-                    problem == nil ? .unknownTopicOrPartition : .invalidTopicException,
-                    problem ?? "The topic '\(resource.name.excerpt)' does not exist.")
+                let problem =
+                    TopicName.problem(with: resource.name) ?? "The topic '\(resource.name.excerpt)' does not exist."
+                throw KafkaError(.ofMissingTopic(resource.name), problem)
             }
             return config.schemas.topic.definitions.filter(isWanted).map {
                 ($0, .ofTopic($0, set: set, image: image, config: config))

@@ -35,9 +35,7 @@ struct DescribeTopicPartitionsHandler: APIHandler {
                 continue
             }
             guard let topic = image.topics[name] else {
-                let code: ErrorCode =
-                    TopicName.problem(with: name) == nil ? .unknownTopicOrPartition : .invalidTopicException
-                response.topics.append(Topic(errorCode: code, name: name))
+                response.topics.append(Topic(errorCode: .ofMissingTopic(name), name: name))
                 continue
             }
             let first = request.cursor?.topicName == name ? max(0, Int(request.cursor?.partitionIndex ?? 0)) : 0
