@@ -67,7 +67,8 @@ package final class LogDirectory: Sendable {
                 .max() ?? 0
             return LogRecoveryFacts(
                 wasClean: wasClean, recoveryPoint: flushed,
-                logStartOffset: logStartOffsets[partition] ?? 0, hasDirectory: owned.contains(partition))
+                logStartOffset: logStartOffsets[partition] ?? 0, hasDirectory: owned.contains(partition),
+                highWatermark: highWatermarks[partition] ?? 0)
         }
 
         /// The partitions that have a directory of their own, without suffix.

@@ -53,6 +53,8 @@ package struct LogRecoveryFacts: Hashable, Sendable {
     /// Whether what was appended was flushed before anyone relied on it, and before the next segment began, as in the
     /// metadata log: what is broken is damage then, unless it is the log's very end, and nothing is cut.
     package var isAlwaysFlushed = false
+    /// By `replication-offset-checkpoint`.
+    package var highWatermark: Offset = 0
 
     /// For a partition that was never written.
     package static let nothing = LogRecoveryFacts(wasClean: true, hasDirectory: false)

@@ -186,8 +186,12 @@ struct LogLoader: ~Copyable {
         if let wrong = scan.firstWrongEpoch, !facts.wasClean, scan.segment.nextOffset > facts.recoveryPoint {
             noteGap(at: max(wrong, facts.recoveryPoint))
         }
-        // One wrong bit would make this log the longest.
-        if next == nil, scan.segment.nextOffset > facts.recoveryPoint, let hole = scan.lastHole { noteGap(at: hole) }
+        // Neither a later batch nor a checkpoint bears its offset out, by which this log may be the longest.
+        if next == nil, scan.segment.nextOffset > max(facts.recoveryPoint, facts.highWatermark),
+            let hole = scan.lastHole
+        {
+            noteGap(at: hole)
+        }
         if next == nil, !facts.wasClean, report.bytesCut == 0, scan.segment.damage.isEmpty,
             scan.segment.nextOffset > facts.recoveryPoint, segment.size > 0
         {
