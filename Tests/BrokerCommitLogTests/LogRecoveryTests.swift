@@ -13,7 +13,7 @@ struct LogRecoveryTests {
     let directory = "orders-0"
 
     /// Nine batches of two records in three segments at 0, 6 and 12, flushed up to `flushed`.
-    private func written(closed: Bool = true) throws -> PartitionLog {
+    func written(closed: Bool = true) throws -> PartitionLog {
         let log = try open(storage)
         for index in 0..<9 {
             if index > 0 && index % 3 == 0 { try log.roll(now: 0) }
@@ -37,7 +37,7 @@ struct LogRecoveryTests {
         try storage.file(path).write(bytes, at: 0)
     }
 
-    private func damage(_ base: Offset, at position: Int64) throws {
+    func damage(_ base: Offset, at position: Int64) throws {
         try storage.file(path(base, .log)).write(ByteBuffer(repeating: 0xAB, count: 4), at: position)
     }
 
@@ -496,22 +496,5 @@ struct LogRecoveryTests {
 
     @Test func `every row of the table has a letter of its own`() {
         #expect(Set(LogRecoveryRow.allCases.map(\.rawValue)) == Set("ABCDEFGHIJKLMNOPQRS"))
-    }
-
-    @Test(arguments: [true, false]) func `a last batch whose offset was raised is a gap`(clean: Bool) throws {
-        _ = try written(closed: clean)
-        let file = storage.file(path(12, .log))
-        try file.write(ByteBuffer(integer: Int64(16 + 256)), at: file.size() / 3 * 2)
-        #expect(try reopen(clean: clean).gap == 16)
-    }
-
-    @Test func `a cut forgets nothing of producers behind damage that nobody has met`() throws {
-        let log = try open(storage)
-        for sequence in 0..<6 as Range<Int32> {
-            try log.append(batch(1, value: 5000, producer: 5, producerEpoch: 0, sequence: sequence))
-        }
-        try damage(0, at: 16)
-        try log.truncate(to: 5, now: 0)
-        #expect(log.activeProducers.map(\.lastSequence) == [4])
     }
 }

@@ -172,7 +172,17 @@ struct LogLoader: ~Copyable {
             } else {
                 report.rows.insert(isComplete ? .remains : sound == nil ? .brokenTail : .rescued)
                 if let sound { rescued = try rescue(segment, from: sound, file) }
-                report.bytesCut += Int64((sound?.position ?? segment.size) - broken.position)
+                var cut = segment
+                cut.size = sound?.position ?? segment.size
+                report.bytesCut += Int64(cut.size - broken.position)
+                // It is part of a record, or a length is wrong and it was acknowledged. But a node on a full disk has to come back.
+                if let doubtful = try SegmentScan.nextSoundBatch(
+                    in: file, after: broken.position, limit: cut.size, offsets: offset..<(next ?? .max), takesAny: true)
+                {
+                    do throws(StorageError) { _ = try rescue(cut, from: doubtful, file, isStray: true) } catch {
+                        if !error.passes { throw error }
+                    }
+                }
             }
             try file.truncate(to: Int64(broken.position))
             // Or what was cut could come back from the disk in the place of what is written there next.
@@ -230,7 +240,8 @@ struct LogLoader: ~Copyable {
         // A batch that was cut short has nothing behind it, and what is in it is no batch. One that was flushed has a wrong length.
         let isTorn = if case .truncated = broken.reason { offsets.lowerBound >= facts.recoveryPoint } else { false }
         return try SegmentScan.soundBatch(
-            behind: broken.position, in: file, limit: segment.size, offsets: offsets, guesses: !isTorn)
+            behind: broken.position, in: file, limit: segment.size, offsets: offsets,
+            guesses: !isTorn || facts.isAlwaysFlushed)
     }
 
     /// Whether a break above the recovery point is no torn tail: something was written behind it, which is done only when

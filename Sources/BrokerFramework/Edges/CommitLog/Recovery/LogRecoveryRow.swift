@@ -26,7 +26,7 @@ package enum LogRecoveryRow: Character, Sendable, CaseIterable, Hashable {
     /// follows from batches rebuilt.
     case uncleanSegment = "G"
     /// A broken batch lies at or above the recovery point, and nothing sound behind it → the segment is cut there. Later
-    /// ones stay: what they hold was acknowledged, too.
+    /// ones stay: what they hold was acknowledged, too. What looks like batches in the part that is cut is kept as `.stray`.
     case brokenTail = "H"
     /// The same, and sound ones follow → they get a segment of their own before the cut.
     case rescued = "R"

@@ -148,8 +148,10 @@ struct SegmentScan {
 
     /// The position after `position` of the next batch that is sound, lies within `offsets`, and from which batches lead
     /// to `limit`; nil if there is none. For where no header says how long the broken one is.
+    ///
+    /// - Parameter takesAny: whether a header will do, whatever follows it.
     static func nextSoundBatch(
-        in file: any StorageFile, after position: Int, limit: Int, offsets: Range<Offset>
+        in file: any StorageFile, after position: Int, limit: Int, offsets: Range<Offset>, takesAny: Bool = false
     ) throws(StorageError) -> SoundBatch? {
         let pieceSize = 1 << 20
         var start = position + 1
@@ -174,9 +176,12 @@ struct SegmentScan {
                 var scanner = BatchScanner(file, from: start + candidate, limit: limit)
                 guard case .batch(let header, let position) = try scanner.next(), header.lastOffset < offsets.upperBound
                 else { continue }
+                if takesAny { return SoundBatch(position: position, header: header, isGuess: true) }
                 guard checksumProblem(header, try scanner.bytes(of: header, at: position)) == nil else { continue }
                 while case .batch = try scanner.next() {}
-                if scanner.position == limit { return SoundBatch(position: position, header: header, isGuess: true) }
+                if scanner.position == limit {
+                    return SoundBatch(position: position, header: header, isGuess: true)
+                }
                 deadEnd = scanner.position
             }
             start += max(piece.readableBytes - RecordBatchHeader.byteCount + 1, 1)

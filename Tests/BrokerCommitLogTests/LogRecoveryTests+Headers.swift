@@ -1,0 +1,37 @@
+import BrokerModel
+import BrokerPluginAPI
+import BrokerPrimitives
+import BrokerTestKit
+import NIOCore
+import Testing
+
+@testable import BrokerCommitLog
+
+/// No checksum covers a batch's offset, length, epoch and format.
+extension LogRecoveryTests {
+    @Test(arguments: [true, false]) func `a last batch whose offset was raised is a gap`(clean: Bool) throws {
+        _ = try written(closed: clean)
+        let file = storage.file(path(12, .log))
+        try file.write(ByteBuffer(integer: Int64(16 + 256)), at: file.size() / 3 * 2)
+        #expect(try reopen(clean: clean).gap == 16)
+    }
+
+    @Test func `a cut forgets nothing of producers behind damage that nobody has met`() throws {
+        let log = try open(storage, LogConfiguration())
+        for sequence in 0..<6 as Range<Int32> {
+            try log.append(batch(1, value: 5000, producer: 5, producerEpoch: 0, sequence: sequence))
+        }
+        try damage(0, at: 16)
+        try log.truncate(to: 5, now: 0)
+        #expect(log.activeProducers.map(\.lastSequence) == [4])
+    }
+
+    @Test func `what lies behind a length that passes for a torn end is set aside`() throws {
+        _ = try written(closed: false)
+        let size = try storage.file(path(12, .log)).size()
+        try storage.file(path(12, .log)).write(ByteBuffer(integer: Int8(1)), at: 9)
+        let crashed = storage.reopened()
+        #expect(try open(crashed, facts: LogRecoveryFacts(wasClean: false, recoveryPoint: 12)).logEndOffset == 12)
+        #expect(try crashed.file(path(14, .log, ".stray")).size() == size / 3 * 2)
+    }
+}
