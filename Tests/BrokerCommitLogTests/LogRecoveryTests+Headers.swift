@@ -34,4 +34,10 @@ extension LogRecoveryTests {
         #expect(try open(crashed, facts: LogRecoveryFacts(wasClean: false, recoveryPoint: 12)).logEndOffset == 12)
         #expect(try crashed.file(path(14, .log, ".stray")).size() == size / 3 * 2)
     }
+
+    @Test(arguments: [4, 256]) func `the cleaner believes no offset that is out of order`(offset: Offset) throws {
+        let log = try written(closed: false)
+        try storage.file(path(0, .log)).write(ByteBuffer(integer: offset), at: 0)
+        #expect(throws: LogError.self) { try log.visitBatches(ofSegments: [0]) { _ in true } }
+    }
 }

@@ -12,7 +12,7 @@ extension PartitionLog {
             guard let segment = try loadedSegment(base) else { continue }
             var scanner = BatchScanner(files.log(of: segment), from: 0, limit: segment.size, pieceSize: 1 << 20)
             do throws(SegmentFailure) {
-                while failure == nil, let batch = try scanner.nextSound(inSegment: base) {
+                while failure == nil, let batch = try scanner.nextSound(in: segment) {
                     guard visit(batch) else { return }
                 }
             } catch {

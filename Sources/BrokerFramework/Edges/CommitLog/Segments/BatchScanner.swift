@@ -19,6 +19,8 @@ struct BatchScanner {
     private(set) var position: Int
     private var piece = ByteBuffer()
     private var pieceStart = 0
+    /// Where the last batch of `nextSound` has ended.
+    private var nextOffset: Offset?
 
     /// - Parameters:
     ///   - limit: where to stop; bytes beyond do not count.
@@ -53,8 +55,9 @@ struct BatchScanner {
         return held(position, length) ?? ByteBuffer()
     }
 
-    /// The next batch, its checksum checked; nil at the limit. Damage is never taken for the end.
-    mutating func nextSound(inSegment base: Offset) throws(SegmentFailure) -> RecordBatch? {
+    /// The next batch, its checksum and offsets checked; nil at the limit. Damage is never taken for the end.
+    mutating func nextSound(in segment: Segment) throws(SegmentFailure) -> RecordBatch? {
+        let base = segment.baseOffset
         let step: Step
         do throws(StorageError) { step = try next() } catch { throw .storage(error) }
         switch step {
@@ -62,6 +65,13 @@ struct BatchScanner {
         case .broken(let reason, let position):
             throw .log(.corrupt(offset: base, reason: "segment \(base), byte \(position): \(reason)"))
         case .batch(let header, let position):
+            // It was left by a write that failed.
+            if nextOffset == segment.nextOffset, header.baseOffset >= segment.nextOffset { return nil }
+            guard header.baseOffset >= nextOffset ?? base, header.nextOffset <= segment.nextOffset else {
+                throw .log(
+                    .corrupt(offset: base, reason: "segment \(base), byte \(position): offsets are out of order"))
+            }
+            nextOffset = header.nextOffset
             let whole: ByteBuffer
             do throws(StorageError) { whole = try bytes(of: header, at: position) } catch { throw .storage(error) }
             do throws(RecordBatchError) {

@@ -55,7 +55,7 @@ struct SegmentRewriting {
     ) throws(SegmentFailure) {
         let file = files.log(of: source)
         var scanner = BatchScanner(file, from: 0, limit: source.size, pieceSize: 1 << 20)
-        while let batch = try scanner.nextSound(inSegment: source.baseOffset) {
+        while let batch = try scanner.nextSound(in: source) {
             let kept: ByteBuffer?
             do throws(LogError) { kept = try keep(batch) } catch { throw .log(error) }
             if let kept { try add(kept, for: batch.header) }
