@@ -242,4 +242,10 @@ struct MembershipTests {
         }
         #expect(refused == 6)
     }
+
+    @Test func `a group with a long id has few members`() {
+        let (bench, id) = (GroupBench { $0.initialRebalanceDelay = 10 }, String(repeating: "g", count: 32_256))
+        let codes = (0..<513).compactMap { _ in bench.joined(bench.join(id, version: 3))?.errorCode }
+        #expect(codes == [.groupMaxSizeReached])
+    }
 }

@@ -14,7 +14,7 @@ extension ConsumerGroup {
     ) throws(KafkaError) -> ConsumerGroupDecision {
         let request = heartbeat.request
         var work = Work(group: self)
-        let before = try work.member(of: heartbeat, maximumSize: maximumSize)
+        let before = try work.member(of: heartbeat, maximumSize: min(maximumSize, GroupSettings.mostMembers(of: id)))
         let isNew = members[before.id] == nil
         if request.subscribedTopicNames != nil || request.subscribedTopicRegex != nil || !heartbeat.matchers.isEmpty {
             try checkNameCount(of: before, asking: request)

@@ -53,6 +53,9 @@ extension ClassicGroup {
                 drop(join.request.memberID, &context)
                 throw KafkaError(.groupMaxSizeReached)
             }
+            let known = join.request.groupInstanceID.flatMap { staticMembers[$0] } ?? join.request.memberID
+            guard members.count < GroupSettings.mostMembers(of: id) || members[known] != nil
+            else { throw KafkaError(.groupMaxSizeReached) }
             guard supports(join.request.protocolType, join.request.protocols) else {
                 throw KafkaError(.inconsistentGroupProtocol)
             }

@@ -42,5 +42,8 @@ package struct GroupSettings: Sendable {
     /// The most bytes that a group's name may take in the records of one commit, each of which repeats it.
     package static let maximumRepeatedNameByteCount = 4 << 20
 
+    /// How many members a group may have whatever is configured: one step may write records of all, each with the group's id.
+    static func mostMembers(of id: String) -> Int { (16 << 20) / (512 + id.utf8.count) }
+
     package init() {}
 }
