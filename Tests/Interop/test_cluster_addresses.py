@@ -425,3 +425,13 @@ def test_a_controller_tells_the_first_of_its_listeners_by_their_names(start_brok
     with broker.connect() as wire:
         told = wire.call(DESCRIBE_QUORUM, 2, topics=[{"name": "__cluster_metadata", "partitions": [{"index": 0}]}])
     assert told.nodes[0].listeners[0].port == nodes
+
+
+def test_a_voter_whose_log_has_an_epoch_that_it_never_knew_does_not_start(node):
+    _, nodes = voters_in_the_log(node)
+    start_together(nodes)
+    nodes[2].stop()
+    file = nodes[2].data / "__cluster_metadata-0/quorum-state"
+    file.write_text(re.sub(r'"leaderEpoch": ?\d+', '"leaderEpoch":0', file.read_text()))
+    with pytest.raises(AssertionError, match="quorum-state only 0"):
+        nodes[2].start()

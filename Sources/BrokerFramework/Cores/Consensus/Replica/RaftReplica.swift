@@ -57,7 +57,7 @@ package struct RaftReplica: Sendable {
         flushes = PendingFlushes(durableEndOffset: log.endOffset)
         random = SeededChance(seed: seed)
         persisted = electionState
-        // An epoch in the log that is newer than the file: the file was lost or is old. The log's epoch is certain.
+        // An epoch in the log that is newer than the file: the file was lost, or is old where no election depends on it.
         let epoch = max(electionState?.epoch ?? 0, log.lastEpoch)
         let isOfThisEpoch = electionState?.epoch == epoch
         role = .unattached(

@@ -82,10 +82,20 @@ package final class QuorumDriver {
         let voters = membership.history ?? VoterHistory(configured)
         snapshotter = try MetadataSnapshotter(
             policy: snapshotPolicy, log: log, now: world.monotonicMilliseconds)
+        let election = try directory.quorumState(in: MetadataLog.directory).map(ElectionState.init)
         replica = RaftReplica(
             local: local, clusterID: clusterID, voters: voters, configuration: configuration,
-            electionState: try directory.quorumState(in: MetadataLog.directory).map(ElectionState.init),
+            electionState: election,
             log: try log.shape(), seed: world.random())
+        // No checksum covers a batch's epoch, and by a raised one this node would be elected whatever it lacks.
+        if let election, let latest = log.log.latestEpoch, latest > election.epoch,
+            replica.voters.ids.contains(local.id), !replica.voters.isOnly(local)
+        {
+            throw BrokerStartError(
+                "The metadata has epoch \(latest), but quorum-state only \(election.epoch): one is damaged, or of another copy. "
+                    + "Restore a sound copy, or replace this node as one whose disk is lost, and keep the directory for what no other node has."
+            )
+        }
         guard replica.voters.ids.contains(where: { $0 != local.id }) || replica.voters.isOnly(local) else {
             throw BrokerStartError(
                 "The metadata quorum of this directory has the one voter "
