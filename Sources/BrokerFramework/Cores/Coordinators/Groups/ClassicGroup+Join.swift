@@ -53,9 +53,6 @@ extension ClassicGroup {
                 drop(join.request.memberID, &context)
                 throw KafkaError(.groupMaxSizeReached)
             }
-            let known = join.request.groupInstanceID.flatMap { staticMembers[$0] } ?? join.request.memberID
-            guard members.count < GroupSettings.mostMembers(of: id) || members[known] != nil
-            else { throw KafkaError(.groupMaxSizeReached) }
             guard supports(join.request.protocolType, join.request.protocols) else {
                 throw KafkaError(.inconsistentGroupProtocol)
             }
@@ -69,6 +66,7 @@ extension ClassicGroup {
 
     private func hasRoom(for join: GroupJoin, _ settings: GroupSettings) -> Bool {
         let member = members[join.request.groupInstanceID.flatMap { staticMembers[$0] } ?? join.request.memberID]
+        guard member != nil || members.count < GroupSettings.mostMembers(of: id) else { return false }
         let known = member?.metadataByteCount ?? 0
         guard metadataByteCount - known + join.metadataByteCount <= GroupSettings.maximumMetadataByteCount else {
             return false
