@@ -37,26 +37,25 @@ public struct WireError: Error, Equatable, Sendable {
         case deferredPayload
     }
 
-    private final class Details: Sendable {
-        let reason: Reason
-        let message: String
-        let version: Int16
-        let field: String
-        let position: Int
+    private struct Details: Equatable, Sendable {
+        var reason: Reason
+        var message: String
+        var version: Int16
+        var field: String
+        var position: Int
+    }
 
-        init(_ reason: Reason, message: String, version: Int16, field: String, position: Int) {
-            self.reason = reason
-            self.message = message
-            self.version = version
-            self.field = field
-            self.position = position
+    private enum Box: Equatable, Sendable { indirect case of(Details) }
+
+    private let box: Box
+    private var details: Details {
+        switch box {
+        case .of(let details): details
         }
     }
 
-    private let details: Details
-
     public init(_ reason: Reason, message: String = "", version: Int16 = -1, field: String = "", position: Int = 0) {
-        details = Details(reason, message: message, version: version, field: field, position: position)
+        box = .of(Details(reason: reason, message: message, version: version, field: field, position: position))
     }
 
     public var reason: Reason { details.reason }
@@ -68,26 +67,19 @@ public struct WireError: Error, Equatable, Sendable {
     /// When reading, how many bytes of the message were understood; 0 when writing.
     public var position: Int { details.position }
 
-    public static func == (left: WireError, right: WireError) -> Bool {
-        left.reason == right.reason && left.message == right.message && left.version == right.version
-            && left.field == right.field && left.position == right.position
-    }
-
     /// The same error seen from one step further out.
     @inline(never)
     package func within(_ step: StaticString, index: Int? = nil) -> WireError {
         var path = step.description
         if let index { path += "[\(index)]" }
-        if !details.field.isEmpty { path += details.field.hasPrefix("[") ? details.field : "." + details.field }
-        return WireError(
-            details.reason, message: details.message, version: details.version, field: path, position: details.position)
+        if !field.isEmpty { path += field.hasPrefix("[") ? field : "." + field }
+        return WireError(reason, message: message, version: version, field: path, position: position)
     }
 
     @usableFromInline @inline(never)
     package func inMessage(_ name: String, version: Int16) -> WireError {
-        guard details.message.isEmpty else { return self }
-        return WireError(
-            details.reason, message: name, version: version, field: details.field, position: details.position)
+        guard message.isEmpty else { return self }
+        return WireError(reason, message: name, version: version, field: field, position: position)
     }
 }
 
