@@ -65,7 +65,7 @@ package struct MetadataSnapshots: Sendable {
         loader.finishSnapshot(endOffset: name.endOffset, epoch: name.epoch)
     }
 
-    /// The bytes of a snapshot.
+    /// The bytes of a snapshot, in batches of bounded size.
     ///
     /// - Parameters:
     ///   - control: further control records of the beginning: the quorum's version and voters.
@@ -74,14 +74,29 @@ package struct MetadataSnapshots: Sendable {
         epoch: LeaderEpoch, records: [MetadataRecord], control: [(ControlRecordType, ByteBuffer)],
         metadataVersion: Int16, lastContainedTimestamp: Timestamp, now: Timestamp
     ) throws -> ByteBuffer {
-        var writer = SnapshotWriter(epoch: epoch, now: now)
-        let header = SnapshotHeaderRecord(lastContainedLogTimestamp: lastContainedTimestamp.milliseconds)
-        writer.addControl([(.snapshotHeader, try header.encode(version: 0))] + control)
-        for record in records {
-            writer.add(try MetadataRecordVersion.encode(record, metadataVersion: metadataVersion))
+        var bytes = ByteBuffer()
+        var builder = RecordBatchBuilder(partitionLeaderEpoch: epoch)
+        func finishBatch() {
+            guard !builder.isEmpty else { return }
+            bytes.writeImmutableBuffer(builder.build())
+            let next = builder.baseOffset + Offset(builder.recordCount)
+            builder = RecordBatchBuilder(baseOffset: next, partitionLeaderEpoch: epoch)
         }
-        writer.addControl([(.snapshotFooter, try SnapshotFooterRecord().encode(version: 0))])
-        return writer.bytes
+        func addControl(_ records: [(ControlRecordType, ByteBuffer)]) {
+            finishBatch()
+            builder.attributes = .control
+            for (type, value) in records { builder.append(timestamp: now, key: type.key, value: value) }
+            finishBatch()
+        }
+        let header = SnapshotHeaderRecord(lastContainedLogTimestamp: lastContainedTimestamp.milliseconds)
+        addControl([(.snapshotHeader, try header.encode(version: 0))] + control)
+        for record in records {
+            let value = try MetadataRecordVersion.encode(record, metadataVersion: metadataVersion)
+            builder.append(timestamp: now, key: nil, value: value)
+            if builder.byteCount >= 64 << 10 { finishBatch() }
+        }
+        addControl([(.snapshotFooter, try SnapshotFooterRecord().encode(version: 0))])
+        return bytes
     }
 
     /// Writes a snapshot and makes it durable before it gets its name.
@@ -140,40 +155,4 @@ package struct MetadataSnapshots: Sendable {
     }
 
     private func path(_ name: String) -> String { directory.isEmpty ? name : directory + "/" + name }
-}
-
-/// Lays a snapshot's records out in batches of bounded size.
-private struct SnapshotWriter {
-    private static let batchByteCount = 64 << 10
-    private let epoch: LeaderEpoch
-    private let now: Timestamp
-    private var offset: Offset = 0
-    private var builder: RecordBatchBuilder
-    /// Everything written.
-    private(set) var bytes = ByteBuffer()
-
-    init(epoch: LeaderEpoch, now: Timestamp) {
-        self.epoch = epoch
-        self.now = now
-        builder = RecordBatchBuilder(partitionLeaderEpoch: epoch)
-    }
-
-    mutating func add(_ value: ByteBuffer) {
-        builder.append(timestamp: now, key: nil, value: value)
-        if builder.byteCount >= Self.batchByteCount { finishBatch() }
-    }
-
-    mutating func addControl(_ records: [(ControlRecordType, ByteBuffer)]) {
-        finishBatch()
-        builder.attributes = .control
-        for (type, value) in records { builder.append(timestamp: now, key: type.key, value: value) }
-        finishBatch()
-    }
-
-    private mutating func finishBatch() {
-        guard !builder.isEmpty else { return }
-        offset += Offset(builder.recordCount)
-        bytes.writeImmutableBuffer(builder.build())
-        builder = RecordBatchBuilder(baseOffset: offset, partitionLeaderEpoch: epoch)
-    }
 }
