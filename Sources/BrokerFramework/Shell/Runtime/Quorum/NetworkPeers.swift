@@ -66,7 +66,13 @@ final class NetworkPeers: QuorumPeers, Sendable {
     private func exchange(_ request: RaftRequest, _ correlation: CorrelationID, _ connection: OutboundConnection) {
         state.withLock { $0.failureCount = 0 }
         switch request {
-        case .vote(let message): exchangeVote(message, correlation, connection)
+        case .vote(let message):
+            guard message.isPreVote, let version = try? connection.version(of: BrokerWire.VoteRequest.self), version < 2
+            else { return exchange(correlation, connection) { _ in BrokerWire.VoteRequest(message) } }
+            // Voters of Kafka 3 know no pre-vote, and the core is told so.
+            let header = BrokerConsensus.ResponseHeader(
+                error: .unsupportedVersion, leaderID: nil, leaderEpoch: message.epoch)
+            answered(correlation, .success(QuorumReply(.vote(.init(header: header, isGranted: false)))))
         case .beginQuorumEpoch(let message):
             exchange(correlation, connection) { _ in BrokerWire.BeginQuorumEpochRequest(message) }
         case .endQuorumEpoch(let message):
@@ -76,20 +82,6 @@ final class NetworkPeers: QuorumPeers, Sendable {
         case .fetchSnapshot(let message):
             exchange(correlation, connection) { _ in BrokerWire.FetchSnapshotRequest(message) }
         }
-    }
-
-    /// Voters of Kafka 3 know no pre-vote, and are told so to the core.
-    private func exchangeVote(
-        _ message: BrokerConsensus.VoteRequest, _ correlation: CorrelationID, _ connection: OutboundConnection
-    ) {
-        let version = try? connection.version(of: BrokerWire.VoteRequest.self)
-        guard message.isPreVote, let version, version < 2 else {
-            return exchange(correlation, connection) { _ in BrokerWire.VoteRequest(message) }
-        }
-        let header = BrokerConsensus.ResponseHeader(
-            error: .unsupportedVersion, leaderID: nil, leaderEpoch: message.epoch)
-        let refusal = BrokerConsensus.VoteResponse(header: header, isGranted: false)
-        answered(correlation, .success(QuorumReply(.vote(refusal))))
     }
 
     private func exchange<Request: QuorumRequest>(
