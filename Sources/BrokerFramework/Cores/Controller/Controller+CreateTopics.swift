@@ -138,14 +138,10 @@ extension Controller {
     private func manualAssignments(
         for topic: CreateTopicsRequest.CreatableTopic
     ) throws(KafkaError) -> [[NodeID]] {
-        if topic.replicationFactor != -1 {
+        guard topic.replicationFactor == -1, topic.numPartitions == -1 else {
+            let field = topic.replicationFactor == -1 ? "numPartitions" : "replication factor"
             throw KafkaError(
-                .invalidRequest,
-                "A manual partition assignment was specified, but replication factor was not set to -1.")
-        }
-        if topic.numPartitions != -1 {
-            throw KafkaError(
-                .invalidRequest, "A manual partition assignment was specified, but numPartitions was not set to -1.")
+                .invalidRequest, "A manual partition assignment was specified, but \(field) was not set to -1.")
         }
         let sorted = topic.assignments.sorted { $0.partitionIndex < $1.partitionIndex }
         guard sorted.map({ Int($0.partitionIndex) }).elementsEqual(sorted.indices) else {
@@ -194,25 +190,18 @@ extension Controller {
     }
 
     func check(_ replicas: [NodeID], replicationFactor: Int) throws(KafkaError) {
-        if replicas.isEmpty {
-            throw KafkaError(
-                .invalidReplicaAssignment, "The manual partition assignment includes an empty replica list.")
+        func invalid(_ what: String) -> KafkaError {
+            KafkaError(.invalidReplicaAssignment, "The manual partition assignment \(what).")
         }
-        if Set(replicas).count != replicas.count {
-            throw KafkaError(
-                .invalidReplicaAssignment,
-                "The manual partition assignment \(replicas) includes a broker more than once.")
-        }
+        if replicas.isEmpty { throw invalid("includes an empty replica list") }
+        if Set(replicas).count != replicas.count { throw invalid("\(replicas) includes a broker more than once") }
         for replica in replicas where image.brokers[replica] == nil {
-            throw KafkaError(
-                .invalidReplicaAssignment,
-                "The manual partition assignment includes broker \(replica), but no such broker is registered.")
+            throw invalid("includes broker \(replica), but no such broker is registered")
         }
         if replicas.count != replicationFactor {
-            throw KafkaError(
-                .invalidReplicaAssignment,
-                "The manual partition assignment includes a partition with \(replicas.count) replica(s), but this is "
-                    + "not consistent with previous partitions, which have \(replicationFactor) replica(s).")
+            throw invalid(
+                "includes a partition with \(replicas.count) replica(s), but this is "
+                    + "not consistent with previous partitions, which have \(replicationFactor) replica(s)")
         }
         if !replicas.contains(where: image.isThere) {
             throw KafkaError(
