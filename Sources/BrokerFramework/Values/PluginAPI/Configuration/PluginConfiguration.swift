@@ -85,18 +85,12 @@ extension PluginSchema {
     func spelledOut(_ sentence: String, prefix: String) -> String {
         let pieces = sentence.split(separator: "`", omittingEmptySubsequences: false)
         guard pieces.count > 2 else { return sentence }
-        var text = String(pieces[0])
-        var isQuoted = true
-        for (index, piece) in pieces.enumerated().dropFirst() {
-            // The last piece is behind a closing backquote, or behind one that nothing closes.
-            let isClosed = isQuoted && index < pieces.count - 1
-            if isClosed, let key = keys.first(where: { $0.name == piece }) {
-                text += key.isShared ? "'\(key.name)'" : "'\(prefix).\(key.name)'"
-            } else {
-                text += isQuoted ? "`\(piece)" + (isClosed ? "`" : "") : String(piece)
-            }
-            isQuoted.toggle()
-        }
-        return text
+        return pieces.enumerated().map { index, piece -> String in
+            if index.isMultiple(of: 2) { return String(piece) }
+            // Nothing closes the last backquote.
+            if index == pieces.count - 1 { return "`\(piece)" }
+            guard let key = keys.first(where: { $0.name == piece }) else { return "`\(piece)`" }
+            return key.isShared ? "'\(key.name)'" : "'\(prefix).\(key.name)'"
+        }.joined()
     }
 }
