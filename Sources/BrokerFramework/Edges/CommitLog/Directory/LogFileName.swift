@@ -126,7 +126,7 @@ package struct PartitionDirectoryName: Hashable, Sendable, CustomStringConvertib
     package var partition: TopicPartition
     package var suffix: Suffix?
     /// Tells directories of one partition with the same suffix apart: 32 hexadecimal digits.
-    package var unique: KafkaUUID
+    package var unique = KafkaUUID.zero
 
     package init(_ partition: TopicPartition, suffix: Suffix? = nil, unique: KafkaUUID = .zero) {
         self.partition = partition
@@ -137,8 +137,6 @@ package struct PartitionDirectoryName: Hashable, Sendable, CustomStringConvertib
     /// Reads a directory's name; nil for one that is no partition's.
     package init?(_ name: String) {
         var body = name[...]
-        suffix = nil
-        unique = .zero
         for candidate in Suffix.allCases where name.hasSuffix("-" + candidate.rawValue) {
             let end = body.dropLast(candidate.rawValue.utf8.count + 1)
             guard let dot = end.lastIndex(of: "."), let id = Self.identifier(end[end.index(after: dot)...]) else {

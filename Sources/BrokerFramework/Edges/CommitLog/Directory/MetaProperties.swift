@@ -26,7 +26,6 @@ package struct MetaProperties: Hashable, Sendable {
         else { return nil }
         clusterID = cluster
         nodeID = node
-        directoryID = nil
         if let text = fields["directory.id"] {
             guard let id = KafkaUUID(text) else { return nil }
             directoryID = id

@@ -21,13 +21,13 @@ public struct BrokerImage: Hashable, Sendable {
     /// Another one for each start of the process.
     public var incarnation: KafkaUUID
     /// The offset of the registration's record.
-    public var epoch: Int64
+    public var epoch: Int64 = -1
     public var endpoints: [Endpoint]
     public var features: [Feature]
     public var rack: String?
     /// A fenced broker leads no partition and is not told to clients.
-    public var isFenced: Bool
-    public var isInControlledShutdown: Bool
+    public var isFenced = true
+    public var isInControlledShutdown = false
     public var logDirectories: [KafkaUUID]
     /// The directories that take no new partitions (KIP-1066); nil if the broker never told.
     public var cordonedLogDirectories: [KafkaUUID]?
@@ -39,12 +39,9 @@ public struct BrokerImage: Hashable, Sendable {
     ) {
         self.id = id
         self.incarnation = incarnation
-        epoch = -1
         self.endpoints = endpoints
         self.features = features
         self.rack = rack
-        isFenced = true
-        isInControlledShutdown = false
         self.logDirectories = logDirectories
     }
 

@@ -22,11 +22,9 @@ package struct JSONParser {
     private var position = 0
     private var depth = 0
 
-    private init(_ bytes: [UInt8]) { self.bytes = bytes }
-
     /// The value that fills `bytes`.
     package static func parse(_ bytes: some Sequence<UInt8>) throws(JSONError) -> JSONValue {
-        var parser = JSONParser(Array(bytes))
+        var parser = JSONParser(bytes: Array(bytes))
         let value = try parser.value()
         parser.skipBlanks()
         guard parser.position == parser.bytes.count else { throw parser.error("something follows the value") }
