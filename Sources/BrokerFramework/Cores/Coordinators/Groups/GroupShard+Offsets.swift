@@ -244,9 +244,10 @@ extension GroupShard {
         // Behind a commit that is on its way, a tombstone would take what is being renewed.
         func isQuiet(_ id: String) -> Bool { !context.hasCommitUnderWay(of: id) && !inTransactions.contains(id) }
         for (id, group) in groups.sorted(by: { $0.key < $1.key }) where isQuiet(id) {
-            let expired = expiredOffsets(of: group)
+            guard group.pendingCount == 0 else { continue }
+            let expired = tombstones(of: id) { isExpired($1, of: $0, in: group) }
             records += expired
-            if group.state == .empty, group.pendingCount == 0, expired.count == offsets[id]?.count ?? 0 {
+            if group.state == .empty, expired.count == offsets[id]?.count ?? 0 {
                 records.append(.groupMetadata(GroupMetadataKey(group: id), nil))
             }
         }
@@ -270,24 +271,13 @@ extension GroupShard {
         }
     }
 
-    private func expiredOffsets(of group: ClassicGroup) -> [GroupCoordinatorRecord] {
-        guard group.pendingCount == 0 else { return [] }
-        return tombstones(of: group.id) { isExpired($1, of: $0, in: group) }
-    }
-
     private func isExpired(_ offset: CommittedOffset, of topic: String, in group: ClassicGroup) -> Bool {
         let now = context.now.wall
-        let since: Timestamp
-        if group.protocolType == nil {
-            since = offset.commitTimestamp
-        } else if group.state == .empty {
-            // Whoever commits to a group without members uses it, however long it has had none.
-            since = max(offset.commitTimestamp, group.stateTimestamp)
-        } else if group.state == .stable, group.isOfConsumers, !group.isSubscribed(to: topic) {
-            since = offset.commitTimestamp
-        } else {
-            return false
-        }
+        let isUnread = group.state == .stable && group.isOfConsumers && !group.isSubscribed(to: topic)
+        guard group.protocolType == nil || group.state == .empty || isUnread else { return false }
+        var since = offset.commitTimestamp
+        // Whoever commits to a group without members uses it, however long it has had none.
+        if group.protocolType != nil, group.state == .empty { since = max(since, group.stateTimestamp) }
         if let expiry = offset.expireTimestamp { return now >= expiry }
         return now - since >= context.settings.offsetsRetention
     }
