@@ -486,4 +486,14 @@ struct EligibleLeadersTests {
         }
         #expect(try partition(cluster).leader == 2)
     }
+
+    @Test func `who was eligible is forgotten when another kind of controller changes who is in sync`() throws {
+        var cluster = try cluster()
+        try cluster.commit(cluster.controller.fence(3))
+        try register(2, end: LogEnd(epoch: 0, offset: 9), &cluster)
+        #expect(try partition(cluster).fallen(2)?.wasEligible == true)
+        let topic = try cluster.topic("t").id
+        try cluster.commit([.partitionChange(.init(partitionID: 0, topicID: topic, isr: [1, 3]))])
+        #expect(try partition(cluster).fallen(2)?.wasEligible == false)
+    }
 }

@@ -293,10 +293,6 @@ extension PartitionImage {
     /// Whether anything is noted of replicas out of sync that holds only while nothing is committed without them.
     var reliesOnAbsent: Bool { !eligibleLeaderReplicas.isEmpty || fallenReplicas.contains(where: \.wasEligible) }
 
-    fileprivate mutating func editFallen(_ edit: (inout FallenReplica) -> Void) {
-        for index in fallenReplicas.indices { edit(&fallenReplicas[index]) }
-    }
-
     /// Whether it came back with a log that is not known to be empty.
     func cameBackWithLog(_ replica: NodeID) -> Bool { fallen(replica).map { $0.ends[0] != .none } == true }
 
@@ -383,7 +379,8 @@ extension PartitionChangeRecord {
         if next.eligibleLeaderReplicas != before.eligibleLeaderReplicas {
             eligibleLeaderReplicas = next.eligibleLeaderReplicas
         }
-        if next.fallenReplicas != before.fallenReplicas { fallen = next.fallenReplicas.rows() }
+        let confirms = isr != nil && next.fallenReplicas.contains(where: \.wasEligible)
+        if confirms || next.fallenReplicas != before.fallenReplicas { fallen = next.fallenReplicas.rows() }
         if next.lastKnownEligibleLeaderReplicas != before.lastKnownEligibleLeaderReplicas {
             lastKnownElr = next.lastKnownEligibleLeaderReplicas
         }

@@ -61,6 +61,8 @@ public struct PartitionImage: Hashable, Sendable {
         if let directories = change.directories { self.directories = directories }
         if let eligible = change.eligibleLeaderReplicas { eligibleLeaderReplicas = eligible }
         if let last = change.lastKnownElr { lastKnownEligibleLeaderReplicas = last }
+        // A controller that does not know of the mark, such as Kafka's, may let records be committed without taking it away.
+        if change.isr != nil { editFallen { $0.wasEligible = false } }
         if let fallen = change.fallen { fallenReplicas = .init(rows: fallen) }
         partitionEpoch &+= 1
     }
@@ -78,6 +80,10 @@ public struct PartitionImage: Hashable, Sendable {
     /// One that is being added and has told of such may have been in sync until a crash, and be the only copy beside the leader's.
     package func hasNewCopy(on broker: NodeID) -> Bool {
         (fallen(broker)?.isEmptied ?? addingReplicas.contains(broker)) && !countedOn.contains(broker)
+    }
+
+    package mutating func editFallen(_ edit: (inout FallenReplica) -> Void) {
+        for index in fallenReplicas.indices { edit(&fallenReplicas[index]) }
     }
 
     package func fallen(_ broker: NodeID) -> FallenReplica? { fallenReplicas.first { $0.id == broker } }
