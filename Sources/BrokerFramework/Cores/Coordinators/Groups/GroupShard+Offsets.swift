@@ -70,7 +70,9 @@ extension GroupShard {
         // The end of a transaction, or of a group, takes all that has gathered in one step.
         let ofTransaction = transaction.map { offsetCount(ofTransactionBy: $0.producerID) } ?? 0
         let gathered = name.count * weight > 256 ? max(offsets[request.groupID]?.count ?? 0, ofTransaction) : 0
-        guard max(count, gathered / 8) * name.count * weight <= GroupSettings.maximumRepeatedNameByteCount else {
+        guard max(count, gathered / 8) * name.count * weight <= GroupSettings.maximumRepeatedNameByteCount,
+            ofTransaction < 400_000
+        else {
             return .invalidCommitOffsetSize
         }
         do throws(KafkaError) {
