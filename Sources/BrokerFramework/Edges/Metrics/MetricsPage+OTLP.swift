@@ -41,7 +41,7 @@ extension MetricsPage {
         // Protobuf's JSON takes numbers as text, and has words for those that are none.
         case .number(let number):
             #""asDouble":"\#(["+Inf": "Infinity", "-Inf": "-Infinity"][number] ?? number)""#
-        case .total(let sum, let count): #""count":"\#(count)","sum":\#(sum)"#
+        case .total(let sum, let count): #""count":"\#(count)","sum":\#(sum.isFinite ? "\(sum)" : "\"NaN\"")"#
         case .durations(let durations):
             #""count":"\#(durations.total)","sum":\#(Double(durations.nanoseconds) / 1e6),"#
                 + #""bucketCounts":[\#(durations.counts.map { "\"\($0)\"" }.joined(separator: ","))],"#

@@ -68,9 +68,9 @@ private struct PluginMetricsFactory: MetricsFactory {
         -> PluginSeries
     {
         // A label that stands twice would spoil the whole page.
-        let all = (dimensions + own).once { Self.name($0.0) }
+        let all = (dimensions + own).once { Self.label($0.0) }
         let metric = Metric(
-            "plugin_\(Self.name(label))\(suffix)", kind, labels: all.map { Self.name($0.0) }, "Told by a plug-in.")
+            "plugin_\(Self.name(label))\(suffix)", kind, labels: all.map { Self.label($0.0) }, "Told by a plug-in.")
         return metrics.series(
             of: .init(metric: metric, dimensions: Dictionary(uniqueKeysWithValues: zip(metric.labels, all.map(\.1)))))
     }
@@ -79,6 +79,8 @@ private struct PluginMetricsFactory: MetricsFactory {
     private static func name(_ text: String) -> String {
         String(text.lowercased().map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "_" })
     }
+
+    private static func label(_ text: String) -> String { (name(text).first?.isLetter == true ? "" : "x") + name(text) }
 
     func makeCounter(label: String, dimensions: [(String, String)]) -> any CounterHandler {
         series(label, "_total", .counter, dimensions)
