@@ -20,6 +20,8 @@ final class ReplyWriter {
     /// The ranges of files among them, and by when each must be taken: its file may have been deleted, and keeps its room on the disk.
     private var regions: CircularBuffer<(StorageRegion, due: Int64)> = []
     private var areRegionsWatched = false
+    /// The bytes among them that count in no budget.
+    private var uncountedByteCount = 0
     private var needsFlush = false
     /// Short answers that go out together: as one write, and one record of TLS.
     private var gathered: ByteBuffer?
@@ -97,7 +99,9 @@ final class ReplyWriter {
         var rest = bytes
         rest.moveReaderIndex(forwardBy: sent)
         // The part that is left holds all of the memory.
-        let held = bytes.readableBytes > UntakenAnswers.small ? bytes.readableBytes : 0
+        let free = uncountedByteCount + bytes.readableBytes <= UntakenAnswers.small ? bytes.readableBytes : 0
+        let held = bytes.readableBytes - free
+        uncountedByteCount += free
         if held > 0 {
             if !untaken.mayAdd(held) {
                 guard let others = largeReaders.evict(held, for: owner, at: timers.now()) else { return giveUp() }
@@ -107,7 +111,7 @@ final class ReplyWriter {
             noteProgress(of: context.channel)
         }
         queue(.byteBuffer(rest)) { [self, channel = context.channel] in
-            guard held > 0 else { return }
+            guard held > 0 else { return uncountedByteCount -= free }
             untaken.remove(held)
             largeReaders.forget(channel)
         }
