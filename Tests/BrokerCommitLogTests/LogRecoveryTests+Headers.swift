@@ -40,4 +40,10 @@ extension LogRecoveryTests {
         try storage.file(path(0, .log)).write(ByteBuffer(integer: offset), at: 0)
         #expect(throws: LogError.self) { try log.visitBatches(ofSegments: [0]) { _ in true } }
     }
+
+    @Test(arguments: [0, 1, 66]) func `a hole that was copied is no gap`(recoveryPoint: Offset) throws {
+        let log = try open(storage)
+        for offset: Offset in [0, 65] { _ = try log.appendReplicated(batch(offset: offset, epoch: 1), now: 0) }
+        #expect(try reopen(clean: false, recoveryPoint: recoveryPoint).gap == nil)
+    }
 }

@@ -478,13 +478,13 @@ struct EligibleLeadersTests {
         #expect(try partition(cluster).leader == -1)
     }
 
-    @Test func `a last leader with an epoch that never was gives way to one that has as much`() throws {
-        var cluster = try cluster()
+    @Test(arguments: [1, 2]) func `a last leader with a false epoch gives way if another had all`(least: Int) throws {
+        var cluster = try cluster(least: least)
         for broker: NodeID in [3, 2, 1] { try cluster.commit(cluster.controller.fence(broker)) }
         for (broker, epoch): (NodeID, LeaderEpoch) in [(1, 64), (2, 0), (3, 0)] {
             try register(broker, end: LogEnd(epoch: epoch, offset: 9), &cluster)
         }
-        #expect(try partition(cluster).leader == 2)
+        #expect(try partition(cluster).leader == (least == 1 ? 1 : 2))
     }
 
     @Test func `who was eligible is forgotten when another kind of controller changes who is in sync`() throws {

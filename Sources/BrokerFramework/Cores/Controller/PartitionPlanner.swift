@@ -117,9 +117,12 @@ struct PartitionPlanner {
         let ends = log?.ends.map {
             $0.epoch > partition.leaderEpoch ? LogEnd(epoch: -1, offset: $0.offset) : $0
         }
+        // Its records are sound, so it gives way only where another had them, too.
+        let peers =
+            partition.isr + partition.eligibleLeaderReplicas + partition.fallenReplicas.filter(\.wasEligible).map(\.id)
         return change(
             number, of: topic, fallen: ends.map { FallenReplica(broker, ends: $0) },
-            isDamaged: log?.isDamaged == true || ends != log?.ends,
+            isDamaged: log?.isDamaged == true || ends != log?.ends && peers.contains { $0 != broker },
             // It may be elected again at once, and would write other records where followers have those that it has lost.
             beginsEpoch: log != nil && partition.leader == broker
         ) { next in

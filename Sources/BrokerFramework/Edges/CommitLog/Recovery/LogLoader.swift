@@ -196,10 +196,9 @@ struct LogLoader: ~Copyable {
         if let wrong = scan.firstWrongEpoch, !facts.wasClean, scan.segment.nextOffset > facts.recoveryPoint {
             noteGap(at: max(wrong, facts.recoveryPoint))
         }
-        // Neither a later batch nor a checkpoint bears its offset out, by which this log may be the longest.
-        if next == nil, scan.segment.nextOffset > max(facts.recoveryPoint, facts.highWatermark),
-            let hole = scan.lastHole
-        {
+        // No log has ever ended within a hole that it has copied: the last batch's offset is wrong, and would win elections.
+        let known = max(facts.recoveryPoint, facts.highWatermark)
+        if next == nil, let hole = scan.lastHole, hole < known, known < scan.segment.nextOffset {
             noteGap(at: hole)
         }
         if next == nil, !facts.wasClean, report.bytesCut == 0, scan.segment.damage.isEmpty,

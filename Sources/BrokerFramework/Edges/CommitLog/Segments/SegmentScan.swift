@@ -28,7 +28,7 @@ struct SegmentScan {
     var earliestStarts: [LeaderEpochs.Entry: Offset] = [:]
     /// From where on the epochs cannot be right, since one is below that before it. No checksum covers them.
     var firstWrongEpoch: Offset?
-    /// Where offsets are left out just before the last batch, if one wrong bit in its own would explain that.
+    /// Where offsets are left out just before the last batch.
     var lastHole: Offset?
     var hasMetTransaction = false
     var producers = ProducerStateTable()
@@ -98,7 +98,7 @@ struct SegmentScan {
         if epochs.assign(header.partitionLeaderEpoch, startOffset: header.baseOffset), let new = epochs.entries.last {
             earliestStarts[new] = segment.nextOffset
         }
-        lastHole = (header.baseOffset ^ segment.nextOffset).nonzeroBitCount == 1 ? segment.nextOffset : nil
+        lastHole = header.baseOffset > segment.nextOffset ? segment.nextOffset : nil
         segment.appended(header, configuration: configuration)
         if header.attributes.contains(.transactional) { hasMetTransaction = true }
         guard header.baseOffset >= producersFrom else { return }
