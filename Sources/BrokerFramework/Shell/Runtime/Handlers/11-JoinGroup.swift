@@ -17,7 +17,7 @@ struct JoinGroupHandler: APIHandler {
 
     func handle(_ request: JoinGroupRequest, _ call: Call<JoinGroupRequest>) {
         let client = GroupClient(id: call.context.clientID ?? "", address: call.context.host)
-        let call = call.lightened
+        let call = call.lightened(for: .group(.read, request.groupID))
         @Sendable func refuse(_ code: ErrorCode) {
             call.respond(.failure(code, memberID: request.memberID, version: call.version))
         }

@@ -13,7 +13,7 @@ struct SyncGroupHandler: APIHandler {
     func isQuick(_ request: SyncGroupRequest) -> Bool { true }
 
     func handle(_ request: SyncGroupRequest, _ call: Call<SyncGroupRequest>) {
-        let call = call.lightened
+        let call = call.lightened(for: .group(.read, request.groupID))
         guard call.rights.allows(.group(.read, request.groupID)) else {
             return call.respond(.failure(.groupAuthorizationFailed))
         }

@@ -82,12 +82,15 @@ package final class Call<Request: WireRequest>: Sender {
     func letNext() { reply.letNext() }
 
     /// The same call, fit to wait for long outside all budgets: a client's id can have 32 KB.
-    var lightened: Call {
-        guard let id = arrival.clientID, id.utf8.count > 512 else { return self }
+    ///
+    /// - Parameter action: the only one that it is asked about.
+    func lightened(for action: AuthorizableAction) -> Call {
+        guard let id = arrival.clientID, id.utf8.count > 512, rights.allows(action) else { return self }
         var arrival = arrival
         arrival.clientID = id.excerpt
         return Call(
-            arrival, rights: rights, isCharged: isCharged, dispatcher: dispatcher, metrics: metrics,
+            arrival, rights: Rights(asking: { $0 == action }), isCharged: isCharged, dispatcher: dispatcher,
+            metrics: metrics,
             diversion: diversion)
     }
 
