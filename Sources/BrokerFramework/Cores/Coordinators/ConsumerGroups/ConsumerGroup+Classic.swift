@@ -25,6 +25,7 @@ extension ConsumerGroup {
         // The subscriptions of a stable group have fitted into a record. Those of any other may take seconds to be read.
         guard classic.state == .stable || classic.metadataByteCount <= 1 << 20 else { throw rebalancing(id) }
         var members: [ConsumerMember] = []
+        var taken: Set<AssignablePartition> = []
         for member in classic.members.values {
             guard classic.isOfConsumers,
                 let subscription = try? ConsumerProtocol.decodeSubscription(
@@ -55,11 +56,14 @@ extension ConsumerGroup {
             }
             upgraded.partitions = topics.partitions(
                 (assignment?.assignedPartitions ?? []).map { ($0.topic, $0.partitions) })
+            guard upgraded.partitions.allSatisfy({ taken.insert($0).inserted }) else {
+                throw KafkaError(
+                    .groupIdNotFound, "Members of \(id.excerpt) share partitions; use group.protocol=classic.")
+            }
             upgraded.revoked = topics.partitions(subscription.ownedPartitions.map { ($0.topic, $0.partitions) })
             members.append(upgraded)
         }
         // A cooperative assignor gives nobody what a member has yet to let go of, and that member joins again when it has.
-        var taken = Set(members.flatMap(\.partitions))
         for index in members.indices {
             members[index].revoked = members[index].revoked.filter { taken.insert($0).inserted }
             if !members[index].revoked.isEmpty { members[index].state = .unrevoked }
