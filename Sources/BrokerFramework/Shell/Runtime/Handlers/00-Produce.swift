@@ -40,7 +40,7 @@ struct ProduceHandler: APIHandler {
     static var quickByteCount: Int { 4 << 20 }
 
     func isQuick(_ request: ProduceRequest) -> Bool {
-        request.topicData.reduce(0) { $0 + max(1, $1.partitionData.count) } <= 500
+        request.entryCount <= 500
     }
 
     func handle(_ request: ProduceRequest, _ call: Call<ProduceRequest>) {
@@ -60,6 +60,8 @@ struct ProduceHandler: APIHandler {
                 }
             }
         }
+        // One that is mostly scraps would wait with many times its bytes.
+        if !round.isComplete, request.entryCount > 100 + call.byteCount / RecordBatchHeader.byteCount { round.giveUp() }
         end(round, request, call)
     }
 
@@ -293,6 +295,8 @@ extension ProduceResponse.PartitionProduceResponse {
 }
 
 extension ProduceRequest {
+    fileprivate var entryCount: Int { topicData.reduce(0) { $0 + max(1, $1.partitionData.count) } }
+
     /// Erlang's clients send an empty id for none.
     fileprivate var transaction: String? { transactionalID?.isEmpty == false ? transactionalID : nil }
 }
