@@ -117,7 +117,7 @@ struct PartitionPlanner {
         let ends = log?.ends.map {
             $0.epoch > partition.leaderEpoch ? LogEnd(epoch: -1, offset: $0.offset) : $0
         }
-        // Its records are sound, so it gives way only where another had them, too.
+        // A log with such an epoch has sound records, so it gives way only where another had them, too.
         let peers =
             partition.isr + partition.eligibleLeaderReplicas + partition.fallenReplicas.filter(\.wasEligible).map(\.id)
         return change(

@@ -8,7 +8,7 @@ import Synchronization
 struct UntakenAnswers {
     /// How often a client with large ones is looked at.
     static let watchMilliseconds: Int64 = 1000
-    /// A smaller one is no burden.
+    /// So much of a connection is no burden.
     static let small = 64 << 10
     /// A connection is handed no more while there is no room.
     static let large = 1 << 20

@@ -175,7 +175,7 @@ public final class TestBroker: Sendable {
     /// Ends `isolate()`. What was held up arrives now.
     public func reconnect() { membership?.network.heal(Int32(nodeID)) }
 
-    /// Those of `plugins` among them.
+    /// The built-in ones, and those that the test has brought.
     var codecs: [any CompressionCodec] {
         composition.all(.codec).compactMap { try? $0.instance(of: (any CompressionCodec).self) { config[$0] } }
     }
