@@ -191,4 +191,13 @@ import Testing
         #expect(!effects.fetchRequests.isEmpty)
         #expect(bench.replica.role.kind == .unattached)
     }
+
+    @Test(arguments: [5, 6]) func `a voter that still copies elects nobody who lacks what it knows to be committed`(
+        end: Int64
+    ) {
+        var bench = Bench()
+        let fetch = bench.follow()
+        _ = bench.answer(fetch, .records([BatchSpan(baseOffset: 0, endOffset: 3, epoch: 1)]), highWatermark: 6)
+        #expect(bench.vote(for: 3, epoch: 2, logEnd: OffsetAndEpoch(offset: end, epoch: 1))?.isGranted == (end == 6))
+    }
 }

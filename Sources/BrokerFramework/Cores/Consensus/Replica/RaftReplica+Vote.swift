@@ -39,7 +39,7 @@ extension RaftReplica {
         let mayHaveForgotten =
             configuration.abstainsWhileEmpty && log.endOffset == 0
             && request.logEnd.offset > Int64(request.logEnd.epoch)
-        let isUpToDate = request.logEnd >= log.end && !mayHaveForgotten
+        let isUpToDate = request.logEnd >= log.end && request.logEnd.offset >= toldHighWatermark && !mayHaveForgotten
         guard !request.isPreVote else { return (.none, isUpToDate && wouldVote) }
         return (.none, castVote(for: request.candidate, isUpToDate: isUpToDate))
     }
