@@ -1,7 +1,8 @@
-import BrokerCoordinators
 import BrokerPrimitives
 import BrokerWire
 import Testing
+
+@testable import BrokerCoordinators
 
 /// What coordinators do when they have as much as they may keep.
 struct MemoryTests {
@@ -144,5 +145,17 @@ struct MemoryTests {
         bench.deliver()
         bench.advance(bench.settings.expiration + bench.settings.expirationInterval)
         #expect(bench.shard.memory.byteCount == 0)
+    }
+
+    @Test(arguments: [0, 200 << 20]) func `a shard takes a quarter of the bound beyond what it has loaded`(loaded: Int)
+    {
+        var share = MemoryShare(limit: 512 << 20)
+        share.add(loaded)
+        share.loaded()
+        while share.hasRoom(for: 1 << 20, .small) { share.add(1 << 20) }
+        #expect(share.byteCount == loaded + 128 << 20)
+        #expect(!share.hasRoom(for: 1000, .small) && share.hasRoom(for: 1000, .atWork))
+        share.owner = "another"
+        #expect(share.hasRoom(for: 1000, .small))
     }
 }

@@ -5,7 +5,7 @@ from conftest import create_topic
 from groups import all_committed, serving
 from messages import DELETE_TOPICS, FIND_COORDINATOR, INIT_PRODUCER_ID, OFFSET_COMMIT, TXN_OFFSET_COMMIT
 
-ONE_SHARD = {"offsets.topic.num.partitions": "1"}
+ONE_SHARD = {"offsets.topic.num.partitions": "1", "coordinator.memory.max.bytes": str(2 << 30)}
 # Together 240 MB in the log.
 GROUPS = [f"{number:02}" + "g" * 32_000 for number in range(60)]
 PARTITIONS = [{"index": index, "offset": 1} for index in range(125)]

@@ -20,6 +20,8 @@ package struct MemoryShare: Sendable {
     /// What each has taken since there was last room for everything.
     private var taken: [String: Int] = [:]
     private var isLoaded = false
+    /// The least that it has kept since it was loaded.
+    private var leastByteCount = 0
     let limit: Int
     private let total: @Sendable (_ byteCount: Int, _ isLoaded: Bool) -> Int
 
@@ -28,22 +30,30 @@ package struct MemoryShare: Sendable {
         (self.limit, self.total) = (limit, total)
     }
 
+    /// How full the broker counts with more here. One step may take all that a shard has, while its other clients wait: so beyond
+    /// what it has loaded, each gets a quarter of the bound, and 128 MiB at least.
+    private func sum(with more: Int) -> Int {
+        let own = isLoaded ? byteCount - leastByteCount + more : 0
+        return max(total(byteCount, isLoaded) + more, own * min(4, limit / (128 << 20)))
+    }
+
     /// Who has taken little gets in while there is less than half as much again: the room is not all theirs who came first.
     /// A few do beyond that, since groups can grow without asking.
     func hasRoom(for more: Int, _ purpose: Purpose) -> Bool {
-        guard more > 0, case let sum = total(byteCount, isLoaded) + more, sum / purpose.rawValue > limit / 4 else {
+        guard more > 0, case let sum = sum(with: more), sum / purpose.rawValue > limit / 4 else {
             return true
         }
         return taken[owner, default: 0] + more <= limit / 2048 && (sum / 6 <= limit / 4 || taken.count < 16)
     }
 
     /// What is added from now on is what clients ask for.
-    mutating func loaded() { isLoaded = true }
+    mutating func loaded() { (isLoaded, leastByteCount) = (true, byteCount) }
 
     mutating func add(_ more: Int) {
         guard more != 0 else { return }
         byteCount += more
-        if total(byteCount, isLoaded) / Purpose.large.rawValue < limit / 4 {
+        leastByteCount = min(leastByteCount, byteCount)
+        if sum(with: 0) / Purpose.large.rawValue < limit / 4 {
             if !taken.isEmpty { taken = [:] }
         } else if isLoaded {
             taken[owner] = max(0, taken[owner, default: 0] + more)

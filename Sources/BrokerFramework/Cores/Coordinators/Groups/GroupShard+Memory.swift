@@ -85,6 +85,9 @@ extension Dictionary {
 extension String {
     /// What a long name counts beyond its bytes, so that all of them together fit into one answer that lists them.
     var listingByteCount: Int { 7 * max(0, utf8.count - 32) }
+
+    /// What a member's id counts: its records and timers repeat it.
+    fileprivate var repeatedByteCount: Int { utf8.count + 7 * max(0, utf8.count - 256) }
 }
 
 extension OffsetCommitKey {
@@ -128,7 +131,7 @@ extension ClassicGroup {
 
 extension ClassicMember {
     var byteCount: Int {
-        overhead + id.utf8.count + (instanceID?.utf8.count ?? 0) + client.id.utf8.count + metadataByteCount
+        overhead + id.repeatedByteCount + (instanceID?.utf8.count ?? 0) + client.id.utf8.count + metadataByteCount
             + protocols.lazy.map(\.metadata).overhead + assignment.readableBytes
     }
 }
@@ -153,7 +156,7 @@ extension ConsumerGroup {
 
 extension ConsumerMember {
     fileprivate var byteCount: Int {
-        let texts = [id, instanceID, rack, clientID, pattern].reduce(0) { $0 + ($1?.utf8.count ?? 0) }
+        let texts = [instanceID, rack, clientID, pattern].reduce(id.repeatedByteCount) { $0 + ($1?.utf8.count ?? 0) }
         return overhead + texts
             + (classic?.supportedProtocols ?? []).reduce(0) {
                 $0 + 100 + $1.name.utf8.count + $1.metadata.readableBytes

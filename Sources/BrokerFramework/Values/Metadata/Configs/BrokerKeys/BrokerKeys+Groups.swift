@@ -94,7 +94,8 @@ extension BrokerKeys {
         key(
             "coordinator.memory.max.bytes", .long, "536870912",
             "About how much memory the groups that a broker coordinates may take with their offsets, and how much its transactional "
-                + "ids. Beyond it new ones are refused, large ones from three quarters on; those at work have a quarter more. Not Kafka's.",
+                + "ids. Beyond it new ones are refused, large ones from three quarters on; those at work have a quarter more. "
+                + "One partition of their topic grows by a quarter of it, or 128 MiB. Not Kafka's.",
             .positive),
         key(
             "group.consumer.assignors", .list, "uniform,range",
