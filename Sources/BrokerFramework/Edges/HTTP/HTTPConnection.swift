@@ -51,11 +51,10 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
     private func serve(_ head: HTTPRequestHead, _ context: ChannelHandlerContext) {
         // Nothing is expected while the answer is being found.
         timeout?.cancel()
-        let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
-        handler(HTTPRequest(head), context.eventLoop).hop(to: context.eventLoop).whenComplete { result in
-            let (connection, context) = bound.value
+        handler(HTTPRequest(head), context.eventLoop).hop(to: context.eventLoop).assumeIsolated().whenComplete {
+            result in
             let response = (try? result.get()) ?? HTTPResponse.text("This failed.\n", status: .internalServerError)
-            connection.answer(response, to: head, keepsAlive: head.isKeepAlive, context)
+            self.answer(response, to: head, keepsAlive: head.isKeepAlive, context)
         }
     }
 
@@ -86,22 +85,30 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
         let answer = HTTPResponseHead(
             version: head.version, status: .init(statusCode: response.status.rawValue), headers: headers)
         context.write(wrapOutboundOut(.head(answer)), promise: nil)
-        if head.method != .HEAD { context.write(wrapOutboundOut(.body(.byteBuffer(response.body))), promise: nil) }
         isAnswering = true
         expect(within: limits.answerTime, context)
-        let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
-        context.writeAndFlush(wrapOutboundOut(.end(nil))).whenComplete { _ in
-            let (connection, context) = bound.value
-            connection.isAnswering = false
+        send(head.method == .HEAD ? ByteBuffer() : response.body, keepsAlive: keepsAlive, context)
+    }
+
+    /// In pieces: connections share a page, but each has its own copy of what is encrypted and not taken.
+    private func send(_ body: ByteBuffer, keepsAlive: Bool, _ context: ChannelHandlerContext) {
+        var rest = body
+        if let piece = rest.readSlice(length: 1 << 20) {
+            return context.writeAndFlush(wrapOutboundOut(.body(.byteBuffer(piece)))).assumeIsolated().whenSuccess {
+                self.send(rest, keepsAlive: keepsAlive, context)
+            }
+        }
+        context.write(wrapOutboundOut(.body(.byteBuffer(rest))), promise: nil)
+        context.writeAndFlush(wrapOutboundOut(.end(nil))).assumeIsolated().whenComplete { [self] _ in
+            isAnswering = false
             guard keepsAlive else { return context.close(promise: nil) }
-            if let next = connection.next.take() { return connection.serve(next, context) }
-            connection.expect(within: connection.limits.idleTime, context)
+            if let next = next.take() { return serve(next, context) }
+            expect(within: limits.idleTime, context)
         }
     }
 
     private func expect(within time: TimeAmount, _ context: ChannelHandlerContext) {
         timeout?.cancel()
-        let bound = NIOLoopBound(context, eventLoop: context.eventLoop)
-        timeout = context.eventLoop.scheduleTask(in: time) { bound.value.close(promise: nil) }
+        timeout = context.eventLoop.assumeIsolated().scheduleTask(in: time) { context.close(promise: nil) }
     }
 }
