@@ -8,16 +8,6 @@ extension ProduceRequest: TopicwiseRequest {
     static var paths: TopicPaths<Self, TopicProduceData, ProduceResponse.TopicProduceResponse> {
         TopicPaths(topics: \.topicData, name: \.name, id: \.topicID, answers: \.responses)
     }
-    func refusal(_ error: ErrorCode) -> ProduceResponse {
-        ProduceResponse(
-            responses: topicData.map { topic in
-                .init(
-                    name: topic.name, topicID: topic.topicID,
-                    partitionResponses: topic.partitionData.map {
-                        .init(index: $0.index, errorCode: error, baseOffset: -1)
-                    })
-            })
-    }
 }
 
 extension ListOffsetsRequest: TopicwiseRequest {

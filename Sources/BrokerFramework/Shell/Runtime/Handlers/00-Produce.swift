@@ -3,8 +3,8 @@ import BrokerMetadata
 import BrokerModel
 import BrokerNetwork
 import BrokerPluginAPI
-import BrokerPrimitives
-import BrokerWire
+package import BrokerPrimitives
+package import BrokerWire
 import NIOCore
 import NIOPosix
 import Synchronization
@@ -250,14 +250,7 @@ struct ProduceHandler: APIHandler {
         /// What begins a transaction in its partition.
         var unverified: [(position: RequestPosition, batch: PartitionError.UnverifiedBatch)] = []
 
-        init(_ request: ProduceRequest) {
-            response = ProduceResponse(
-                responses: request.topicData.map { topic in
-                    .init(
-                        name: topic.name, topicID: topic.topicID,
-                        partitionResponses: topic.partitionData.map { .init(index: $0.index) })
-                })
-        }
+        init(_ request: ProduceRequest) { response = request.refusal(.none) }
 
         mutating func note(_ result: Result<AppendedBatch, PartitionError>, at position: RequestPosition) {
             switch result {
@@ -295,6 +288,18 @@ extension ProduceResponse.PartitionProduceResponse {
 }
 
 extension ProduceRequest {
+    @inline(__always)
+    package func refusal(_ error: ErrorCode) -> ProduceResponse {
+        ProduceResponse(
+            responses: topicData.map { topic in
+                .init(
+                    name: topic.name, topicID: topic.topicID,
+                    partitionResponses: topic.partitionData.map {
+                        .init(index: $0.index, errorCode: error, baseOffset: -1)
+                    })
+            })
+    }
+
     fileprivate var entryCount: Int { topicData.reduce(0) { $0 + max(1, $1.partitionData.count) } }
 
     /// Erlang's clients send an empty id for none.
