@@ -22,11 +22,7 @@ struct SetConfigsCommand: AsyncParsableCommand {
     @Argument(
         help: ArgumentHelp("The values.", valueName: "key=value"), completion: .custom(Candidates.settings))
     var settings: [ConfigSetting]
-    @OptionGroup(title: "Whose") var target: ConfigTarget
-    @Flag(help: "Only find out whether it could be done.")
-    var dryRun = false
-    @Option var output: OutputFormat = .text
-    @OptionGroup var connection: ConnectionOptions
+    @OptionGroup var options: ConfigChangeOptions
 
     func validate() throws {
         let keys = settings.map { $0.change.key }
@@ -37,9 +33,7 @@ struct SetConfigsCommand: AsyncParsableCommand {
 
     func run() async throws {
         let changes = Dictionary(settings.map(\.change), uniquingKeysWith: { $1 })
-        try await alter(
-            target, changes, settings.map { ($0.change.key, $0.value) }, verb: "set", dryRun: dryRun, output, connection
-        )
+        try await options.alter(changes, settings.map { ($0.change.key, $0.value) }, verb: "set")
     }
 }
 
@@ -71,39 +65,42 @@ struct UnsetConfigsCommand: AsyncParsableCommand {
 
     @Argument(help: "The keys.", completion: .custom(Candidates.keys))
     var keys: [String]
+    @OptionGroup var options: ConfigChangeOptions
+
+    func run() async throws {
+        let changes = Dictionary(keys.map { ($0, ConfigChange.delete) }, uniquingKeysWith: { $1 })
+        try await options.alter(changes, keys.map { ($0, nil) }, verb: "unset")
+    }
+}
+
+/// What `set` and `unset` take.
+struct ConfigChangeOptions: ParsableArguments {
     @OptionGroup(title: "Whose") var target: ConfigTarget
     @Flag(help: "Only find out whether it could be done.")
     var dryRun = false
     @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws {
-        let changes = Dictionary(keys.map { ($0, ConfigChange.delete) }, uniquingKeysWith: { $1 })
-        try await alter(target, changes, keys.map { ($0, nil) }, verb: "unset", dryRun: dryRun, output, connection)
-    }
-}
-
-/// Makes the changes, and says so.
-///
-/// - Parameter written: the same as the user has written them, for advice.
-private func alter(
-    _ target: ConfigTarget, _ changes: [String: ConfigChange], _ written: [(key: String, value: String?)], verb: String,
-    dryRun: Bool, _ format: OutputFormat, _ connection: ConnectionOptions
-) async throws {
-    try await connection.withAdmin(topics: target.topics) { admin in
-        if let broker = target.broker { try await admin.cluster.check([broker]) }
-        do throws(ClientError) {
-            try await admin.checkSpelling(of: written.filter { $0.value == nil }.map(\.key), target.resource)
-            try await admin.alterConfigs(target.resource, changes, validateOnly: dryRun)
-        } catch {
-            guard error.server == .invalidConfig else { throw error }
-            throw ConfigAdvice.failure(error, written, ofTopic: target.topic != nil, servers: connection.servers)
+    /// Makes the changes, and says so.
+    ///
+    /// - Parameter written: the same as the user has written them, for advice.
+    func alter(_ changes: [String: ConfigChange], _ written: [(key: String, value: String?)], verb: String) async throws
+    {
+        try await connection.withAdmin(topics: target.topics) { admin in
+            if let broker = target.broker { try await admin.cluster.check([broker]) }
+            do throws(ClientError) {
+                try await admin.checkSpelling(of: written.filter { $0.value == nil }.map(\.key), target.resource)
+                try await admin.alterConfigs(target.resource, changes, validateOnly: dryRun)
+            } catch {
+                guard error.server == .invalidConfig else { throw error }
+                throw ConfigAdvice.failure(error, written, ofTopic: target.topic != nil, servers: connection.servers)
+            }
         }
+        let keys = changes.keys.sorted()
+        output.line(
+            "\(target.title): \(keys.joined(separator: ", ")) \(dryRun ? "could be \(verb)" : verb).",
+            json: ["resource": target.json, verb: .array(keys.map(JSONValue.string)), "changed": .bool(!dryRun)])
     }
-    let keys = changes.keys.sorted()
-    format.line(
-        "\(target.title): \(keys.joined(separator: ", ")) \(dryRun ? "could be \(verb)" : verb).",
-        json: ["resource": target.json, verb: .array(keys.map(JSONValue.string)), "changed": .bool(!dryRun)])
 }
 
 extension ConfigSetting {
