@@ -74,15 +74,11 @@ extension AdminClient {
             resources: [
                 .init(resourceType: resource.kind.rawValue, resourceName: resource.name, configurationKeys: keys)
             ], includeSynonyms: isDetailed, includeDocumentation: isDetailed)
-        let result = try await cluster.retrying { () async throws(ClientError) in
-            // Documentation can be asked for from version 3 on.
-            let response = try await connection(for: resource).send(request, within: isDetailed ? 3...4 : nil)
-            guard let result = response.results.first else { throw Self.unanswered(resource.name) }
-            try Self.checkPassing(result.errorCode, result.errorMessage, resource)
-            return result
+        // Documentation can be asked for from version 3 on.
+        let response = try await ask(about: resource, request, within: isDetailed ? 3...4 : nil) { response in
+            response.results.first.map { ($0.errorCode, $0.errorMessage) }
         }
-        try result.errorCode.check(resource.description, result.errorMessage)
-        return result.configs.map { ConfigEntry($0, of: resource) }.sorted { $0.name < $1.name }
+        return response.results[0].configs.map { ConfigEntry($0, of: resource) }.sorted { $0.name < $1.name }
     }
 
     /// Changes configuration values of a resource; all of them or none.
@@ -103,21 +99,22 @@ extension AdminClient {
         let request = IncrementalAlterConfigsRequest(
             resources: [.init(resourceType: resource.kind.rawValue, resourceName: resource.name, configs: configs)],
             validateOnly: validateOnly)
-        let result = try await cluster.retrying { () async throws(ClientError) in
-            let response = try await connection(for: resource).send(request)
-            guard let result = response.responses.first else { throw Self.unanswered(resource.name) }
-            try Self.checkPassing(result.errorCode, result.errorMessage, resource)
-            return result
-        }
-        try result.errorCode.check(resource.description, result.errorMessage)
+        _ = try await ask(about: resource, request) { $0.responses.first.map { ($0.errorCode, $0.errorMessage) } }
     }
 
-    /// Throws an error that may pass, so that it is tried again. A topic that is not there stays so.
-    private static func checkPassing(
-        _ error: ErrorCode, _ message: String?, _ resource: ConfigResource
-    ) throws(ClientError) {
-        guard error.isRetriable, error != .unknownTopicOrPartition else { return }
-        throw .server(error, resource.description, message: message)
+    /// Asks again after an error that may pass. A topic that is not there stays so.
+    private func ask<Request: WireRequest>(
+        about resource: ConfigResource, _ request: Request, within limit: ClosedRange<Int16>? = nil,
+        error: (Request.Response) -> (ErrorCode, String?)?
+    ) async throws(ClientError) -> Request.Response {
+        let response = try await cluster.retrying { () async throws(ClientError) in
+            let response = try await connection(for: resource).send(request, within: limit)
+            guard let (code, message) = error(response) else { throw Self.unanswered(resource.name) }
+            if code != .unknownTopicOrPartition { try code.check(resource.description, message) }
+            return response
+        }
+        if let (code, message) = error(response) { try code.check(resource.description, message) }
+        return response
     }
 
     /// A broker answers for itself; for all else any does.
