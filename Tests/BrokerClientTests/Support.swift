@@ -65,3 +65,8 @@ extension ProducerCore.Request {
     /// Epoch and first sequence number of each batch.
     var numbers: [[Int]] { batches.map { [Int($0.builder.producerEpoch), Int($0.builder.baseSequence)] } }
 }
+
+extension ProducerCore {
+    /// Whether no batch is left.
+    var isIdle: Bool { isFlushed(.max) }
+}

@@ -288,9 +288,6 @@ struct ProducerCore<Waiter: Sendable>: Sendable {
 
     /// Whether there was ever a request.
     var hasSent: Bool { nextRequestID > 0 }
-
-    /// Whether no batch is left.
-    var isIdle: Bool { active.allSatisfy { queues[$0].isEmpty } }
 }
 
 extension ProducerCore.Plan {
