@@ -45,12 +45,9 @@ extension Consumer {
         }
     }
 
-    func membership() throws(ClientError) -> GroupSession {
-        guard let group else {
-            throw ClientError(
-                .invalidArgument, "the consumer has no group to commit to; set 'group' in its configuration")
-        }
-        return group
+    func membership(to purpose: String = "commit to") throws(ClientError) -> GroupSession {
+        if let group { return group }
+        throw ClientError(.invalidArgument, "the consumer has no group to \(purpose); set 'group' in its configuration")
     }
 
     /// The positions the group does not know yet.

@@ -31,10 +31,7 @@ extension Consumer {
     }
 
     private func begin(_ choice: GroupSession.Choice, _ onRebalance: RebalanceHandler?) throws(ClientError) {
-        guard let group else {
-            throw ClientError(
-                .invalidArgument, "the consumer has no group to share topics with; set 'group' in its configuration")
-        }
+        let group = try membership(to: "share topics with")
         if let problem = group.configuration.problem { throw ClientError(.invalidArgument, problem) }
         // What was assigned by hand belongs to no group.
         if group.choice == nil { drop(assignment) }

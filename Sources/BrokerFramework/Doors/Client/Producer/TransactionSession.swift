@@ -71,12 +71,11 @@ final class TransactionSession: Sendable {
     func close() { state.withLock { $0.refusal = .closed } }
 
     private func open() throws(ClientError) {
-        let (wasOpen, refusal) = state.withLock { state in
-            defer { if state.refusal == nil { state.isOpen = true } }
-            return (state.isOpen, state.refusal)
+        try state.withLock { state throws(ClientError) in
+            if let refusal = state.refusal { throw refusal }
+            guard exchange(&state.isOpen, with: true) else { return }
+            throw ClientError(.invalidArgument, "a transaction of '\(id)' is open; one follows the other")
         }
-        if let refusal { throw refusal }
-        if wasOpen { throw ClientError(.invalidArgument, "a transaction of '\(id)' is open; one follows the other") }
     }
 
     // MARK: The coordinator
