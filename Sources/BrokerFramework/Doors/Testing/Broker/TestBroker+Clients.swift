@@ -21,11 +21,6 @@ extension TestBroker {
         return configuration
     }
 
-    /// The connections and metadata that the clients made here share.
-    public var cluster: Cluster {
-        sharedCluster(or: Cluster(clientConfiguration))
-    }
-
     /// A producer that sends each record at once, or as `configuration` says. It hashes keys, as Kafka's do.
     ///
     /// - Parameter compression: how batches are compressed.

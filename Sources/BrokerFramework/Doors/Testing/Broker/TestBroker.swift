@@ -1,5 +1,5 @@
 public import Authorizers
-internal import BrokerClient
+public import BrokerClient
 internal import BrokerMetadata
 public import BrokerPluginAPI
 internal import BrokerRuntime
@@ -255,9 +255,10 @@ public final class TestBroker: Sendable {
         return running
     }
 
-    /// The cluster that the clients made here share: `new`, if there was none.
-    func sharedCluster(or new: Cluster) -> Cluster {
-        state.withLock { state in
+    /// The connections and metadata that the clients made here share.
+    public var cluster: Cluster {
+        let new = Cluster(clientConfiguration)
+        return state.withLock { state in
             if state.cluster == nil { state.cluster = new }
             return state.cluster ?? new
         }
