@@ -75,7 +75,7 @@ package final class TopicPolicyReview: Sendable {
             for change in changes where verdicts.byChange[change] == nil {
                 var whole = change
                 whole.defaults = defaults
-                verdicts.byChange[change] = judge(whole, for: asker)
+                verdicts.byChange[change] = Verdict(refusal: refusal(of: whole, for: asker))
             }
             guard isOver.claim() else { return }
             patience.cancel()
@@ -84,20 +84,17 @@ package final class TopicPolicyReview: Sendable {
     }
 
     /// Asks the policies: the one place where they are called. May block.
-    private func judge(_ change: TopicChange, for asker: RequestContext) -> Verdict {
+    private func refusal(of change: TopicChange, for asker: RequestContext) -> KafkaError? {
         for (policy, use) in policies {
             switch use.call(fault: \.fault, { () throws(PluginError) in try policy.check(change, for: asker) }) {
             case .answer, .badAnswer: continue
-            case .failure(let error): return Verdict(refusal: refusal(error, by: use.monitor.name, change.topic))
+            case .failure(let error): return refusal(error, by: use.monitor.name, change.topic)
             case .off:
-                return Verdict(
-                    refusal: refusal(
-                        .reject(
-                            "The change cannot be judged now: the policy failed before, and is left alone for a while."),
-                        by: use.monitor.name, change.topic))
+                let reason = "The change cannot be judged now: the policy failed before, and is left alone for a while."
+                return refusal(.reject(reason), by: use.monitor.name, change.topic)
             }
         }
-        return Verdict(refusal: nil)
+        return nil
     }
 
     private func refusal(_ error: PluginError, by policy: String, _ topic: String) -> KafkaError {
