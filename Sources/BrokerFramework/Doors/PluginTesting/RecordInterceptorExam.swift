@@ -72,14 +72,9 @@ public struct RecordInterceptorExam {
                 verdict.isKept == judge(record, by: one).isKept && verdict.isKept == judge(record, by: other).isKept,
                 "\(name) is taken once and refused once")
             guard case .kept(let replacement?) = verdict else { continue }
-            let growth = Self.byteCount(replacement) - Self.byteCount(record)
+            let growth = replacement.contentByteCount - record.contentByteCount
             findings.expect(
                 "a replacement is at most 1 MiB larger", growth <= 1 << 20, "\(name) grows by \(growth) bytes")
         }
-    }
-
-    private static func byteCount(_ record: Record) -> Int {
-        (record.key?.readableBytes ?? 0) + (record.value?.readableBytes ?? 0)
-            + record.headers.reduce(0) { $0 + $1.key.utf8.count + ($1.value?.readableBytes ?? 0) }
     }
 }

@@ -113,3 +113,12 @@ public struct RecordSequence: Sendable {
         return payload.getSlice(at: payload.readerIndex + range.lowerBound, length: range.count)
     }
 }
+
+extension Record {
+    /// The bytes of its key, its value and its headers.
+    @inlinable package var contentByteCount: Int {
+        var count = (key?.readableBytes ?? 0) + (value?.readableBytes ?? 0)
+        for header in headers { count += header.key.utf8.count + (header.value?.readableBytes ?? 0) }
+        return count
+    }
+}

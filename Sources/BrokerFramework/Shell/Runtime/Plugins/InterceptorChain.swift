@@ -69,7 +69,7 @@ package struct InterceptorChain: Sendable {
                     guard error.remedy == .reject else { throw error }
                     judgement.problems.append(.init(index: index, message: error.message))
                 }
-                judgement.byteCount += kept.byteCountAtLeast
+                judgement.byteCount += kept.contentByteCount
                 guard judgement.byteCount <= Self.byteCountLimit else { break }
                 judgement.records.append(kept)
             }
@@ -103,18 +103,9 @@ extension ArraySlice<Record> {
     /// For how many bytes they count in the time that a plug-in gets.
     var weight: Int {
         reduce(0) { weight, record in
-            record.headers.reduce(weight + record.byteCountAtLeast + 64) {
+            record.headers.reduce(weight + record.contentByteCount + 64) {
                 $0 + 64 + ($1.key.isASCII ? 0 : 16 * $1.key.utf8.count)
             }
         }
-    }
-}
-
-extension Record {
-    /// Of what it holds.
-    fileprivate var byteCountAtLeast: Int {
-        var count = (key?.readableBytes ?? 0) + (value?.readableBytes ?? 0)
-        for header in headers { count += header.key.utf8.count + (header.value?.readableBytes ?? 0) }
-        return count
     }
 }
