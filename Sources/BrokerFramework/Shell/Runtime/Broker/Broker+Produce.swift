@@ -93,27 +93,20 @@ extension Broker {
         _ work: Work, on topic: String, _ number: PartitionIndex
     ) async throws(PartitionError) -> Work.Answer {
         let eventLoop = parts.threads.network.next()
-        let result = await withCheckedContinuation { continuation in
+        let result: Result<Work.Answer, PartitionError> = await told { tell in
+            let ask: @Sendable () -> Void = { [partitions = parts.data.partitions] in
+                var round = PartitionRound(OneAnswer<Work>())
+                round.ask(for: ()) { () throws(PartitionError) in (work, try partitions.place(of: topic, number)) }
+                round.finish(partitions.timers) { tell($0.result) }
+            }
             let isRunning = isStopped.withLock { isStopped in
                 // The loops end after what they were given before the stop began.
-                if !isStopped { eventLoop.execute { self.perform(work, on: topic, number, continuation) } }
+                if !isStopped { eventLoop.execute(ask) }
                 return !isStopped
             }
-            if !isRunning {
-                continuation.resume(
-                    returning: .failure(PartitionError(.brokerNotAvailable, "The broker was stopped.")))
-            }
+            if !isRunning { tell(.failure(PartitionError(.brokerNotAvailable, "The broker was stopped."))) }
         }
         return try result.get()
-    }
-
-    private func perform<Work: PartitionWork>(
-        _ work: Work, on topic: String, _ number: PartitionIndex,
-        _ continuation: CheckedContinuation<Result<Work.Answer, PartitionError>, Never>
-    ) {
-        var round = PartitionRound(OneAnswer<Work>())
-        round.ask(for: ()) { () throws(PartitionError) in (work, try parts.data.partitions.place(of: topic, number)) }
-        round.finish(parts.data.partitions.timers) { continuation.resume(returning: $0.result) }
     }
 }
 
