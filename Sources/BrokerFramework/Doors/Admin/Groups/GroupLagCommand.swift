@@ -31,7 +31,8 @@ struct GroupLagCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     /// What is known of a group by now.
-    private struct Progress {
+    private struct WatchedGroup {
+        let id: String
         var watch = LagWatch()
         var lag: Offset = 0
         var verdict: LagWatch.Verdict?
@@ -39,43 +40,34 @@ struct GroupLagCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await connection.withAdmin { admin in
-            let groups = names.isEmpty ? try await admin.listGroups().map(\.id) : names
-            guard !groups.isEmpty else { return Output.note("There are no groups.") }
-            var known = Dictionary(groups.map { ($0, Progress()) }) { first, _ in first }
-            var isWatching = false
-            while true {
-                let open = groups.filter { known[$0]?.verdict == nil }
-                guard !open.isEmpty else { break }
-                if isWatching { try await Task.sleep(for: .milliseconds(250)) }
-                try await look(at: open, &known, admin)
-                if !isWatching, known.values.contains(where: { $0.verdict == nil }) {
-                    Output.note("Watching the groups' commits for a few seconds…")
-                    isWatching = true
+            let ids = names.isEmpty ? try await admin.listGroups().map(\.id) : names
+            guard !ids.isEmpty else { return Output.note("There are no groups.") }
+            var groups = ids.map { WatchedGroup(id: $0) }
+            for round in 0... {
+                for index in groups.indices where groups[index].verdict == nil {
+                    try await look(at: &groups[index], admin)
                 }
+                if groups.allSatisfy({ $0.verdict != nil }) { break }
+                if round == 0 { Output.note("Watching the groups' commits for a few seconds…") }
+                try await Task.sleep(for: .milliseconds(250))
             }
-            write(groups.map { ($0, known[$0] ?? Progress()) })
+            write(groups)
         }
     }
 
-    private func look(
-        at groups: [String], _ known: inout [String: Progress], _ admin: AdminClient
-    ) async throws {
-        for id in groups {
-            let group = try await admin.describeGroup(id, connection)
-            let lags = try await admin.groupLag(id, others: group.members.flatMap { $0.assignment ?? [] })
-            let now = admin.cluster.configuration.world.monotonicMilliseconds
-            var progress = known[id] ?? Progress()
-            progress.lag = DescribeGroupCommand.total(lags)
-            progress.verdict = progress.watch.look(lags.values, memberCount: group.members.count, at: now)
-            known[id] = progress
-        }
+    private func look(at group: inout WatchedGroup, _ admin: AdminClient) async throws {
+        let members = try await admin.describeGroup(group.id, connection).members
+        let lags = try await admin.groupLag(group.id, others: members.flatMap { $0.assignment ?? [] })
+        let now = admin.cluster.configuration.world.monotonicMilliseconds
+        group.lag = DescribeGroupCommand.total(lags)
+        group.verdict = group.watch.look(lags.values, memberCount: members.count, at: now)
     }
 
-    private func write(_ groups: [(id: String, progress: Progress)]) {
-        output.list(groups, ["GROUP", "LAG", "VERDICT"]) { id, progress in
-            [id, "\(progress.lag)", progress.verdict?.sentence]
-        } json: { id, progress in
-            ["group": .string(id), "lag": .integer(progress.lag), "verdict": .optional(progress.verdict?.name)]
+    private func write(_ groups: [WatchedGroup]) {
+        output.list(groups, ["GROUP", "LAG", "VERDICT"]) { group in
+            [group.id, "\(group.lag)", group.verdict?.sentence]
+        } json: { group in
+            ["group": .string(group.id), "lag": .integer(group.lag), "verdict": .optional(group.verdict?.name)]
         }
     }
 }
