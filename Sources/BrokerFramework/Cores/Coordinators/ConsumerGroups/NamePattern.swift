@@ -75,16 +75,12 @@ struct CharacterClass: Hashable, Sendable {
     /// The same for capital and small letters.
     var ignoringCase: CharacterClass {
         var both = self
-        let capitals = UInt32(65)...90
-        let small = UInt32(97)...122
+        let (capitals, small) = (UInt32(65)...90, UInt32(97)...122)
         for range in ranges {
-            if range.overlaps(capitals) {
-                let shared = range.clamped(to: capitals)
-                both.ranges.append(shared.lowerBound + 32...shared.upperBound + 32)
-            }
-            if range.overlaps(small) {
-                let shared = range.clamped(to: small)
-                both.ranges.append(shared.lowerBound - 32...shared.upperBound - 32)
+            for alphabet in [capitals, small] where range.overlaps(alphabet) {
+                let shared = range.clamped(to: alphabet)
+                // A letter's two cases differ in this bit alone.
+                both.ranges.append((shared.lowerBound ^ 32)...(shared.upperBound ^ 32))
             }
         }
         let letters: [Unicode.GeneralCategory] = [.uppercaseLetter, .lowercaseLetter, .titlecaseLetter]
