@@ -30,6 +30,8 @@ struct LogState: ~Copyable, Sendable {
     var isSecuredByOthers = false
     /// A flush waits for records to reach the disk, and changes no file before it has looked at `failure` again.
     var isSecuringRecords = false
+    /// How many bytes of the active segment were found there, or flushed since.
+    var securedSize = 0
     /// A rewritten segment's file is being given its name, or files are being cut away.
     var isExchanging = false
 
@@ -104,10 +106,14 @@ struct LogState: ~Copyable, Sendable {
     /// Whether each append waits for its flush, and some do now.
     private var awaitsFlush: Bool { configuration.flushMessages == 1 && recoveryPoint < logEndOffset }
 
+    /// Whether the fsync of a roll would be long. All who look at the log wait for it, event loops too.
+    var isRollSlow: Bool { awaitsFlush && active.size - securedSize > 16 << 20 }
+
     /// Seals the active segment and begins another one at the log's end. Nothing stands behind the segment's end.
     mutating func roll(now: Timestamp) throws(LogError) {
         try cutTornTail()
         guard active.size > 0 else { return }
+        if isRollSlow { throw .noSpace(StorageError(.failed, "the segment is full, and not flushed yet")) }
         // Or a power cut could leave later batches without these, and their producer would send all of them again.
         if awaitsFlush { do { try activeFile.secure() } catch { throw fail(error) } }
         // What was reserved for it and not used is free again. If that fails, nothing but room is lost.
@@ -127,7 +133,7 @@ struct LogState: ~Copyable, Sendable {
 
     /// Appends go to the end of this segment from now on.
     mutating func activate(_ segment: Segment) {
-        active = segment
+        (active, securedSize) = (segment, segment.size)
         recent = RecentBatches(offset: segment.nextOffset, position: segment.size)
     }
 
@@ -135,7 +141,7 @@ struct LogState: ~Copyable, Sendable {
     func mustRoll(byteCount: Int, lastOffset: Offset, maxTimestamp: Timestamp, now: Timestamp) -> Bool {
         guard active.size > 0 else { return false }
         let limit = min(configuration.segmentBytes, Int(Int32.max))
-        if active.size > limit - byteCount { return true }
+        if active.size > limit - byteCount, !isRollSlow || active.size > Int(Int32.max) - byteCount { return true }
         if active.relative(lastOffset) > Offset(Int32.max) { return true }
         let age: Int64 =
             if let first = active.rollTimestamp, first >= 0 { maxTimestamp - first } else { now - active.created }

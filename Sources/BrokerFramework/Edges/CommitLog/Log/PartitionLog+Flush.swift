@@ -14,6 +14,7 @@ private struct FlushWork {
     /// Sealed segments without indexes; after the flush those that got theirs.
     var sealedToIndex: [Segment]
     var active: (any StorageFile)?
+    var activeSize: Int
     /// The base of the active segment if it has stale indexes.
     var stale: Offset?
     /// Producer states to write; after the flush those that were.
@@ -91,7 +92,7 @@ extension PartitionLog {
         let work = FlushWork(
             end: includesActive ? state.logEndOffset : segments.last?.nextOffset ?? recoveryPoint, isDurable: durably,
             recoveryPoint: recoveryPoint, segments: segments, sealedToIndex: isUnindexed,
-            active: includesActive ? state.active.file : nil,
+            active: includesActive ? state.active.file : nil, activeSize: state.active.size,
             stale: includesActive && state.active.hasStaleIndexes ? state.active.baseOffset : nil,
             snapshots: state.pendingSnapshots, epochs: state.epochsAreDirty ? state.epochs : nil,
             metadata: state.metadataIsDirty, directory: state.directoryIsDirty, generation: state.generation)
@@ -177,6 +178,7 @@ extension PartitionLog {
 
     private static func accept(_ work: FlushWork, now: Timestamp, in state: inout LogState) {
         if work.isComplete, work.isDurable { state.recoveryPoint = max(state.recoveryPoint, work.end) }
+        if work.active != nil, work.end > state.active.baseOffset { state.securedSize = work.activeSize }
         state.lastFlush = now
         state.snapshotsLackRoom = work.snapshotsLackRoom
         if state.active.baseOffset == work.stale { state.active.hasStaleIndexes = false }

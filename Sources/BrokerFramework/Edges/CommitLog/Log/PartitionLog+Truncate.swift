@@ -61,6 +61,7 @@ extension PartitionLog {
     /// - Returns: the base of the active segment, up to which a flush has work.
     @discardableResult
     package func roll(now: Timestamp) throws(LogError) -> Offset {
+        if state.withLock({ $0.isRollSlow }) { try flush(now: now) }
         try writer.withLock { _ throws(LogError) in
             try state.withLock { state throws(LogError) in
                 try state.checkUsable()

@@ -1,0 +1,20 @@
+import BrokerModel
+import BrokerTestKit
+import MemoryStorage
+import Testing
+
+@testable import BrokerCommitLog
+
+/// When a log waits for its disk.
+struct FlushTimeTests {
+    @Test func `a full segment grows while its fsync would be long`() throws {
+        let log = try open(MemoryStorageBackend(), LogConfiguration())
+        for _ in 0..<20 { try log.append(batch(value: 1_000_000)) }
+        log.reconfigure(smallSegments { $0.flushMessages = 1 })
+        try log.append(batch())
+        #expect(log.activeBaseOffset == 0)
+        try log.flush(now: 0)
+        try log.append(batch())
+        #expect(log.activeBaseOffset == 21)
+    }
+}
