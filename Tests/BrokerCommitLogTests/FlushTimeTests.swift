@@ -17,4 +17,10 @@ struct FlushTimeTests {
         try log.append(batch())
         #expect(log.activeBaseOffset == 21)
     }
+
+    @Test func `a clock that is set back does not put a flush off`() throws {
+        let log = try open(MemoryStorageBackend(), smallSegments { $0.flushMilliseconds = 1000 }, now: 86_400_000)
+        try log.append(batch())
+        #expect(log.isFlushDue(now: 0) && !log.isFlushDue(now: 86_400_999))
+    }
 }

@@ -144,9 +144,11 @@ package final class PartitionLog: Sendable {
     package func isFlushDue(now: Timestamp) -> Bool {
         state.withLock { state in
             let unflushed = state.logEndOffset - state.recoveryPoint
+            // The clock may have been set back.
+            let age = max(now - state.lastFlush, state.lastFlush - now)
             return unflushed > 0
                 && (unflushed >= state.configuration.flushMessages
-                    || now - state.lastFlush >= state.configuration.flushMilliseconds)
+                    || age >= state.configuration.flushMilliseconds)
         }
     }
 
