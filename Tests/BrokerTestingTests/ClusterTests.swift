@@ -82,6 +82,7 @@ struct ClusterTests {
             let others = broker.nodes.dropFirst()
             let survivor = try #require(others.first).producer()
             _ = try await survivor.send(ProducerRecord(topic: "orders", value: "meanwhile"))
+            #expect(try broker.records(in: "orders").count == 2)
             broker.reconnect()
             _ = try await producer.send(ProducerRecord(topic: "orders", value: "after"))
         }

@@ -1,3 +1,4 @@
+internal import BrokerMetadata
 public import BrokerClient
 internal import BrokerCommitLog
 public import BrokerModel
@@ -62,10 +63,11 @@ extension TestBroker {
         return offsets.last ?? -1
     }
 
-    /// This node, if none leads.
+    /// This node, if none leads. One that is cut off does not hear that another leads.
     private func leader(of topic: String, _ partition: PartitionIndex) throws -> Broker {
-        try nodes.compactMap { try? $0.running() }.first { (try? $0.partitions.leading(topic, partition)) != nil }
-            ?? running()
+        let id = try bestInformed().metadata.image.topics.partition(TopicPartition(topic: topic, partition: partition))?
+            .leader
+        return try (nodes.first { NodeID($0.nodeID) == id } ?? self).running()
     }
 
     private func choosePartition(_ record: ProducerRecord) throws(TestBrokerError) -> PartitionIndex {

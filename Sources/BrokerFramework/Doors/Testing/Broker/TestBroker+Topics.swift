@@ -35,7 +35,7 @@ extension TestBroker {
 
     /// The numbers of a topic's partitions.
     func partitions(of topic: String) throws(TestBrokerError) -> [PartitionIndex] {
-        guard let image = try running().metadata.image.topics[topic] else {
+        guard let image = try bestInformed().metadata.image.topics[topic] else {
             throw TestBrokerError(
                 "There is no topic '\(topic)'; name it in withTestBroker(topics:), or call createTopic first.")
         }
@@ -46,4 +46,13 @@ extension TestBroker {
     /// itself every `log.retention.check.interval.ms`. By Kafka's rules whole segments go, and the one being written
     /// only if all its records are too old.
     public func applyRetention() async throws { await (try running()).applyRetention() }
+
+    /// The running node with the newest metadata.
+    func bestInformed() throws(TestBrokerError) -> Broker {
+        let all = nodes.compactMap { try? $0.running() }
+        guard let best = all.max(by: { $0.metadata.image.offset < $1.metadata.image.offset }) else {
+            return try running()
+        }
+        return best
+    }
 }

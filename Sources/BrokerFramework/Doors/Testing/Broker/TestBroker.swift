@@ -165,12 +165,7 @@ public final class TestBroker: Sendable {
     }
 
     /// Cuts the broker off from the other nodes of its cluster; clients still reach it.
-    public func isolate() {
-        guard let membership else { return }
-        let (all, own) = ((1...membership.count).map { Int32($0) }, [Int32(nodeID)])
-        membership.network.silence(own, to: all)
-        membership.network.silence(all, to: own)
-    }
+    public func isolate() { membership?.network.isolate(Int32(nodeID)) }
 
     /// Ends `isolate()`. What was held up arrives now.
     public func reconnect() { membership?.network.heal(Int32(nodeID)) }

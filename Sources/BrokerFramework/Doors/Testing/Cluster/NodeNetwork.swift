@@ -15,6 +15,7 @@ package final class NodeNetwork: Sendable {
     private struct State {
         var owners: [Int: Int32] = [:]
         var silent: Set<Way> = []
+        var isolated: Set<Int32> = []
         var links: [Link] = []
         var readCount = 0
     }
@@ -43,10 +44,14 @@ package final class NodeNetwork: Sendable {
         }
     }
 
+    /// The same between a node and all others, until this very node is healed.
+    package func isolate(_ node: Int32) { state.withLock { _ = $0.isolated.insert(node) } }
+
     /// Lets a node speak again and hear from all others; nil for all nodes. What was held up arrives.
     package func heal(_ node: Int32? = nil) {
         let links = state.withLock { state in
             state.silent = node.map { node in state.silent.filter { $0.from != node && $0.to != node } } ?? []
+            state.isolated = node.map { state.isolated.subtracting([$0]) } ?? []
             return state.links
         }
         for link in links { link.flow() }
@@ -75,7 +80,8 @@ package final class NodeNetwork: Sendable {
         private var isSilent: (out: Bool, in: Bool) {
             guard let port else { return (false, false) }
             return network.state.withLock { state in
-                guard !state.silent.isEmpty, let peer = state.owners[port] else { return (false, false) }
+                guard let peer = state.owners[port], peer != node else { return (false, false) }
+                if state.isolated.contains(node) || state.isolated.contains(peer) { return (true, true) }
                 return (
                     state.silent.contains(Way(from: node, to: peer)), state.silent.contains(Way(from: peer, to: node))
                 )

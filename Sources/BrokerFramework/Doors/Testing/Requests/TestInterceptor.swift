@@ -95,7 +95,8 @@ final class TestInterceptor: RequestInterceptor {
         _ request: Request, with error: ErrorCode, _ rule: FaultRule, _ call: Call<Request>,
         _ proceed: @escaping @Sendable (Request, Call<Request>) -> Void
     ) {
-        if (request as? ProduceRequest)?.acks == 0 { return call.close() }
+        // Without answers, the only way to tell of an error is to hang up.
+        let call = (request as? ProduceRequest)?.acks == 0 ? call.diverted { _ in call.close() } : call
         if let matching = matching(rule.topic), let split = (request as? any TopicwiseRequest)?.split(matching) {
             guard let refusal = split.refused.refusal(error) as? Request.Response else { return call.close() }
             guard let rest = split.rest as? Request else { return call.respond(refusal) }
