@@ -31,9 +31,9 @@ enum RecordJSON {
         }
         var record = ProducerRecord(
             topic: topic, key: try bytes(json["key"], "key"), value: try bytes(value, "value"))
-        if keepsPartition, let partition = json["partition"]?.number {
-            guard let partition = PartitionIndex(exactly: partition), partition >= 0 else {
-                throw JSONError(reason: "'partition' is out of range")
+        if keepsPartition, let given = json["partition"], given != .null {
+            guard let partition = given.number.flatMap({ PartitionIndex(exactly: $0) }), partition >= 0 else {
+                throw JSONError(reason: "'partition' is no number, or out of range")
             }
             record.partition = partition
         }

@@ -44,7 +44,9 @@ package enum LogFileName {
             let end = bytes[21...].firstIndex(of: dot) ?? bytes.count
             guard let kind = Kind(rawValue: String(decoding: bytes[21..<end], as: UTF8.self)) else { return nil }
             guard end < bytes.count else { return (offset, kind, nil) }
-            return Stage(rawValue: String(decoding: bytes[(end + 1)...], as: UTF8.self)).map { (offset, kind, $0) }
+            let stage = String(decoding: bytes[(end + 1)...], as: UTF8.self)
+            // Strays of one offset are told apart by a number.
+            return (stage.hasSuffix(".stray") ? .stray : Stage(rawValue: stage)).map { (offset, kind, $0) }
         }
     }
 

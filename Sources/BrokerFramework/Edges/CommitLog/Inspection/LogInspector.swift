@@ -202,6 +202,7 @@ package struct LogInspector {
         case CleanShutdownFile.fileName:
             tell(InspectedLine("cleanShutdown").with("brokerEpoch", CleanShutdownFile(bytes).brokerEpoch))
         case _ where name.hasPrefix(DirectoryGeneration.prefix): tell(InspectedLine("generation"))
+        case LogFileName.outdated: tell(InspectedLine("outdated"))
         case DiskReserve.fileName: tell(InspectedLine("reserve").with("byteCount", bytes.readableBytes))
         case _ where LogDirectory.Checkpoint(fileName: name) != nil:
             guard let offsets = CheckpointText.decodeOffsets(bytes) else { return tell(malformed(name)) }

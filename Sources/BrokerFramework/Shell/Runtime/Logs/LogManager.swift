@@ -163,7 +163,8 @@ package final class LogManager: Sendable {
         }
         guard !failed.isEmpty else { return 0 }
         return metadata.image.topics.all.reduce(0) { count, topic in
-            chosen(by: topic).map(failed.contains) == true ? count + topic.partitions.count : count
+            guard chosen(by: topic).map(failed.contains) == true else { return count }
+            return count + topic.partitions.count { $0.replicas.contains(owner.nodeID) }
         }
     }
 
