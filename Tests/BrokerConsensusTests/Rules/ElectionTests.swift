@@ -200,4 +200,17 @@ import Testing
         _ = bench.answer(fetch, .records([BatchSpan(baseOffset: 0, endOffset: 3, epoch: 1)]), highWatermark: 6)
         #expect(bench.vote(for: 3, epoch: 2, logEnd: OffsetAndEpoch(offset: end, epoch: 1))?.isGranted == (end == 6))
     }
+
+    @Test(arguments: [3, 6]) func `a voter does not stand while it lacks what it knows to be committed`(
+        committed: Int64
+    ) throws {
+        var bench = Bench()
+        let fetch = bench.follow()
+        let effects = bench.answer(
+            fetch, .records([BatchSpan(baseOffset: 0, endOffset: 3, epoch: 1)]), highWatermark: committed)
+        _ = bench.flush(effects)
+        let sent = bench.elapse(bench.replica.configuration.fetchTimeoutMilliseconds).sent
+        bench.answerVote(try #require(sent.last { $0.to == 3 }).correlation, isGranted: true)
+        #expect((bench.replica.role.kind == .candidate) == (committed == 3))
+    }
 }

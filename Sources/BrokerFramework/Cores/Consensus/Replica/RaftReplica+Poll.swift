@@ -38,7 +38,7 @@ extension RaftReplica {
     }
 
     private mutating func poll(_ prospective: Prospective) {
-        if prospective.ballots.isWon { return becomeCandidate() }
+        if prospective.ballots.isWon, mayLead { return becomeCandidate() }
         if prospective.ballots.isLost || prospective.electionDeadline <= now {
             if let leader = prospective.leader, voters[leader.id] != nil || !leader.endpoints.isEmpty {
                 return becomeFollower(of: leader, epoch: epoch)

@@ -44,6 +44,9 @@ extension RaftReplica {
         return (.none, castVote(for: request.candidate, isUpToDate: isUpToDate))
     }
 
+    /// Not while it lacks what it knows to be committed: its own vote may be that of a disk which had it.
+    var mayLead: Bool { log.endOffset >= toldHighWatermark }
+
     /// Whether a pre-vote may be granted if the log allows: no leader is there that this replica could speak for.
     private var wouldVote: Bool {
         switch role {
@@ -84,7 +87,7 @@ extension RaftReplica {
         switch role {
         case .prospective(var prospective):
             // A voter that does not know of pre-votes cannot be asked; the vote proper decides.
-            if error == .unsupportedVersion { return becomeCandidate() }
+            if error == .unsupportedVersion, mayLead { return becomeCandidate() }
             guard error == .none else { return backOff(from: node) }
             prospective.ballots.record(node, isGranted: response.isGranted)
             // Who refuses is in touch with the leader, or has more of the log. The leader may have moved.
