@@ -9,7 +9,7 @@ import Testing
 /// Who may lead when nobody is in sync (KIP-966).
 struct EligibleLeadersTests {
     /// Topic `t` on brokers 1 to 3, of which `least` must have a record.
-    private func cluster(least: Int = 2, _ configs: [(String, String?)] = []) throws -> Cluster {
+    func cluster(least: Int = 2, _ configs: [(String, String?)] = []) throws -> Cluster {
         var cluster = try Cluster(brokers: 3)
         try cluster.commit(Controller.bootstrapRecords(metadataVersion: Controller.latestMetadataVersion))
         try cluster.commit(cluster.controller.settingsForEligibleLeaders)
@@ -19,10 +19,10 @@ struct EligibleLeadersTests {
         return cluster
     }
 
-    private func partition(_ cluster: Cluster) throws -> PartitionImage { try cluster.topic("t").partitions[0] }
+    func partition(_ cluster: Cluster) throws -> PartitionImage { try cluster.topic("t").partitions[0] }
 
     /// - Parameter end: of its log after a crash; nil for a broker that has stopped in order.
-    private func register(
+    func register(
         _ broker: NodeID, end: LogEnd?, earlier: [LogEnd] = [], isDamaged: Bool = false, _ cluster: inout Cluster
     ) throws {
         var image = try #require(cluster.controller.image.brokers[broker])

@@ -17,8 +17,11 @@ package struct BrokerSessions: Sendable {
 
     private var intervalMilliseconds: Int64 { max(1, timeout / 8) }
 
-    /// When to ask next for those that are silent; nil if there is nobody to hear of.
-    package var nextDeadline: Int64? { heardAt.isEmpty ? nil : lookedAt + intervalMilliseconds }
+    /// When to ask next for those that are silent.
+    package var nextLook: Int64 { lookedAt + intervalMilliseconds }
+
+    /// The same; nil if there is nobody to hear of.
+    package var nextDeadline: Int64? { heardAt.isEmpty ? nil : nextLook }
 
     package mutating func heard(from broker: NodeID, at now: Int64) {
         if heardAt.isEmpty { lookedAt = now }

@@ -13,6 +13,8 @@ package struct Controller: Sendable {
     package var image: MetadataImage
     /// The brokers that were fenced before the end of their sessions: a false alarm is worth no unclean election.
     package var suspects: Set<NodeID> = []
+    /// The nodes that follow the metadata. A broker does so while it recovers its logs, long before it registers.
+    package var running: Set<NodeID> = []
     package let settings: Settings
 
     package init(image: MetadataImage, settings: Settings) {

@@ -28,13 +28,14 @@ struct PartitionPlanner {
     var keepsItsDisk = false
     private let image: MetadataImage
     private let suspects: Set<NodeID>
+    private let running: Set<NodeID>
     private let usesEligibleLeaders: Bool
     private let standard: ConfigLookup
 
     init(_ controller: Controller) {
         image = controller.image
         brokers = image.brokers
-        suspects = controller.suspects
+        (suspects, running) = (controller.suspects, controller.running)
         live = Set(image.liveBrokers.map(\.id))
         usesEligibleLeaders = controller.usesEligibleLeaders
         standard = controller.settings.config.topicLookup("", image: image)
@@ -154,7 +155,7 @@ struct PartitionPlanner {
 
     private func config(_ name: String, of topic: TopicImage) -> String? {
         // An intake is kept as its topic is.
-        let owner = TopicName.owner(ofIntake: topic.name).flatMap { image.topics[$0]?.name }
+        let owner = image.topics.owner(ofIntake: topic.name)?.name
         return image.config(of: ConfigResource(.topic, owner ?? topic.name))[name] ?? standard(name)
     }
 
@@ -233,6 +234,9 @@ struct PartitionPlanner {
     private func leaderAtAPrice(
         of next: PartitionImage, after last: NodeID?, _ topic: TopicImage, _ election: Election
     ) -> NodeID? {
+        let isAnyRecovering = next.replicas.contains {
+            running.contains($0) && !live.contains($0) && next.awaitsLogEnd(of: $0)
+        }
         // By an outdated end a replica is waited for while it is away, but never elected.
         var next = next
         next.editFallen { if !live.contains($0.id) { $0.isOutdated = false } }
@@ -244,7 +248,7 @@ struct PartitionPlanner {
             // One that has run all the time may have what the crash has taken from the others.
             let silent = next.replicas.filter { $0 != leader && live.contains($0) && next.awaitsLogEnd(of: $0) }
             let hadMore = silent.contains { next.fallen($0)?.ends[0] ?? .unknown > next.logEnd(of: leader) ?? .unknown }
-            let waits = isPatient && !silent.isEmpty || hadMore && !allowsUnclean(topic)
+            let waits = isPatient && !silent.isEmpty || (hadMore || isAnyRecovering) && !allowsUnclean(topic)
             return waits && election != .unclean ? nil : leader
         }
         let isDue = suspects.isDisjoint(with: next.isr + next.eligibleLeaderReplicas)

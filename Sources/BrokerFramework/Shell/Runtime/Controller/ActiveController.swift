@@ -16,6 +16,7 @@ struct ActiveController {
     /// Whether a broker has come or gone since ``elections(at:)`` was last asked.
     private var haveBrokersChanged = true
     private var committedEnd: Offset
+    private let activeSince: Int64
 
     /// A reply that waits for the records below `end` to be committed.
     private struct Parked {
@@ -27,7 +28,8 @@ struct ActiveController {
     ///   - controller: on the committed image.
     ///   - now: in monotonic milliseconds.
     init(_ controller: Controller, at now: Int64) {
-        self.controller = controller
+        (self.controller, activeSince) = (controller, now)
+        self.controller.running = Set(controller.image.brokers.keys)
         let config = controller.settings.config
         // Its own may be a former process's, and this one take long to recover.
         sessions = BrokerSessions(
@@ -44,12 +46,23 @@ struct ActiveController {
         if isSuspect, controller.image.isThere(broker) { controller.suspects.insert(broker) }
     }
 
+    /// Notes when nodes have last fetched the metadata.
+    mutating func note(fetchTimes: [NodeID: Int64], at now: Int64) {
+        let since = now - controller.settings.config.long("broker.session.timeout.ms") / 3
+        let running = Set(controller.image.brokers.keys.filter { fetchTimes[$0] ?? activeSince >= since })
+        let ended = exchange(&controller.running, with: running).subtracting(running)
+        if !ended.allSatisfy(controller.image.isThere) { leaderlessDue = .min }
+    }
+
     private static func balanceInterval(_ config: BrokerConfig) -> Int64 {
         config.long("leader.imbalance.check.interval.seconds").multipliedCapped(by: 1000)
     }
 
     /// When to ask next for silent brokers and for ``elections(at:)``: at once for one that is awaited, with nobody to hear of.
-    var nextDeadline: Int64? { sessions.nextDeadline ?? (leaderlessDue == .min ? 0 : nil) }
+    var nextDeadline: Int64? {
+        controller.image.brokers.count > 1
+            ? sessions.nextLook : sessions.nextDeadline ?? (leaderlessDue == .min ? 0 : nil)
+    }
 
     /// The elections that nothing but time brings about. To be asked now and then.
     mutating func elections(at now: Int64) -> [MetadataRecord] {

@@ -189,7 +189,13 @@ final class QuorumController {
         tell { try $0.step(.ticked) }
         guard !isStopped, let deadline = active?.nextDeadline, deadline <= now() else { return }
         let own = hasBroker ? settings.config.nodeID : nil
-        for broker in active?.sessions.silent(at: now()) ?? [] where broker != own { fence(broker, isHasty: false) }
+        let all = quorum.replica.description(now: now())
+        let times = (all.voters + all.observers).compactMap { node in node.lastFetchAt.map { (node.key.id, $0) } }
+        active?.note(fetchTimes: Dictionary(times, uniquingKeysWith: max), at: now())
+        let silent = active?.sessions.silent(at: now()).filter { $0 != own } ?? []
+        // Elections wait for the last one in sync, and for those that run in any case.
+        let running = silent.filter { active?.controller.running.contains($0) == true }
+        for broker in running + silent.filter({ !running.contains($0) }) { fence(broker, isHasty: false) }
         guard let elections = active?.elections(at: now()), !elections.isEmpty else { return }
         decide(elections, "leaders could not be elected")
     }
