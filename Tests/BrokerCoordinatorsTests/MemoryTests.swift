@@ -150,12 +150,24 @@ struct MemoryTests {
     @Test(arguments: [0, 200 << 20]) func `a shard takes a quarter of the bound beyond what it has loaded`(loaded: Int)
     {
         var share = MemoryShare(limit: 512 << 20)
-        share.add(loaded)
+        share.add(loaded, for: "g")
         share.loaded()
-        while share.hasRoom(for: 1 << 20, .small) { share.add(1 << 20) }
+        while share.hasRoom(for: 1 << 20, .small) { share.add(1 << 20, for: "g") }
         #expect(share.byteCount == loaded + 128 << 20)
         #expect(!share.hasRoom(for: 1000, .small) && share.hasRoom(for: 1000, .atWork))
         share.owner = "another"
         #expect(share.hasRoom(for: 1000, .small))
+    }
+
+    @Test func `on a full broker each transaction gives back what its user has taken`() throws {
+        let bench = TransactionBench(room: 16 << 20, takenByOthers: 21 << 20)
+        for _ in 0..<50 {
+            bench.shard.memory.owner = "modest"
+            let producer = try #require(bench.producer(bench.begin("t")))
+            #expect(bench.code(bench.add(Array(0..<20), producer, to: "t")) == ErrorCode.none)
+            bench.end(producer, of: "t")
+            bench.shard.memory.owner = ""
+            bench.deliver()
+        }
     }
 }

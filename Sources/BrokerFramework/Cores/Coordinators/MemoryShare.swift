@@ -19,6 +19,8 @@ package struct MemoryShare: Sendable {
     package var owner = ""
     /// What each has taken since there was last room for everything.
     private var taken: [String: Int] = [:]
+    /// The same by group or transactional id: markers and timers, which give it back, work for nobody.
+    private var takers: [String: (owner: String, byteCount: Int)] = [:]
     private var isLoaded = false
     /// The least that it has kept since it was loaded.
     private var leastByteCount = 0
@@ -34,8 +36,11 @@ package struct MemoryShare: Sendable {
     /// what it has loaded, each gets a quarter of the bound, and 128 MiB at least.
     private func sum(with more: Int) -> Int {
         let own = isLoaded ? byteCount - leastByteCount + more : 0
-        return max(total(byteCount, isLoaded) + more, own * min(4, limit / (128 << 20)))
+        return max(total(byteCount, isLoaded) + more, own * Self.shareCount(of: limit))
     }
+
+    /// Of how many equal parts of a bound one shard may take one.
+    package static func shareCount(of limit: Int) -> Int { min(4, limit / (128 << 20)) }
 
     /// Who has taken little gets in while there is less than half as much again: the room is not all theirs who came first.
     /// A few do beyond that, since groups can grow without asking.
@@ -49,14 +54,18 @@ package struct MemoryShare: Sendable {
     /// What is added from now on is what clients ask for.
     mutating func loaded() { (isLoaded, leastByteCount) = (true, byteCount) }
 
-    mutating func add(_ more: Int) {
+    mutating func add(_ more: Int, for id: String) {
         guard more != 0 else { return }
         byteCount += more
         leastByteCount = min(leastByteCount, byteCount)
         if sum(with: 0) / Purpose.large.rawValue < limit / 4 {
-            if !taken.isEmpty { taken = [:] }
+            if !taken.isEmpty { (taken, takers) = ([:], [:]) }
         } else if isLoaded {
-            taken[owner] = max(0, taken[owner, default: 0] + more)
+            var taker = takers[id] ?? (owner, 0)
+            if !owner.isEmpty { taker.owner = owner }
+            taker.byteCount += more
+            takers[id] = taker.byteCount > 0 ? taker : nil
+            taken[taker.owner] = max(0, taken[taker.owner, default: 0] + more)
         }
     }
 }

@@ -46,12 +46,12 @@ extension GroupShard {
     }
 
     private mutating func setRoom(_ byteCount: Int?, of id: String) {
-        memory.add((byteCount ?? 0) - (exchange(&rooms[id], with: byteCount) ?? 0))
+        memory.add((byteCount ?? 0) - (exchange(&rooms[id], with: byteCount) ?? 0), for: id)
     }
 
     /// An offset comes, changes or goes: the metadata before and after, nil where there is no offset.
     mutating func account(_ key: OffsetCommitKey, from old: String?, to new: String?) {
-        memory.add((new.map(key.byteCount) ?? 0) - (old.map(key.byteCount) ?? 0))
+        memory.add((new.map(key.byteCount) ?? 0) - (old.map(key.byteCount) ?? 0), for: key.group)
         // Its topic has one more, or one less.
         guard (old == nil) != (new == nil) else { return }
         offsetCounts.add(new == nil ? -1 : 1, to: key.topic)

@@ -96,7 +96,7 @@ package struct GroupShard: CoordinatorShard {
         // Each record that is loaded brings a copy of the name, which may be long.
         if let index = writers.index(forKey: offset.group) { offset.group = writers.keys[index] }
         // The commit may make a group, and cannot be refused.
-        if writers[offset.group] == nil { memory.add(ClassicGroup(id: offset.group).byteCount) }
+        if writers[offset.group] == nil { memory.add(ClassicGroup(id: offset.group).byteCount, for: offset.group) }
         undecidedCount += 1
         let before = undecided[producer, default: [:]].updateValue((value, undecidedCount), forKey: offset)
         account(key, from: before?.value.metadata, to: value.metadata)
@@ -109,10 +109,9 @@ package struct GroupShard: CoordinatorShard {
 
     package mutating func replayEnd(ofTransactionBy producer: ProducerID, commits: Bool) {
         guard let decided = undecided.removeValue(forKey: producer) else { return }
-        for (offset, entry) in decided {
-            releaseWriter(of: offset)
-            account(offset.key, from: entry.value.metadata, to: nil)
-        }
+        for offset in decided.keys { releaseWriter(of: offset) }
+        // Last, so that it is still known whose the offsets are that stay.
+        defer { for (offset, entry) in decided { account(offset.key, from: entry.value.metadata, to: nil) } }
         guard commits else { return }
         for (offset, entry) in decided {
             outdate(offset, before: entry.order)
@@ -141,7 +140,7 @@ package struct GroupShard: CoordinatorShard {
         writers[group]?.trim()
         guard writers[group]?.isEmpty == true else { return }
         writers[group] = nil
-        memory.add(-ClassicGroup(id: group).byteCount)
+        memory.add(-ClassicGroup(id: group).byteCount, for: group)
     }
 
     private mutating func replay(_ record: GroupCoordinatorRecord, of group: String) {

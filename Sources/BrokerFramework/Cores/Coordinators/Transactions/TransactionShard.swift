@@ -95,7 +95,7 @@ package struct TransactionShard: CoordinatorShard {
     private mutating func store(_ next: Transaction?, as id: String) {
         let before = exchange(&transactions[id], with: next)
         let more = (next?.byteCount(as: id) ?? 0) - (before?.byteCount(as: id) ?? 0)
-        memory.add(more)
+        memory.add(more, for: id)
         openByteCount += more - ((next == nil ? 0 : 1) - (before == nil ? 0 : 1)) * Transaction.idleByteCount(as: id)
     }
 

@@ -17,13 +17,19 @@ final class CoordinatorMemory: Sendable {
     private final class Part: Sendable {
         let memory: CoordinatorMemory
         let byteCount = Atomic(0)
+        let isTold = Atomic(false)
 
         init(of memory: CoordinatorMemory) { self.memory = memory }
 
         deinit { _ = set(0, isLoaded: true) }
 
         func set(_ new: Int, isLoaded: Bool) -> Int {
-            memory.add(new - byteCount.exchange(new, ordering: .relaxed), isLoaded: isLoaded)
+            if new * MemoryShare.shareCount(of: memory.limit) > memory.limit / 3 * 2,
+                !isTold.exchange(true, ordering: .relaxed)
+            {
+                memory.warn(of: "one partition's share of ", byteCount: new)
+            }
+            return memory.add(new - byteCount.exchange(new, ordering: .relaxed), isLoaded: isLoaded)
         }
     }
 
@@ -46,11 +52,13 @@ final class CoordinatorMemory: Sendable {
         let beyond = max(0, sum - limit)
         if !isLoaded { excess.store(beyond, ordering: .relaxed) }
         if sum < limit / 2 { isTold.store(false, ordering: .relaxed) }
-        if sum > limit / 3 * 2, !isTold.exchange(true, ordering: .relaxed) {
-            logger.warning(
-                "\(kind) take most of coordinator.memory.max.bytes, and new ones will be refused; raise it, or let them expire sooner",
-                metadata: ["bytes": "\(sum)", "limit": "\(limit)"])
-        }
+        if sum > limit / 3 * 2, !isTold.exchange(true, ordering: .relaxed) { warn(byteCount: sum) }
         return sum - excess.min(beyond, ordering: .relaxed).newValue
+    }
+
+    private func warn(of part: String = "", byteCount: Int) {
+        logger.warning(
+            "\(kind) take most of \(part)coordinator.memory.max.bytes, and new ones will be refused; raise it, or let them expire sooner",
+            metadata: ["bytes": "\(byteCount)", "limit": "\(limit)"])
     }
 }
