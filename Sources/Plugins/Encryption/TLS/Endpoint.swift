@@ -51,12 +51,10 @@ struct Endpoint: TLSEndpoint {
             return try pipeline.addHandler(CertificateCheck(handler))
         }
         let note = RequestedHost()
-        let bound = NIOLoopBound((note, pipeline), eventLoop: channel.eventLoop)
         let reader = ByteToMessageHandler(
-            SNIHandler { result in
-                let (note, pipeline) = bound.value
+            SNIHandler { [loop = channel.eventLoop] result in
                 if case .hostname(let name) = result { note.name = name }
-                return bound.eventLoop.makeCompletedFuture {
+                return loop.makeCompletedFuture {
                     let handler = try trusted.server(contexts.next())
                     try pipeline.addHandler(handler, position: .after(note))
                     try pipeline.addHandlers(

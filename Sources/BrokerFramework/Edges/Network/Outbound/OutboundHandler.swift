@@ -70,11 +70,9 @@ final class OutboundHandler: ChannelInboundHandler {
         // Requests submitted in one burst leave in one write.
         guard !needsFlush else { return }
         needsFlush = true
-        let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
-        context.eventLoop.execute {
-            let handler = bound.value
-            handler.needsFlush = false
-            handler.context?.flush()
+        context.eventLoop.assumeIsolated().execute {
+            self.needsFlush = false
+            self.context?.flush()
         }
     }
 
