@@ -1,21 +1,13 @@
 /// The quorum as a replica sees it: what DescribeQuorum tells. Progress is known to the leader only.
 package struct QuorumDescription: Hashable, Sendable {
-    package struct Replica: Hashable, Sendable {
-        package let key: ReplicaKey
-        /// -1 if not known.
-        package let logEndOffset: Int64
-        /// Monotonic milliseconds, nil if never.
-        package let lastFetchAt: Int64?
-        package let lastCaughtUpAt: Int64?
-    }
 
     package let role: RoleKind
     package let leader: LeaderAndEpoch
     /// -1 while the leader does not know it for its epoch.
     package let highWatermark: Int64
     /// Ascending by id.
-    package let voters: [Replica]
-    package let observers: [Replica]
+    package let voters: [ReplicaProgress]
+    package let observers: [ReplicaProgress]
 }
 
 extension RaftReplica {
@@ -24,21 +16,13 @@ extension RaftReplica {
         guard case .leader(let state) = role else {
             return QuorumDescription(
                 role: role.kind, leader: leaderAndEpoch, highWatermark: highWatermark,
-                voters: voters.voters.map {
-                    .init(key: $0.key, logEndOffset: -1, lastFetchAt: nil, lastCaughtUpAt: nil)
-                }, observers: [])
+                voters: voters.voters.map { ReplicaProgress(key: $0.key, announceAt: .max) }, observers: [])
         }
-        let own = QuorumDescription.Replica(
-            key: local, logEndOffset: log.endOffset, lastFetchAt: now, lastCaughtUpAt: now)
+        var own = ReplicaProgress(key: local, announceAt: .max)
+        own.fetched(at: log.endOffset, leaderEnd: log.endOffset, now: now)
         return QuorumDescription(
             role: role.kind, leader: leaderAndEpoch, highWatermark: state.isEstablished ? highWatermark : -1,
-            voters: (state.followers.map(Self.description(of:)) + [own]).sorted { $0.key < $1.key },
-            observers: state.observers.map(Self.description(of:)).sorted { $0.key < $1.key })
-    }
-
-    private static func description(of progress: ReplicaProgress) -> QuorumDescription.Replica {
-        .init(
-            key: progress.key, logEndOffset: progress.endOffset, lastFetchAt: progress.lastFetchAt,
-            lastCaughtUpAt: progress.lastCaughtUpAt)
+            voters: (state.followers + [own]).sorted { $0.key < $1.key },
+            observers: state.observers.sorted { $0.key < $1.key })
     }
 }

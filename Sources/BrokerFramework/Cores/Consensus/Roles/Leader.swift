@@ -28,7 +28,7 @@ struct Leader: Hashable, Sendable {
 
     /// The largest offset that a majority of the voters has durably, the leader itself up to `ownDurableOffset`.
     func majorityOffset(ownDurableOffset: Int64) -> Int64 {
-        let ends = ((isVoter ? [ownDurableOffset] : []) + followers.map(\.endOffset)).sorted(by: >)
+        let ends = ((isVoter ? [ownDurableOffset] : []) + followers.map(\.logEndOffset)).sorted(by: >)
         return ends[ends.count / 2]
     }
 
@@ -61,7 +61,7 @@ struct Leader: Hashable, Sendable {
 
     /// The other voters, the one with the longest log first; equals by id.
     var followersByDescendingEnd: [ReplicaKey] {
-        followers.sorted { ($1.endOffset, $0.key.id) < ($0.endOffset, $1.key.id) }.map(\.key)
+        followers.sorted { ($1.logEndOffset, $0.key.id) < ($0.logEndOffset, $1.key.id) }.map(\.key)
     }
 
     var nextDeadline: Int64? {

@@ -1,11 +1,12 @@
-/// What a leader knows of another replica.
-struct ReplicaProgress: Hashable, Sendable {
-    let key: ReplicaKey
+/// What a leader knows of a replica.
+package struct ReplicaProgress: Hashable, Sendable {
+    package let key: ReplicaKey
     /// The replica has everything below durably; -1 until it fetched in this epoch.
-    private(set) var endOffset: Int64 = -1
-    private(set) var lastFetchAt: Int64?
+    package private(set) var logEndOffset: Int64 = -1
+    /// Monotonic milliseconds, nil if never.
+    package private(set) var lastFetchAt: Int64?
     /// The last time at which the replica had all the leader had then.
-    private(set) var lastCaughtUpAt: Int64?
+    package private(set) var lastCaughtUpAt: Int64?
     private var leaderEndAtLastFetch: Int64 = -1
     /// When the leader must introduce itself (again); moved on by every sign of life.
     var announceAt: Int64
@@ -25,7 +26,7 @@ struct ReplicaProgress: Hashable, Sendable {
         } else if let before = lastFetchAt, offset >= leaderEndAtLastFetch {
             lastCaughtUpAt = max(lastCaughtUpAt ?? before, before)
         }
-        if offset >= countsFrom { endOffset = offset }
+        if offset >= countsFrom { logEndOffset = offset }
         lastFetchAt = now
         leaderEndAtLastFetch = leaderEnd
     }

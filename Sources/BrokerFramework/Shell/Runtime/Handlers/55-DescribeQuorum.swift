@@ -76,7 +76,7 @@ struct DescribeQuorumHandler: APIHandler {
     }
 
     private static func replica(
-        _ replica: QuorumDescription.Replica, _ quorum: QuorumStatus
+        _ replica: ReplicaProgress, _ quorum: QuorumStatus
     ) -> DescribeQuorumResponse.ReplicaState {
         .init(
             replicaID: replica.key.id, replicaDirectoryID: replica.key.directoryID,
