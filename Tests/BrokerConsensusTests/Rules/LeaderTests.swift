@@ -6,7 +6,7 @@ import Testing
 /// Raft §5.3, §5.4.2; KIP-595, KIP-630, KIP-1166.
 @Suite struct LeaderTests {
     private func append(_ bench: inout Bench, _ counts: [Int32] = [2]) -> [Effect] {
-        bench.step(.appended(epoch: bench.replica.epoch, recordCounts: counts))
+        bench.step(.appended(epoch: bench.replica.epoch, recordCount: counts.reduce(0, +)))
     }
 
     @Test func `a record is committed once a majority has it durably, the leader itself included`() {
@@ -134,12 +134,12 @@ import Testing
         var waiting = Bench()
         waiting.step(.started)
         let nobody = AppendRefusal.notLeader(LeaderAndEpoch(epoch: 0, leaderID: nil))
-        #expect(waiting.replica.refusal(toAppend: [2], epoch: 0) == nobody)
+        #expect(waiting.replica.refusal(toAppend: 2, epoch: 0) == nobody)
         var bench = Bench()
         bench.lead()
-        #expect(bench.replica.refusal(toAppend: [2], epoch: 1) == nil)
+        #expect(bench.replica.refusal(toAppend: 2, epoch: 1) == nil)
         let stale = AppendRefusal.notLeader(LeaderAndEpoch(epoch: 1, leaderID: 1))
-        #expect(bench.replica.refusal(toAppend: [2], epoch: 0) == stale)
+        #expect(bench.replica.refusal(toAppend: 2, epoch: 0) == stale)
     }
 
     @Test func `a batch without records, and too many of them, are refused`() {
@@ -147,11 +147,10 @@ import Testing
         configuration.maxUncommittedRecords = 3
         var bench = Bench(configuration: configuration)
         bench.lead()
-        func refusal(_ counts: [Int32]) -> AppendRefusal? { bench.replica.refusal(toAppend: counts, epoch: 1) }
-        #expect(refusal([]) == .invalid)
-        #expect(refusal([1, 0]) == .invalid)
-        #expect(refusal([3]) == .tooManyUncommittedRecords)
-        #expect(refusal([1, 1]) == nil)
+        func refusal(_ count: Int32) -> AppendRefusal? { bench.replica.refusal(toAppend: count, epoch: 1) }
+        #expect(refusal(0) == .invalid)
+        #expect(refusal(3) == .tooManyUncommittedRecords)
+        #expect(refusal(2) == nil)
     }
 
     @Test func `a leader that stops names its successors and ends when another leads`() {

@@ -37,7 +37,7 @@ extension Cluster {
     /// The state machine appends batches of so many records, if it may.
     func propose(_ id: Int32, _ recordCounts: [Int32]) throws {
         guard let replica = self[id].replica else { return }
-        if let refusal = replica.refusal(toAppend: recordCounts, epoch: replica.epoch) {
+        if let refusal = replica.refusal(toAppend: recordCounts.reduce(0, +), epoch: replica.epoch) {
             narrator?.say(id, "refuses the proposal: \(Narrator.text(refusal))")
             return
         }
@@ -54,7 +54,7 @@ extension Cluster {
             tally.note(.crashMidStep)
             return crash(id)
         }
-        try step(id, .appended(epoch: replica.epoch, recordCounts: recordCounts))
+        try step(id, .appended(epoch: replica.epoch, recordCount: recordCounts.reduce(0, +)))
     }
 
     /// The leader makes these the voters, if it may.

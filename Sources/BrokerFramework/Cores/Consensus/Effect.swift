@@ -78,6 +78,6 @@ package enum AppendRefusal: Hashable, Sendable {
     case tooManyUncommittedRecords
     /// Another change of the voters is not committed yet, or nothing of this leader's epoch is.
     case votersAreChanging
-    /// No batches, an empty batch, or more offsets than there are; voters that are not one more or less.
+    /// No records, or more offsets than there are; voters that are not one more or less.
     case invalid
 }

@@ -16,10 +16,10 @@ package enum Event: Hashable, Sendable {
     /// Somebody has noticed that a node's process has ended or does not answer any more. A false alarm costs at most an election.
     case nodeIsGone(Int32)
 
-    /// The state machine has appended `recordCounts.count` batches (of the given numbers of offsets) to the log as leader of
+    /// The state machine has appended so many records to the log as leader of
     /// `epoch`, after ``RaftReplica/refusal(toAppend:epoch:)`` had nothing against them. They are readable, not yet durable,
     /// and committed once the high watermark reaches their end.
-    case appended(epoch: Int32, recordCounts: [Int32])
+    case appended(epoch: Int32, recordCount: Int32)
     /// The driver has appended a batch with one control record that makes these the voters, as leader of `epoch`, after
     /// ``RaftReplica/refusal(toChangeTo:epoch:)`` had nothing against them.
     case votersAppended(epoch: Int32, VoterSet)

@@ -1,23 +1,20 @@
 extension RaftReplica {
     mutating func flushLog() { emit(.flushLog(flushes.request(upTo: log.endOffset))) }
 
-    /// Why the state machine may not append batches of so many records as leader of `epoch`; nil if it may, and does so before
+    /// Why the state machine may not append so many records as leader of `epoch`; nil if it may, and does so before
     /// anything else happens to this replica.
-    package func refusal(toAppend recordCounts: [Int32], epoch: Int32) -> AppendRefusal? {
+    package func refusal(toAppend count: Int32, epoch: Int32) -> AppendRefusal? {
         guard case .leader(let leader) = role, leader.epoch == epoch, shutdownDeadline == nil, !isSilent else {
             return .notLeader(leaderAndEpoch)
         }
-        guard !recordCounts.isEmpty, recordCounts.allSatisfy({ $0 > 0 }) else { return .invalid }
-        let end = recordCounts.reduce(log.endOffset) { $0 + Int64($1) }
-        guard end < LogShape.offsetLimit else { return .invalid }
+        let end = log.endOffset + Int64(count)
+        guard count > 0, end < LogShape.offsetLimit else { return .invalid }
         return end - highWatermark <= configuration.maxUncommittedRecords ? nil : .tooManyUncommittedRecords
     }
 
-    mutating func appended(_ recordCounts: [Int32], epoch: Int32) {
-        Invariant.appendsWhatItMay.require(refusal(toAppend: recordCounts, epoch: epoch) == nil)
-        for count in recordCounts {
-            log.append(BatchSpan(baseOffset: log.endOffset, endOffset: log.endOffset + Int64(count), epoch: epoch))
-        }
+    mutating func appended(_ count: Int32, epoch: Int32) {
+        Invariant.appendsWhatItMay.require(refusal(toAppend: count, epoch: epoch) == nil)
+        log.append(BatchSpan(baseOffset: log.endOffset, endOffset: log.endOffset + Int64(count), epoch: epoch))
         flushLog()
     }
 

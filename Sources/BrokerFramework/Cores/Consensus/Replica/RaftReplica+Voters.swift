@@ -3,7 +3,7 @@ extension RaftReplica {
     /// Why the leader of `epoch` may not make these the voters now; nil if it may, and does so before anything else happens to this
     /// replica.
     package func refusal(toChangeTo next: VoterSet, epoch: Int32) -> AppendRefusal? {
-        if let refusal = refusal(toAppend: [Self.votersRecordCount], epoch: epoch) { return refusal }
+        if let refusal = refusal(toAppend: Self.votersRecordCount, epoch: epoch) { return refusal }
         guard next.isNext(to: voters) else { return .invalid }
         // Without a record of its own epoch a leader may not know of a change that is committed already.
         guard case .leader(let leader) = role, leader.isEstablished, !voterHistory.changes(from: highWatermark) else {

@@ -98,7 +98,7 @@ package struct RaftReplica: Sendable {
         case .responseReceived(let correlation, let response): received(response, correlation)
         case .requestFailed(let correlation, let isGone): failed(correlation, isGone: isGone)
         case .nodeIsGone(let node): leaderIsGone(node)
-        case .appended(let epoch, let recordCounts): appended(recordCounts, epoch: epoch)
+        case .appended(let epoch, let recordCount): appended(recordCount, epoch: epoch)
         case .resignationRequested(let epoch): resign(epoch: epoch)
         case .votersAppended(let epoch, let voters): votersAppended(voters, epoch: epoch)
         case .votersRead(let voters, let offset): votersRead(voters, at: offset)

@@ -150,7 +150,7 @@ package final class QuorumDriver {
     /// - Throws: if nothing was appended: this node does not lead, or the disk is full, and it leads no more. One may go on.
     package func append(_ records: [MetadataRecord], metadataVersion: Int16, maySplit: Bool = false) throws -> Offset {
         let (epoch, begun) = (leaderEpoch ?? -1, endOffset)
-        switch replica.refusal(toAppend: [Int32(clamping: records.count + 2)], epoch: epoch) {
+        switch replica.refusal(toAppend: Int32(clamping: records.count + 2), epoch: epoch) {
         case nil: break
         case .notLeader: throw KafkaError(.notController, "This is not the correct controller.")
         case .tooManyUncommittedRecords, .invalid, .votersAreChanging:
@@ -172,7 +172,7 @@ package final class QuorumDriver {
             throw error
         }
         snapshotter.appended(log.byteCount - byteCount)
-        do { try step(.appended(epoch: epoch, recordCounts: [Int32(end - begun)])) } catch { fault = error }
+        do { try step(.appended(epoch: epoch, recordCount: Int32(end - begun))) } catch { fault = error }
         return end
     }
 
