@@ -129,21 +129,13 @@ extension Leader {
         if let index = observers.firstIndex(where: { $0.key == replica }) {
             return observers[index].fetched(at: offset, leaderEnd: leaderEnd, now: now)
         }
-        forgetObservers(
-            silentSince: now - configuration.observerSessionMilliseconds, keepingAtMost: configuration.maxObservers - 1)
+        observers.removeAll { ($0.lastFetchAt ?? .min) <= now - configuration.observerSessionMilliseconds }
+        if observers.count >= configuration.maxObservers {
+            let oldest = observers.min { ($0.lastFetchAt ?? .min) < ($1.lastFetchAt ?? .min) }
+            observers.removeAll { $0.key == oldest?.key }
+        }
         var observer = ReplicaProgress(key: replica, announceAt: .max)
         observer.fetched(at: offset, leaderEnd: leaderEnd, now: now)
         observers.append(observer)
-    }
-
-    private mutating func forgetObservers(silentSince time: Int64, keepingAtMost limit: Int) {
-        observers.removeAll { ($0.lastFetchAt ?? .min) <= time }
-        while observers.count > max(0, limit),
-            let index = observers.indices.min(by: { left, right in
-                (observers[left].lastFetchAt ?? .min) < (observers[right].lastFetchAt ?? .min)
-            })
-        {
-            observers.remove(at: index)
-        }
     }
 }
