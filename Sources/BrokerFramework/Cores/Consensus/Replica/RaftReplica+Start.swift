@@ -21,22 +21,14 @@ extension RaftReplica {
                     epoch: state.epoch, votedFor: state.votedFor, electionDeadline: drawElectionDeadline(),
                     unacknowledged: voters.ids.filter { $0 != local.id }, preferredCandidates: []))
         }
-        if isVoter, state.votedFor == local, state.leaderID == nil {
-            return .candidate(
-                Candidate(
-                    epoch: state.epoch, ballots: Ballots(voters: voters, own: local.id),
-                    electionDeadline: drawElectionDeadline()))
-        }
+        if isVoter, state.votedFor == local, state.leaderID == nil { return newCandidate(in: state.epoch) }
         if let leader = state.leaderID.flatMap({ voters[$0] }) {
             return .follower(
                 Follower(
                     epoch: state.epoch, leader: KnownLeader(id: leader.key.id, endpoints: leader.endpoints),
                     votedFor: state.votedFor, fetchDeadline: now + configuration.fetchTimeoutMilliseconds))
         }
-        return .unattached(
-            Unattached(
-                epoch: state.epoch, leaderID: state.leaderID, votedFor: state.votedFor,
-                electionDeadline: isVoter ? drawElectionDeadline() : nil))
+        return newUnattached(votedFor: state.votedFor)
     }
 
     mutating func beginShutdown(timeoutMilliseconds: Int64) {

@@ -57,6 +57,12 @@ extension RaftReplica {
                     epoch: epoch, leaderID: leaderID, votedFor: vote, electionDeadline: isVoter ? deadline : nil)))
     }
 
+    /// In this epoch, with a whole timeout before it.
+    mutating func newUnattached(votedFor vote: ReplicaKey?) -> Role {
+        let due = isVoter ? drawElectionDeadline() : nil
+        return .unattached(Unattached(epoch: epoch, leaderID: election.leaderID, votedFor: vote, electionDeadline: due))
+    }
+
     mutating func becomeFollower(of leader: KnownLeader, epoch: Int32) {
         lostElections = 0
         let votedFor = epoch == self.epoch ? election.votedFor : nil
@@ -78,12 +84,12 @@ extension RaftReplica {
     }
 
     mutating func becomeCandidate() {
-        guard let next = nextEpoch() else { return }
-        become(
-            .candidate(
-                Candidate(
-                    epoch: next, ballots: Ballots(voters: voters, own: local.id),
-                    electionDeadline: drawElectionDeadline())))
+        if let next = nextEpoch() { become(newCandidate(in: next)) }
+    }
+
+    mutating func newCandidate(in epoch: Int32) -> Role {
+        let ballots = Ballots(voters: voters, own: local.id)
+        return .candidate(Candidate(epoch: epoch, ballots: ballots, electionDeadline: drawElectionDeadline()))
     }
 
     mutating func becomeLeader(grantedBy granting: [Int32]) {

@@ -62,10 +62,7 @@ extension RaftReplica {
         case .unattached(let unattached):
             if let vote = unattached.votedFor { return isSame(vote, candidate) }
             guard unattached.leaderID == nil, isUpToDate else { return false }
-            become(
-                .unattached(
-                    Unattached(
-                        epoch: epoch, votedFor: candidate, electionDeadline: isVoter ? drawElectionDeadline() : nil)))
+            become(newUnattached(votedFor: candidate))
             return true
         case .prospective(var prospective):
             if let vote = prospective.votedFor { return isSame(vote, candidate) }

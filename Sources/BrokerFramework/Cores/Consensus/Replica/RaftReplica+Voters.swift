@@ -44,13 +44,7 @@ extension RaftReplica {
     }
 
     /// Begins anew in this epoch: the voters have said no, or are others now.
-    mutating func waitForElection() {
-        become(
-            .unattached(
-                Unattached(
-                    epoch: epoch, leaderID: election.leaderID, votedFor: election.votedFor,
-                    electionDeadline: isVoter ? drawElectionDeadline() : nil)))
-    }
+    mutating func waitForElection() { become(newUnattached(votedFor: election.votedFor)) }
 
     /// A leader that was removed goes when that is committed, and not before: nobody else might know of it.
     mutating func resignIfRemoved() {
