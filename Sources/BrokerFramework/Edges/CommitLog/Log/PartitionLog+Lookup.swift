@@ -3,12 +3,16 @@ internal import BrokerPluginAPI
 package import NIOCore
 internal import Synchronization
 
-/// An offset found by its timestamp.
-package struct TimestampedOffset: Hashable, Sendable {
+/// An offset that was looked for.
+package struct FoundOffset: Hashable, Sendable {
     package var offset: Offset
     package var timestamp: Timestamp
     /// −1 if unknown.
     package var leaderEpoch: LeaderEpoch
+
+    package init(offset: Offset, timestamp: Timestamp = -1, leaderEpoch: LeaderEpoch) {
+        (self.offset, self.timestamp, self.leaderEpoch) = (offset, timestamp, leaderEpoch)
+    }
 }
 
 extension PartitionLog {
@@ -53,7 +57,7 @@ extension PartitionLog {
     /// The first record of at least `timestamp`, by offset; nil if there is none. May block.
     package func offset(
         atOrAfter timestamp: Timestamp, decompressing: Decompression
-    ) throws(LogError) -> TimestampedOffset? {
+    ) throws(LogError) -> FoundOffset? {
         try undisturbed { () throws(LogError) in try find(timestamp, decompressing) }
     }
 
@@ -70,7 +74,7 @@ extension PartitionLog {
         }
     }
 
-    private func find(_ timestamp: Timestamp, _ decompressing: Decompression) throws(LogError) -> TimestampedOffset? {
+    private func find(_ timestamp: Timestamp, _ decompressing: Decompression) throws(LogError) -> FoundOffset? {
         let (start, isFrequent) = state.withLock { state in
             state.lookupCount += 1
             return (state.logStartOffset, state.lookupCount > 3)
@@ -92,7 +96,7 @@ extension PartitionLog {
     }
 
     /// The record with the largest timestamp of all, the first if there are several; nil without records. May block.
-    package func offsetOfMaxTimestamp(decompressing: Decompression) throws(LogError) -> TimestampedOffset? {
+    package func offsetOfMaxTimestamp(decompressing: Decompression) throws(LogError) -> FoundOffset? {
         try undisturbed { () throws(LogError) in
             let latest = try segments().max { $0.largestTimestamp < $1.largestTimestamp }
             guard let latest, latest.largestTimestamp > -1, var best = try loadedSegment(latest.baseOffset) else {
@@ -149,8 +153,8 @@ extension PartitionLog {
 
     private func scan(
         _ segment: Segment, from position: Int, reaching timestamp: Timestamp,
-        _ visit: (RecordBatch) -> TimestampedOffset?
-    ) throws(LogError) -> TimestampedOffset? {
+        _ visit: (RecordBatch) -> FoundOffset?
+    ) throws(LogError) -> FoundOffset? {
         guard segment.size > 0 else { return nil }
         var scanner = BatchScanner(files.log(of: segment), from: position, limit: segment.size)
         while let (header, position) = try nextBatch(&scanner, past: segment.damage, for: segment.baseOffset) {
@@ -166,13 +170,13 @@ extension PartitionLog {
 
     private static func first(
         in batch: RecordBatch, from start: Offset, _ decompressing: Decompression, _ matches: (Timestamp) -> Bool
-    ) -> TimestampedOffset? {
+    ) -> FoundOffset? {
         let header = batch.header
         let isPlain = header.attributes.compression == .none
         guard !header.attributes.contains(.logAppendTime), let payload = isPlain ? batch.payload : decompressing(batch)
         else {
             // All its records have the batch's time, or nobody can tell: who goes on from here, or deletes up to here, misses none.
-            return TimestampedOffset(
+            return FoundOffset(
                 offset: max(header.baseOffset, start), timestamp: header.maxTimestamp,
                 leaderEpoch: header.partitionLeaderEpoch)
         }
@@ -180,7 +184,7 @@ extension PartitionLog {
         records.readsHeaders = false
         while let record = try? records.next() {
             if record.offset >= start && matches(record.timestamp) {
-                return TimestampedOffset(
+                return FoundOffset(
                     offset: record.offset, timestamp: record.timestamp, leaderEpoch: header.partitionLeaderEpoch)
             }
         }

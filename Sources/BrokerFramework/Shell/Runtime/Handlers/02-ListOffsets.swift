@@ -1,3 +1,4 @@
+import BrokerCommitLog
 import BrokerController
 import BrokerMetadata
 import BrokerModel

@@ -52,12 +52,3 @@ package enum OffsetQuery: Hashable, Sendable {
         }
     }
 }
-
-/// What was found; −1 in all fields if nothing was.
-package struct FoundOffset: Hashable, Sendable {
-    package var offset: Offset
-    package var timestamp: Timestamp
-    package var leaderEpoch: LeaderEpoch
-
-    package static let none = FoundOffset(offset: -1, timestamp: -1, leaderEpoch: -1)
-}

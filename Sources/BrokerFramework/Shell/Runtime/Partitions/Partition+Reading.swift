@@ -1,4 +1,4 @@
-internal import BrokerCommitLog
+package import BrokerCommitLog
 internal import BrokerMetadata
 package import BrokerModel
 internal import BrokerPrimitives
@@ -219,12 +219,13 @@ extension Partition {
         throw PartitionError(.fencedLeaderEpoch, leader: .init(id: leader, epoch: current))
     }
 
+    /// Answers −1 in all fields if nothing is found.
     package func offset(
         at query: OffsetQuery, isolation: Isolation, currentLeaderEpoch: LeaderEpoch
     ) throws(PartitionError) -> FoundOffset {
         try check(currentLeaderEpoch)
         let isCertain = !query.needsCommitted || state.withLock { $0.replica.knowsCommitted }
-        let found = try find(query, isolation)
+        let found = try find(query, isolation) ?? FoundOffset(offset: -1, leaderEpoch: -1)
         // A record that may be read stays the answer, whatever else turns out to be committed (KIP-207).
         guard isCertain || query != .latest && found.offset >= 0 else {
             throw PartitionError(.offsetNotAvailable, "The new leader does not know yet what is committed.")
@@ -232,17 +233,17 @@ extension Partition {
         return found
     }
 
-    private func find(_ query: OffsetQuery, _ isolation: Isolation) throws(PartitionError) -> FoundOffset {
+    private func find(_ query: OffsetQuery, _ isolation: Isolation) throws(PartitionError) -> FoundOffset? {
         do throws(LogError) {
             switch query {
-            case .latest: return FoundOffset(offset: end(isolation), timestamp: -1, leaderEpoch: leaderEpoch)
+            case .latest: return FoundOffset(offset: end(isolation), leaderEpoch: leaderEpoch)
             case .earliest, .earliestLocal:
                 let start = log.logStartOffset
-                return FoundOffset(offset: start, timestamp: -1, leaderEpoch: log.epoch(for: start) ?? -1)
+                return FoundOffset(offset: start, leaderEpoch: log.epoch(for: start) ?? -1)
             case .maxTimestamp:
                 return try readable(log.offsetOfMaxTimestamp(decompressing: decompressed), isolation)
-            case .logEnd: return FoundOffset(offset: log.logEndOffset, timestamp: -1, leaderEpoch: leaderEpoch)
-            case .latestTiered, .earliestPendingUpload: return .none
+            case .logEnd: return FoundOffset(offset: log.logEndOffset, leaderEpoch: leaderEpoch)
+            case .latestTiered, .earliestPendingUpload: return nil
             case .timestamp(let timestamp):
                 return try readable(log.offset(atOrAfter: timestamp, decompressing: decompressed), isolation)
             }
@@ -257,9 +258,8 @@ extension Partition {
     }
 
     /// What was found, if a client may read it already.
-    private func readable(_ found: TimestampedOffset?, _ isolation: Isolation) -> FoundOffset {
-        guard let found, found.offset < end(isolation) else { return .none }
-        return FoundOffset(offset: found.offset, timestamp: found.timestamp, leaderEpoch: found.leaderEpoch)
+    private func readable(_ found: FoundOffset?, _ isolation: Isolation) -> FoundOffset? {
+        found.flatMap { $0.offset < end(isolation) ? $0 : nil }
     }
 
     package func endOffset(

@@ -1,3 +1,4 @@
+internal import BrokerCommitLog
 internal import BrokerModel
 
 /// Something to be done with a partition, as a value that goes to where the partition may be touched.
