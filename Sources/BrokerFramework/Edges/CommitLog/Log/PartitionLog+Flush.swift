@@ -128,9 +128,10 @@ extension PartitionLog {
                 indexed.append(segment)
             }
         }
+        let durability: ReplacementDurability = work.isDurable ? .all : .nothing
         for snapshot in work.snapshots {
             let bytes = ProducerSnapshot.encode(snapshot.producers)
-            if try writeIfThereIsRoom(bytes, to: files.path(snapshot.offset, .snapshot), durably: work.isDurable) {
+            if try writeIfThereIsRoom(bytes, to: files.path(snapshot.offset, .snapshot), durably: durability) {
                 written.append(snapshot)
             } else {
                 work.snapshotsLackRoom = true
@@ -140,8 +141,7 @@ extension PartitionLog {
         (work.sealedToIndex, work.snapshots) = (indexed, written)
         if let epochs = work.epochs {
             work.isComplete = try writeIfThereIsRoom(
-                CheckpointText.encode(epochs), to: files.epochs,
-                durably: work.isDurable)
+                CheckpointText.encode(epochs), to: files.epochs, durably: durability)
         }
         if work.directory || touchesIndexes { try checkDirectory() }
         guard work.isDurable else { return }
@@ -164,11 +164,11 @@ extension PartitionLog {
         if failure != nil { throw StorageError(.failed, "\(partition) is closed") }
     }
 
-    private func writeIfThereIsRoom(
-        _ bytes: ByteBuffer, to path: String, durably: Bool
+    func writeIfThereIsRoom(
+        _ bytes: ByteBuffer, to path: String, durably: ReplacementDurability
     ) throws(StorageError) -> Bool {
         do {
-            try storage.replaceWhole(path, with: bytes, durably: durably ? .all : .nothing)
+            try storage.replaceWhole(path, with: bytes, durably: durably)
             return true
         } catch {
             guard error.passes else { throw error }

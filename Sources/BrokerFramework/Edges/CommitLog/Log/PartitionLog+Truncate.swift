@@ -240,15 +240,11 @@ extension PartitionLog {
 
     private func writeEpochs(removing snapshots: [Offset]) throws(LogError) {
         let epochs = state.withLock { $0.epochs }
-        let path = files.epochs
         do throws(StorageError) {
             for offset in snapshots { try storage.remove(files.path(offset, .snapshot)) }
-            do throws(StorageError) {
-                try storage.replaceWhole(path, with: CheckpointText.encode(epochs), durably: .content)
-            } catch {
-                guard error.passes else { throw error }
+            if try !writeIfThereIsRoom(CheckpointText.encode(epochs), to: files.epochs, durably: .content) {
                 // Those of before would be believed. The next flush writes them; until then a start reads them from the batches.
-                try storage.remove(path)
+                try storage.remove(files.epochs)
             }
             try storage.secureDirectory(directory)
         } catch { throw failHalfway(error) }
