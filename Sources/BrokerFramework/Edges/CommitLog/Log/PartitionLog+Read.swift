@@ -178,7 +178,7 @@ extension PartitionLog {
         _ scanner: inout BatchScanner, past damage: [DamagedRange], for offset: Offset
     ) throws(LogError) -> (header: RecordBatchHeader, position: Int)? {
         for known in damage where known.positions.contains(scanner.position) {
-            scanner.move(to: known.positions.upperBound)
+            scanner.position = known.positions.upperBound
         }
         let step: BatchScanner.Step
         do throws(StorageError) { step = try scanner.next() } catch { throw readFailure(error, at: offset) }

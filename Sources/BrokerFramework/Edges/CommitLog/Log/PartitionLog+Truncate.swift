@@ -151,7 +151,7 @@ extension PartitionLog {
             case .broken(let reason, let at):
                 if let known = segment.damage.first(where: { $0.positions.contains(at) }) {
                     end = max(end, known.offsets.upperBound)
-                    scanner.move(to: known.positions.upperBound)
+                    scanner.position = known.positions.upperBound
                     continue
                 }
                 throw LogError.corrupt(offset: end, reason: "at byte \(at): \(reason)")

@@ -16,7 +16,7 @@ struct BatchScanner {
     private let file: any StorageFile
     private let limit: Int
     private let pieceSize: Int
-    private(set) var position: Int
+    var position: Int
     private var piece = ByteBuffer()
     private var pieceStart = 0
     /// Where the last batch of `nextSound` has ended.
@@ -81,9 +81,6 @@ struct BatchScanner {
             } catch { throw .log(.corrupt(offset: header.baseOffset, reason: "\(error)")) }
         }
     }
-
-    /// Goes to another position.
-    mutating func move(to position: Int) { self.position = position }
 
     /// Of the batch at the position, out of what was read.
     private func header(within wanted: Int) throws(RecordBatchError) -> RecordBatchHeader {

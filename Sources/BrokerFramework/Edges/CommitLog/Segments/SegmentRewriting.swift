@@ -10,7 +10,6 @@ struct SegmentRewriting {
     /// The new segment, with its indexes.
     private(set) var segment: Segment
     private var pending = ByteBuffer()
-    private var written = 0
     /// The markers that are kept: their transactions stay in the index.
     private var markers: Set<Offset> = []
 
@@ -39,15 +38,11 @@ struct SegmentRewriting {
     mutating func decide() throws(StorageError) {
         try files.storage.rename(cleanedPath, to: path + ".swap")
         do throws(StorageError) { try files.storage.secureDirectory(files.directory) } catch {
-            try revoke()
+            // Taken back. A failure is final: if the log went on, a start would put the file in the place of newer ones.
+            do { try files.storage.remove(path + ".swap") } catch { throw StorageError(.failed, error.message) }
             throw error
         }
         segment.file = files.storage.file(path + ".swap")
-    }
-
-    /// Takes the decision back. A failure is final: if the log went on, a start would put the file in the place of newer ones.
-    private func revoke() throws(StorageError) {
-        do { try files.storage.remove(path + ".swap") } catch { throw StorageError(.failed, error.message) }
     }
 
     private mutating func copy(
@@ -74,8 +69,8 @@ struct SegmentRewriting {
 
     private mutating func write(to cleaned: any StorageFile) throws(SegmentFailure) {
         guard pending.readableBytes > 0 else { return }
-        do { try cleaned.write(pending, at: Int64(written)) } catch { throw .storage(error) }
-        written += pending.readableBytes
+        let position = Int64(segment.size - pending.readableBytes)
+        do { try cleaned.write(pending, at: position) } catch { throw .storage(error) }
         pending.clear()
     }
 }
