@@ -61,15 +61,13 @@ package struct RewritePass {
     package mutating func observe(_ batch: RecordBatch) -> Bool {
         let header = batch.header
         if !isFull, !isAborted(header), !header.attributes.contains(.control) {
-            var count = 0
-            let hasEnded = judge(batch) { pass, record in
-                count += 1
+            let count = judge(batch) { pass, record in
                 guard !pass.filter.observe(record) else { return true }
                 pass.isFull = true
                 pass.end = record.offset
                 return false
             }
-            if !hasEnded || !isFull && count != Int(header.recordCount) {
+            if count == nil || !isFull && count != Int(header.recordCount) {
                 isFull = true
                 end = header.baseOffset
             }
@@ -98,13 +96,11 @@ package struct RewritePass {
         if header.attributes.contains(.transactional) { transactions.insert(header.producerID) }
         if isAborted(header) || header.recordCount == 0 { return emptied(header) }
         var kept: [Record] = []
-        var count = 0
-        let hasEnded = judge(batch) { pass, record in
-            count += 1
+        let count = judge(batch) { pass, record in
             if record.offset >= pass.end || pass.filter.keeps(record) { kept.append(record) }
             return true
         }
-        guard hasEnded, count == Int(header.recordCount) else { return unjudged(batch) }
+        guard count == Int(header.recordCount) else { return unjudged(batch) }
         var horizon = header.deleteHorizon ?? filter.deleteHorizon
         if horizon != nil, !kept.contains(where: { $0.value == nil }) { horizon = nil }
         if kept.count == count, horizon == header.deleteHorizon { return batch.buffer }
@@ -140,27 +136,25 @@ package struct RewritePass {
     /// So many records are judged in one call of the plug-in: what takes long for one is its fault, and not the batch's size.
     private static let recordCountAtOnce = 50_000
 
-    /// Shows the filter a batch's records, one after the other, until `body` answers that it has enough; answers false if the
-    /// filter may not work.
-    private mutating func judge(_ batch: RecordBatch, _ body: (inout RewritePass, Record) -> Bool) -> Bool {
-        guard let payload = BatchAdmission(codecs: codecs).decompressed(batch) else { return true }
+    /// Shows the filter a batch's records, one after the other, until `body` answers that it has enough; answers how many it
+    /// saw, nil if the filter may not work.
+    private mutating func judge(_ batch: RecordBatch, _ body: (inout RewritePass, Record) -> Bool) -> Int? {
+        guard let payload = BatchAdmission(codecs: codecs).decompressed(batch) else { return 0 }
         let horizon = keepsTombstones ? nil : batch.header.deleteHorizon
         var rest = batch.records(from: payload)
-        var (hasBegun, isOver) = (false, false)
-        while !isOver {
+        var (count, goesOn) = (0, true)
+        while goesOn {
             let mayWork = contained { pass in
-                if !hasBegun { pass.filter.begin(deleteHorizon: horizon) }
-                hasBegun = true
-                for _ in 0..<Self.recordCountAtOnce {
-                    guard let record = try? rest.next(), body(&pass, record) else {
-                        isOver = true
-                        return
-                    }
-                }
+                if count == 0 { pass.filter.begin(deleteHorizon: horizon) }
+                repeat {
+                    guard let record = try? rest.next() else { return goesOn = false }
+                    count += 1
+                    goesOn = body(&pass, record)
+                } while goesOn && count % Self.recordCountAtOnce != 0
             }
-            guard mayWork else { return false }
+            guard mayWork else { return nil }
         }
-        return true
+        return count
     }
 
     /// Lets the filter work; answers false if it may not.
