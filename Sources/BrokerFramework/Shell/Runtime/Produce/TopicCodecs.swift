@@ -29,28 +29,20 @@ package struct TopicCodecs: Sendable {
                     (any CompressionCodec).self, .codec, name, lookup, without: "the broker's own takes its place")
             else { continue }
             let contained = maker.containment.contained(codec, named: name, topic: maker.topic)
-            if self.registry.customType(named: name) == nil, codec.type.isCustom {
-                guard self.registry.add(contained, named: name) else {
-                    maker.problems.append(
-                        "The codec '\(name)' has the number \(codec.type.rawValue), as '\(registry.name(of: codec.type))' has, "
-                            + "and is not served.")
-                    continue
-                }
-            } else {
+            if !codec.type.isCustom || self.registry.customType(named: name) != nil {
                 self.registry[codec.type] = contained
+            } else if !self.registry.add(contained, named: name) {
+                maker.problems.append(
+                    "The codec '\(name)' has the number \(codec.type.rawValue), as '\(registry.name(of: codec.type))' has, "
+                        + "and is not served.")
             }
         }
-        accept(custom, maker.plugins, &maker.problems, lookup)
-    }
-
-    private mutating func accept(
-        _ custom: [String], _ plugins: PluginSet, _ problems: inout [String], _ lookup: ConfigLookup
-    ) {
         for name in custom {
-            guard let type = registry.customType(named: name) else {
+            guard let type = self.registry.customType(named: name) else {
                 let reason =
-                    plugins[.codec, name] == nil ? plugins.unknown(.codec, name) : "There is no codec '\(name)' now."
-                problems.append("\(reason) Batches of it are refused.")
+                    maker.plugins[.codec, name] == nil
+                    ? maker.plugins.unknown(.codec, name) : "There is no codec '\(name)' now."
+                maker.problems.append("\(reason) Batches of it are refused.")
                 continue
             }
             accepted |= 1 << type.rawValue
