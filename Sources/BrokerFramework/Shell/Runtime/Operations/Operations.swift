@@ -63,22 +63,19 @@ package final class Operations: Sendable {
     package func liveness(on eventLoop: any EventLoop) -> EventLoopFuture<HealthReport> {
         let pulses = state.withLock { $0.pulses }
         for pulse in pulses { pulse.ask() }
-        let promise = eventLoop.makePromise(of: HealthReport.self)
-        Self.wait(for: pulses, milliseconds: 1, eventLoop, promise)
-        return promise.futureResult
+        return Self.wait(for: pulses, milliseconds: 1, eventLoop)
     }
 
     /// Looks again after 1, 2, 4, … ms, half a second in all.
     private static func wait(
-        for pulses: [ThreadPulse], milliseconds: Int64, _ eventLoop: any EventLoop,
-        _ promise: EventLoopPromise<HealthReport>
-    ) {
-        eventLoop.scheduleTask(in: .milliseconds(milliseconds)) {
+        for pulses: [ThreadPulse], milliseconds: Int64, _ eventLoop: any EventLoop
+    ) -> EventLoopFuture<HealthReport> {
+        eventLoop.flatScheduleTask(in: .milliseconds(milliseconds)) { () -> EventLoopFuture<HealthReport> in
             let now = pulses.map(\.pulse)
             if milliseconds >= 256 || now.allSatisfy({ $0.silentMilliseconds == nil }) {
-                return promise.succeed(.liveness(now))
+                return eventLoop.makeSucceededFuture(.liveness(now))
             }
-            wait(for: pulses, milliseconds: milliseconds * 2, eventLoop, promise)
-        }
+            return wait(for: pulses, milliseconds: milliseconds * 2, eventLoop)
+        }.futureResult
     }
 }
