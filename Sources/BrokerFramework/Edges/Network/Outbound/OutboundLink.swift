@@ -116,17 +116,14 @@ final class OutboundLink: Sendable {
 
     /// The errno's words rather than NIO's list of attempts.
     private static func reason(_ error: any Error) -> String {
-        if let code = code(error) { return words(for: code) }
-        guard let error = error as? NIOConnectionError else { return "\(error)" }
-        return error.connectionErrors.first.map { "\($0.error)" } ?? "the host name does not resolve"
-    }
-
-    private static func words(for code: CInt) -> String {
-        switch code {
-        case ECONNREFUSED: "nothing listens there"
-        case EHOSTUNREACH, ENETUNREACH: "there is no way to that host"
-        case ETIMEDOUT: "it does not answer"
-        default: "error \(code) of the system"
+        switch code(error) {
+        case ECONNREFUSED?: return "nothing listens there"
+        case EHOSTUNREACH?, ENETUNREACH?: return "there is no way to that host"
+        case ETIMEDOUT?: return "it does not answer"
+        case let number?: return "error \(number) of the system"
+        case nil:
+            guard let error = error as? NIOConnectionError else { return "\(error)" }
+            return error.connectionErrors.first.map { "\($0.error)" } ?? "the host name does not resolve"
         }
     }
 
