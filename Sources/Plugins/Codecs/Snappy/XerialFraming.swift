@@ -24,8 +24,7 @@ enum XerialFraming {
         room.storeBigEndian(version, at: 8)
         room.storeBigEndian(version, at: 12)
         var written = headerSize
-        var position = 0
-        while position < input.count {
+        for position in stride(from: 0, to: input.count, by: blockSize) {
             let block = UnsafeRawBufferPointer(rebasing: input[position..<min(position + blockSize, input.count)])
             let target = UnsafeMutableRawBufferPointer(rebasing: room[(written + 4)...])
             var size = target.count
@@ -35,7 +34,6 @@ enum XerialFraming {
             guard status == SNAPPY_OK else { throw .failed("snappy could not compress (\(status.rawValue))") }
             room.storeBigEndian(Int32(truncatingIfNeeded: size), at: written)
             written += 4 + size
-            position += block.count
         }
         return written
     }

@@ -63,13 +63,11 @@ struct ZstdSize {
         while true {
             // A block takes three bytes of input or more and its size 21 bits, so the sums do not overflow.
             let header = try reader.take(3)
-            let size = header >> 3
-            switch header >> 1 & 3 {
-            case 0:
-                try reader.skip(Int(size))
-                sizes = (sizes.least + size, sizes.most + size)
-            case 1:
-                try reader.skip(1)
+            let (size, type) = (header >> 3, header >> 1 & 3)
+            switch type {
+            case 0, 1:
+                // As they are, or one byte that is repeated.
+                try reader.skip(type == 0 ? Int(size) : 1)
                 sizes = (sizes.least + size, sizes.most + size)
             case 2:
                 try reader.skip(Int(size))

@@ -19,11 +19,9 @@ final class CertificateCheck: ChannelInboundHandler {
     init(_ handler: NIOSSLHandler) { self.handler = handler }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        if event is TLSUserEvent, let certificate = handler.peerCertificate {
-            // Only a whole handshake looks at that, not one that resumes a session.
-            if let flaw = certificate.flaw {
-                return context.fireErrorCaught(PluginError.reject("its certificate \(flaw)"))
-            }
+        // Only a whole handshake looks at that, not one that resumes a session.
+        if event is TLSUserEvent, let flaw = handler.peerCertificate?.flaw {
+            return context.fireErrorCaught(PluginError.reject("its certificate \(flaw)"))
         }
         context.fireUserInboundEventTriggered(event)
     }

@@ -88,16 +88,16 @@ public final class MemoryStorageBackend: StorageBackend {
     func change(
         _ node: MemoryNode, to newSize: Int64, _ body: (inout MemoryNode.Content) -> Void
     ) throws(StorageError) {
-        let fits: Bool = node.content.withLock { content in
+        try node.content.withLock { content throws(StorageError) in
             let growth = newSize - Int64(content.size)
-            if growth > 0 && taken + growth > capacity { return false }
+            if growth > 0 && taken + growth > capacity {
+                throw StorageError(.noSpace, "the memory backend's \(capacity) bytes are used up")
+            }
             let before = content.size
             body(&content)
             content.modified = now()
             if !content.isRemoved { used.add(Int64(content.size - before), ordering: .relaxed) }
-            return true
         }
-        if !fits { throw StorageError(.noSpace, "the memory backend's \(capacity) bytes are used up") }
     }
 }
 
@@ -161,8 +161,5 @@ final class MemoryLock: StorageLock {
 
     deinit { release() }
 
-    func release() {
-        let releasing = releasing.withLock { $0.take() }
-        releasing?()
-    }
+    func release() { releasing.withLock { $0.take() }?() }
 }
