@@ -8,14 +8,11 @@ extension MetadataLog {
     ///
     /// - Parameter bootstrap: what a new cluster begins with.
     func users(startingWith bootstrap: [MetadataRecord]) throws -> MetadataImage {
-        var loader = MetadataLoader()
-        var delta = MetadataDelta()
-        if let newest = try snapshots.list().last, newest.endOffset > 0 { try snapshots.load(newest, into: &loader) }
-        try forEachBatch(from: max(loader.image.offset + 1, log.logStartOffset), to: log.logEndOffset) {
-            try loader.apply($0, to: &delta)
-        }
-        guard loader.image.features["metadata.version"] == nil else { return MetadataImage(usersOf: loader.image) }
-        var image = MetadataImage()
+        let all = MetadataPublisher(log: self, subscribers: [])
+        if let newest = try snapshots.list().last, newest.endOffset > 0 { try all.load(newest) }
+        try all.advance(to: log.logEndOffset)
+        guard all.image.features["metadata.version"] == nil else { return MetadataImage(usersOf: all.image) }
+        var (image, delta) = (MetadataImage(), MetadataDelta())
         for record in bootstrap { try image.apply(record, to: &delta) }
         return MetadataImage(usersOf: image)
     }
