@@ -12,18 +12,8 @@ package struct LogSlice: Sendable {
     /// Whether the reader has more to read in a later segment.
     package var hasMoreBehind = false
     var generation: UInt64 = 0
-    private let file: (any StorageFile)?
-    private let lease: SegmentLease?
-
-    init(
-        segmentBaseOffset: Offset, position: Int, byteCount: Int, file: (any StorageFile)?, lease: SegmentLease? = nil
-    ) {
-        self.segmentBaseOffset = segmentBaseOffset
-        self.position = position
-        self.byteCount = file == nil ? 0 : byteCount
-        self.file = file
-        self.lease = lease
-    }
+    let file: (any StorageFile)?
+    var lease: SegmentLease?
 
     package var isEmpty: Bool { byteCount == 0 }
 
