@@ -116,13 +116,11 @@ final class QuorumController {
         status.set(.stopped)
         quorum.close()
         tellJoined(KafkaError(.notController, "This controller was stopped."))
-        whenStopped?()
-        whenStopped = nil
+        whenStopped.take()?()
     }
 
     private func tellJoined(_ error: KafkaError?) {
-        let waiting = exchange(&whenJoined, with: [])
-        for then in waiting { then(error) }
+        for then in exchange(&whenJoined, with: []) { then(error) }
     }
 
     // MARK: The quorum
