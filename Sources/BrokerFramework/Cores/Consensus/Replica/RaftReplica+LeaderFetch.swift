@@ -53,42 +53,34 @@ extension RaftReplica {
     }
 
     private mutating func serve(_ request: FetchRequest, _ token: RequestToken) {
-        if request.fetchOffset < log.endOffset {
-            let content = FetchResponse.Content.range(
-                from: request.fetchOffset, upTo: log.endOffset, maxBytes: request.maxBytes)
-            return replyFetch(token, content: content)
-        }
         guard case .leader(var leader) = role else { return }
-        let known = request.highWatermark ?? highWatermark
-        let wait = min(request.maxWaitMilliseconds, configuration.fetchMaxWaitMilliseconds)
-        let hasNews = leader.isEstablished && known < highWatermark
-        guard wait > 0, !hasNews, leader.parkedFetches.count < configuration.maxParkedFetches else {
-            return replyFetch(token)
-        }
-        leader.parkedFetches.append(
-            ParkedFetch(
-                token: token, replica: request.replica, offset: request.fetchOffset, maxBytes: request.maxBytes,
-                highWatermark: known, deadline: now + wait))
+        let fetch = ParkedFetch(
+            token: token, replica: request.replica, offset: request.fetchOffset, maxBytes: request.maxBytes,
+            highWatermark: request.highWatermark ?? highWatermark,
+            deadline: now + max(0, min(request.maxWaitMilliseconds, configuration.fetchMaxWaitMilliseconds)))
+        if isDue(fetch, leader) || leader.parkedFetches.count >= configuration.maxParkedFetches { return answer(fetch) }
+        leader.parkedFetches.append(fetch)
         role = .leader(leader)
     }
 
-    /// Answers the waiting fetches that have something to tell, or have waited long enough.
+    /// Whether it has something to tell, or has waited long enough.
+    private func isDue(_ fetch: ParkedFetch, _ leader: Leader) -> Bool {
+        fetch.offset < log.endOffset || fetch.deadline <= now
+            || (leader.isEstablished && fetch.highWatermark < highWatermark)
+    }
+
+    private mutating func answer(_ fetch: ParkedFetch) {
+        guard fetch.offset < log.endOffset else { return replyFetch(fetch.token) }
+        replyFetch(fetch.token, content: .range(from: fetch.offset, upTo: log.endOffset, maxBytes: fetch.maxBytes))
+    }
+
     mutating func completeParkedFetches() {
-        guard case .leader(var leader) = role, !leader.parkedFetches.isEmpty else { return }
-        let isDue = { [now, log, highWatermark, isEstablished = leader.isEstablished] (fetch: ParkedFetch) in
-            fetch.offset < log.endOffset || fetch.deadline <= now
-                || (isEstablished && fetch.highWatermark < highWatermark)
-        }
-        let due = leader.parkedFetches.filter(isDue)
+        guard case .leader(var leader) = role else { return }
+        let due = leader.parkedFetches.filter { isDue($0, leader) }
         guard !due.isEmpty else { return }
-        leader.parkedFetches.removeAll(where: isDue)
+        leader.parkedFetches = leader.parkedFetches.filter { !isDue($0, leader) }
         role = .leader(leader)
-        for fetch in due {
-            let content: FetchResponse.Content =
-                fetch.offset < log.endOffset
-                ? .range(from: fetch.offset, upTo: log.endOffset, maxBytes: fetch.maxBytes) : .empty
-            replyFetch(fetch.token, content: content)
-        }
+        for fetch in due { answer(fetch) }
     }
 
     // MARK: Snapshots
