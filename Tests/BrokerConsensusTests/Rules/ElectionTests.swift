@@ -192,13 +192,13 @@ import Testing
         #expect(bench.replica.role.kind == .unattached)
     }
 
-    @Test(arguments: [5, 6]) func `a voter that still copies elects nobody who lacks what it knows to be committed`(
-        end: Int64
-    ) {
+    @Test(arguments: [(5, 2), (20, 1), (6, 2)] as [(Int64, Int32)])
+    func `a voter that still copies elects nobody who lacks what it knows to be committed`(end: Int64, epoch: Int32) {
         var bench = Bench()
-        let fetch = bench.follow()
+        let fetch = bench.follow(epoch: 2)
         _ = bench.answer(fetch, .records([BatchSpan(baseOffset: 0, endOffset: 3, epoch: 1)]), highWatermark: 6)
-        #expect(bench.vote(for: 3, epoch: 2, logEnd: OffsetAndEpoch(offset: end, epoch: 1))?.isGranted == (end == 6))
+        #expect(
+            bench.vote(for: 3, epoch: 3, logEnd: OffsetAndEpoch(offset: end, epoch: epoch))?.isGranted == (end == 6))
     }
 
     @Test(arguments: [3, 6]) func `a voter does not stand while it lacks what it knows to be committed`(

@@ -38,7 +38,7 @@ extension RaftReplica {
             case .snapshot(let id): beginDownload(of: id)
             }
         guard isUsable else { return backOff(from: node) }
-        toldHighWatermark = max(toldHighWatermark, response.highWatermark)
+        if response.highWatermark > 0 { toldCommitted = OffsetAndEpoch(offset: response.highWatermark, epoch: epoch) }
         heardFromLeader(isBehind: response.highWatermark < 0 || highWatermark < response.highWatermark)
     }
 

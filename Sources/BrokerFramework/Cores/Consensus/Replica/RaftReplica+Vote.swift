@@ -39,13 +39,13 @@ extension RaftReplica {
         let mayHaveForgotten =
             configuration.abstainsWhileEmpty && log.endOffset == 0
             && request.logEnd.offset > Int64(request.logEnd.epoch)
-        let isUpToDate = request.logEnd >= log.end && request.logEnd.offset >= toldHighWatermark && !mayHaveForgotten
+        let isUpToDate = request.logEnd >= max(log.end, toldCommitted) && !mayHaveForgotten
         guard !request.isPreVote else { return (.none, isUpToDate && wouldVote) }
         return (.none, castVote(for: request.candidate, isUpToDate: isUpToDate))
     }
 
     /// Not while it lacks what it knows to be committed: its own vote may be that of a disk which had it.
-    var mayLead: Bool { log.endOffset >= toldHighWatermark }
+    var mayLead: Bool { log.end >= toldCommitted }
 
     /// Whether a pre-vote may be granted if the log allows: no leader is there that this replica could speak for.
     private var wouldVote: Bool {

@@ -16,8 +16,8 @@ package struct RaftReplica: Sendable {
     package internal(set) var log: LogShape
     /// Records below are committed. After a start, at least the end of the latest snapshot.
     package internal(set) var highWatermark: Int64
-    /// The most that a leader has called committed, whether or not it is here yet.
-    var toldHighWatermark: Int64 = 0
+    /// The most that a leader has called committed, here or not. It does so only with a record of its own epoch.
+    var toldCommitted = OffsetAndEpoch(offset: 0, epoch: .min)
 
     var role: Role
     var flushes: PendingFlushes
