@@ -16,7 +16,8 @@ struct ActiveController {
     /// Whether a broker has come or gone since ``elections(at:)`` was last asked.
     private var haveBrokersChanged = true
     private var committedEnd: Offset
-    private let activeSince: Int64
+    /// Since when it has listened without a pause.
+    private var awakeSince: Int64
 
     /// A reply that waits for the records below `end` to be committed.
     private struct Parked {
@@ -28,7 +29,7 @@ struct ActiveController {
     ///   - controller: on the committed image.
     ///   - now: in monotonic milliseconds.
     init(_ controller: Controller, at now: Int64) {
-        (self.controller, activeSince) = (controller, now)
+        (self.controller, awakeSince) = (controller, now)
         self.controller.running = Set(controller.image.brokers.keys)
         let config = controller.settings.config
         // Its own may be a former process's, and this one take long to recover.
@@ -48,8 +49,10 @@ struct ActiveController {
 
     /// Notes when nodes have last fetched the metadata.
     mutating func note(fetchTimes: [NodeID: Int64], at now: Int64) {
-        let since = now - controller.settings.config.long("broker.session.timeout.ms") / 3
-        let running = Set(controller.image.brokers.keys.filter { fetchTimes[$0] ?? activeSince >= since })
+        let patience = controller.settings.config.long("broker.session.timeout.ms") / 3
+        if now - sessions.nextLook > patience / 3 { awakeSince = now }
+        var running = Set(controller.image.brokers.keys.filter { fetchTimes[$0] ?? .min >= now - patience })
+        if now - awakeSince <= patience { running.formUnion(controller.running) }
         let ended = exchange(&controller.running, with: running).subtracting(running)
         if !ended.allSatisfy(controller.image.isThere) { leaderlessDue = .min }
     }
