@@ -58,7 +58,7 @@ clients() {
 }
 
 # Real clients against the broker.
-interop() { clients -n 3 --dist worksteal -m 'not alone'; }
+interop() { clients -n 5 --dist worksteal -m 'not alone'; }
 
 # Those of them that need the machine for themselves.
 alone() { clients -m alone; }

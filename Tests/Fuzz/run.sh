@@ -15,8 +15,8 @@ swift build -c release $sanitize ${RELEASE_OPTIONS-}
 found=$(mktemp -d)
 trap 'rm -rf "$found"' EXIT
 mkdir -p crashes
-for name in WireFuzz RecordBatchFuzz CodecFuzz LoginFuzz; do
-    mkdir -p "$found/$name"
-    "$(swift build -c release $sanitize --show-bin-path)/$name" -max_total_time="$seconds" -max_len=4096 -timeout=10 \
-        -rss_limit_mb=4096 -print_funcs=0 -artifact_prefix=crashes/ "$found/$name" "corpus-$name"
-done
+built=$(swift build -c release $sanitize --show-bin-path)
+names='WireFuzz RecordBatchFuzz CodecFuzz LoginFuzz'
+(cd "$found" && mkdir $names)
+printf '%s\n' $names | xargs -P 2 -I{} "$built/{}" -max_total_time="$seconds" -max_len=4096 -timeout=10 \
+    -rss_limit_mb=4096 -print_funcs=0 -artifact_prefix=crashes/{}- "$found/{}" corpus-{}
