@@ -21,4 +21,16 @@ extension EligibleLeadersTests {
         try cluster.commit(cluster.controller.electLeaderless())
         #expect(try partition(cluster).leader == (tells ? 2 : 3))
     }
+
+    @Test func `a backup that has counted on a leader is asked again when there is none`() throws {
+        var cluster = try cluster()
+        for broker: NodeID in 1...3 { try cluster.commit(cluster.controller.fence(broker)) }
+        try register(3, end: LogEnd(epoch: -1, offset: 3), isDamaged: true, &cluster)
+        for broker: NodeID in 1...2 {
+            try register(broker, end: LogEnd(epoch: 0, offset: 2), isDamaged: true, &cluster)
+        }
+        #expect(try partition(cluster).awaitsLogEnd(of: 3))
+        try register(3, end: LogEnd(epoch: 0, offset: 3), &cluster)
+        #expect(try partition(cluster).leader == 3)
+    }
 }

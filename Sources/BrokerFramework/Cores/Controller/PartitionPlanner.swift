@@ -66,7 +66,7 @@ struct PartitionPlanner {
         }
         // Under a leader logs have grown, or were cut, since their ends were told. An unclean election cannot wait to hear it.
         if next.isr.isEmpty, !before.isr.isEmpty, !allowsUnclean(topic) {
-            next.editFallen { $0.isOutdated = $0.id != id && $0.ends != [.unknown] }
+            next.editFallen { if $0.id != id { $0.isOutdated = $0.ends != [.unknown] } }
         }
         var last = before.leader == -1 ? before.lastKnownEligibleLeaderReplicas.first : before.leader
         // Before there were eligible leaders, the last one stayed in sync.
@@ -121,8 +121,13 @@ struct PartitionPlanner {
         // A log with such an epoch has sound records, so it gives way only where another had them, too.
         let peers =
             partition.isr + partition.eligibleLeaderReplicas + partition.fallenReplicas.filter(\.wasEligible).map(\.id)
+        var fallen = ends.map { FallenReplica(broker, ends: $0) }
+        // A backup tells of no records if another led when its recovery began. Now that nobody does, it is asked again.
+        if log?.isDamaged == true, fallen?.isEmptied == true, ends != [.none], partition.replicas.count > 1 {
+            fallen?.isOutdated = partition.isr.allSatisfy { $0 == broker } && !allowsUnclean(topic)
+        }
         return change(
-            number, of: topic, fallen: ends.map { FallenReplica(broker, ends: $0) },
+            number, of: topic, fallen: fallen,
             isDamaged: log?.isDamaged == true || ends != log?.ends && peers.contains { $0 != broker },
             // It may be elected again at once, and would write other records where followers have those that it has lost.
             beginsEpoch: log != nil && partition.leader == broker

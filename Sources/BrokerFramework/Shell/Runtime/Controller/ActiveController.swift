@@ -49,10 +49,10 @@ struct ActiveController {
 
     /// Notes when nodes have last fetched the metadata.
     mutating func note(fetchTimes: [NodeID: Int64], at now: Int64) {
-        let patience = controller.settings.config.long("broker.session.timeout.ms") / 3
-        if now - sessions.nextLook > patience / 3 { awakeSince = now }
+        let patience = controller.settings.config.long("broker.session.timeout.ms")
+        if now - sessions.nextLook > patience / 8 { awakeSince = now }
         var running = Set(controller.image.brokers.keys.filter { fetchTimes[$0] ?? .min >= now - patience })
-        if now - awakeSince <= patience { running.formUnion(controller.running) }
+        if now - awakeSince <= patience / 3 { running.formUnion(controller.running) }
         let ended = exchange(&controller.running, with: running).subtracting(running)
         if !ended.allSatisfy(controller.image.isThere) { leaderlessDue = .min }
     }

@@ -16,7 +16,9 @@ package struct FallenReplica: Hashable, Sendable {
     }
 
     /// Whether it came back without records that count; nil if it could not tell.
-    var isEmptied: Bool? { ends[0] == .unknown ? nil : ends.contains(LogEnd(epoch: -1, offset: ends[0].offset)) }
+    package var isEmptied: Bool? {
+        ends[0] == .unknown ? nil : ends.contains(LogEnd(epoch: -1, offset: ends[0].offset))
+    }
 
     /// Whether this log is the other one, or has all of that and more. What lies before all that it tells is committed.
     package func continues(_ other: FallenReplica) -> Bool {
