@@ -23,4 +23,13 @@ struct FlushTimeTests {
         try log.append(batch())
         #expect(log.isFlushDue(now: 0) && !log.isFlushDue(now: 86_400_999))
     }
+
+    @Test func `a marker waits for no fsync`() throws {
+        let log = try open(MemoryStorageBackend(), smallSegments { $0.flushMessages = 1 })
+        try log.append(batch(value: 1950))
+        _ = try log.appendReplicated(marker(5, commits: true, offset: 1, leaderEpoch: 0), now: 0)
+        #expect(log.activeBaseOffset == 0)
+        try log.append(batch())
+        #expect(log.activeBaseOffset == 2)
+    }
 }

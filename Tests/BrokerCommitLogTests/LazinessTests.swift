@@ -1,3 +1,5 @@
+import NIOCore
+import MemoryStorage
 import BrokerModel
 import BrokerPluginAPI
 import BrokerTestKit
@@ -82,5 +84,20 @@ struct LazinessTests {
         #expect(throws: LogError.self) { try log.append(batch(), now: 2000) }
         #expect(log.hasFailed(within: 5000, at: 6999))
         #expect(!log.hasFailed(within: 5000, at: 7000))
+    }
+
+    @Test func `a lookup does not begin again for ever`() throws {
+        let log = try open(MemoryStorageBackend())
+        var builder = RecordBatchBuilder()
+        builder.append(timestamp: 1, key: nil, value: nil)
+        for _ in 0..<20 {
+            try log.append(builder.build(payload: ByteBuffer(repeating: 0, count: 1900), compression: .gzip))
+        }
+        #expect(throws: LogError.self) {
+            try log.offset(atOrAfter: 0) { _ in
+                _ = try? log.deleteSegments(below: log.logStartOffset + 1)
+                return nil
+            }
+        }
     }
 }

@@ -109,7 +109,13 @@ extension LogState {
         try cutTornTail()
         let rolls = mustRoll(
             byteCount: headers.byteCount, lastOffset: headers.lastOffset, maxTimestamp: headers.maxTimestamp, now: now)
-        if rolls { try roll(now: now) }
+        // Hundreds of markers are written in one turn of a coordinator: none waits for an fsync.
+        if rolls,
+            !(awaitsFlush && first.attributes.contains(.control)
+                && canTake(headers.byteCount, upTo: headers.lastOffset))
+        {
+            try roll(now: now)
+        }
         if active.size == 0, active.relative(headers.lastOffset) > Offset(Int32.max) {
             // A replica whose leader's log has a hole: the segment must begin where the records do.
             moveActive(to: first.baseOffset)

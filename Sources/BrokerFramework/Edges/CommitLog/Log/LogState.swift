@@ -104,7 +104,7 @@ struct LogState: ~Copyable, Sendable {
     }
 
     /// Whether each append waits for its flush, and some do now.
-    private var awaitsFlush: Bool { configuration.flushMessages == 1 && recoveryPoint < logEndOffset }
+    var awaitsFlush: Bool { configuration.flushMessages == 1 && recoveryPoint < logEndOffset }
 
     /// Whether the fsync of a roll would be long. All who look at the log wait for it, event loops too.
     var isRollSlow: Bool { awaitsFlush && active.size - securedSize > 16 << 20 }
@@ -137,12 +137,16 @@ struct LogState: ~Copyable, Sendable {
         recent = RecentBatches(offset: segment.nextOffset, position: segment.size)
     }
 
+    /// Whether the active segment's indexes could tell of that.
+    func canTake(_ byteCount: Int, upTo lastOffset: Offset) -> Bool {
+        active.size <= Int(Int32.max) - byteCount && active.relative(lastOffset) <= Offset(Int32.max)
+    }
+
     /// Whether an append of so many bytes up to `lastOffset` needs a new segment first.
     func mustRoll(byteCount: Int, lastOffset: Offset, maxTimestamp: Timestamp, now: Timestamp) -> Bool {
         guard active.size > 0 else { return false }
-        let limit = min(configuration.segmentBytes, Int(Int32.max))
-        if active.size > limit - byteCount, !isRollSlow || active.size > Int(Int32.max) - byteCount { return true }
-        if active.relative(lastOffset) > Offset(Int32.max) { return true }
+        guard canTake(byteCount, upTo: lastOffset) else { return true }
+        if active.size > configuration.segmentBytes - byteCount { return !isRollSlow }
         let age: Int64 =
             if let first = active.rollTimestamp, first >= 0 { maxTimestamp - first } else { now - active.created }
         let isDue =

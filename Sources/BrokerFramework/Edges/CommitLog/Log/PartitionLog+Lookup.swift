@@ -58,7 +58,17 @@ extension PartitionLog {
     package func offset(
         atOrAfter timestamp: Timestamp, decompressing: Decompression
     ) throws(LogError) -> FoundOffset? {
-        try undisturbed { () throws(LogError) in try find(timestamp, decompressing) }
+        try lookUp { () throws(LogError) in try find(timestamp, decompressing) }
+    }
+
+    /// A lookup can take longer than a client needs to have the next segment deleted, and would hold its thread for ever.
+    private func lookUp(_ look: () throws(LogError) -> FoundOffset?) throws(LogError) -> FoundOffset? {
+        var count = 0
+        return try undisturbed { () throws(LogError) -> FoundOffset? in
+            count += 1
+            guard count <= 4 else { throw .noSpace(StorageError(.failed, "\(partition) is being cleaned; ask again")) }
+            return try look()
+        }
     }
 
     /// Looks again if segments were joined or taken away meanwhile: their records would pass for gone, or for damaged.
@@ -97,7 +107,7 @@ extension PartitionLog {
 
     /// The record with the largest timestamp of all, the first if there are several; nil without records. May block.
     package func offsetOfMaxTimestamp(decompressing: Decompression) throws(LogError) -> FoundOffset? {
-        try undisturbed { () throws(LogError) in
+        try lookUp { () throws(LogError) in
             let latest = try segments().max { $0.largestTimestamp < $1.largestTimestamp }
             guard let latest, latest.largestTimestamp > -1, var best = try loadedSegment(latest.baseOffset) else {
                 return nil

@@ -58,7 +58,7 @@ extension DirectoryLogs {
             state.checkpointWaiters.append(done)
             return state.checkpointWaiters.count == 1
         }
-        if isFirst { threads.run { [self] in try? checkpointIfNeeded() } }
+        if isFirst { threads.runFirst { [self] in try? checkpointIfNeeded() } }
     }
 
     func writeCheckpoints() throws(StorageError) {

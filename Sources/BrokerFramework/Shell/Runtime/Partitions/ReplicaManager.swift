@@ -149,11 +149,14 @@ package final class ReplicaManager: Sendable {
     }
 
     /// A topic that was just made anew waits for the checkpoints. Requests do that for a second, and then for a quarter of the time.
+    /// Not at all where those are long.
     private func leadingSoon(_ topic: TopicImage, _ number: PartitionIndex) throws(PartitionError) -> Partition {
         let name = TopicPartition(topic: topic.name, partition: number)
         guard storages.main.isInCheckpoints(former: name) else { return try leading(topic, number) }
         let begun = timers.now()
-        guard waitsAreMadeUpAt.withLock({ $0 }) < begun + 3_000_000_000 else {
+        let areShort = storages.main.state.withLock { $0.entries.count < 20_000 }
+        guard areShort, waitsAreMadeUpAt.withLock({ $0 }) < begun + 3_000_000_000 else {
+            storages.main.needCheckpoint()
             throw PartitionError(.notLeaderOrFollower, "The topic was just made anew; try again.")
         }
         defer { waitsAreMadeUpAt.withLock { $0 = max($0, begun) + 4 * (timers.now() - begun) } }
