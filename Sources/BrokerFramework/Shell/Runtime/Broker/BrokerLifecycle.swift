@@ -268,7 +268,9 @@ final class BrokerLifecycle: Sendable {
     /// Where the last leader has lost records, the controller waits to hear who has most.
     private func tellOfLogs() {
         let image = metadata.image
-        guard isServing, settledOffset.load(ordering: .relaxed) != image.offset else { return }
+        // Also while it stays away for its disk: it runs, and so is waited for.
+        guard isServing || hasGiven.load(ordering: .relaxed), settledOffset.load(ordering: .relaxed) != image.offset
+        else { return }
         // Kafka's controller lets no replica on a new disk lead before it is told.
         let correction = AssignReplicasToDirsRequest(correcting: image, for: nodeID)
         if let correction { controller.submit(correction, within: intervalMilliseconds) { _ in } }
