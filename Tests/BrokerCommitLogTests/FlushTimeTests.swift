@@ -7,9 +7,13 @@ import Testing
 
 /// When a log waits for its disk.
 struct FlushTimeTests {
-    @Test func `a full segment grows while its fsync would be long`() throws {
-        let log = try open(MemoryStorageBackend(), LogConfiguration())
-        for _ in 0..<20 { try log.append(batch(value: 1_000_000)) }
+    @Test(arguments: [(1, 1_000_000), (.max, 1_000)] as [(Int64, Int)])
+    func `a full segment grows while much of it, or an old backlog, waits for the disk`(flushMessages: Int64, size: Int)
+        throws
+    {
+        let log = try open(
+            MemoryStorageBackend(), smallSegments { ($0.segmentBytes, $0.flushMessages) = (1 << 30, flushMessages) })
+        for _ in 0..<20 { try log.append(batch(value: size)) }
         log.reconfigure(smallSegments { $0.flushMessages = 1 })
         try log.append(batch())
         #expect(log.activeBaseOffset == 0)

@@ -30,8 +30,9 @@ struct LogState: ~Copyable, Sendable {
     var isSecuredByOthers = false
     /// A flush waits for records to reach the disk, and changes no file before it has looked at `failure` again.
     var isSecuringRecords = false
-    /// How many bytes of the active segment were found there, or flushed since.
-    var securedSize = 0
+    /// How many bytes of the active segment were found there, or flushed since; nil while a backlog from before
+    /// `flush.messages=1` waits, as it does in all partitions of the topic at once.
+    var securedSize: Int? = 0
     /// A rewritten segment's file is being given its name, or files are being cut away.
     var isExchanging = false
 
@@ -107,7 +108,7 @@ struct LogState: ~Copyable, Sendable {
     var awaitsFlush: Bool { configuration.flushMessages == 1 && recoveryPoint < logEndOffset }
 
     /// Whether the fsync of a roll would be long. All who look at the log wait for it, event loops too.
-    var isRollSlow: Bool { awaitsFlush && active.size - securedSize > 16 << 20 }
+    var isRollSlow: Bool { awaitsFlush && securedSize.map { active.size - $0 > 16 << 20 } ?? true }
 
     /// Seals the active segment and begins another one at the log's end. Nothing stands behind the segment's end.
     mutating func roll(now: Timestamp) throws(LogError) {

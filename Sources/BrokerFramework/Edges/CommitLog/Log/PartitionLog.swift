@@ -154,7 +154,10 @@ package final class PartitionLog: Sendable {
 
     /// From now on behaves as `configuration` says.
     package func reconfigure(_ configuration: LogConfiguration) {
-        state.withLock { $0.configuration = configuration }
+        state.withLock { state in
+            let former = exchange(&state.configuration, with: configuration)
+            if former.flushMessages != 1, state.awaitsFlush { state.securedSize = nil }
+        }
     }
 
     /// Runs `body` unless somebody else cleans the log now: two passes at a time would judge by what the other takes away,

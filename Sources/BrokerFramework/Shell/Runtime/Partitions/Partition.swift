@@ -267,7 +267,9 @@ package final class Partition: Sendable {
             }
             admitted = try admit(batch, settings, now: now, room: &room)
             // Who seals such a segment flushes it: that is not for a thread whose room is bounded.
-            if settings.config.flushMessages == 1, room < Int32.max, log.rolls(before: admitted.header, now: now) {
+            if settings.config.flushMessages == 1, room < Int32.max,
+                takingLog?.rolls(before: admitted.header, now: now) == true
+            {
                 throw .lackOfRoom
             }
         } catch {
