@@ -40,8 +40,8 @@ struct DiskReserveTests {
 
     @Test func `it tells when a third of it is gone`() {
         _ = append(to: "t-0/0.log", of: reserve)
-        #expect(append(50, to: "metadata/0.log", of: reserve) == 50 && !reserve.hasUsed(thirds: 1))
-        #expect(append(200, to: "metadata/0.log", of: reserve) == 200 && reserve.hasUsed(thirds: 1))
+        #expect(append(50, to: "metadata/0.log", of: reserve) == 50 && !reserve.hasUsed(1 / 3))
+        #expect(append(200, to: "metadata/0.log", of: reserve) == 200 && reserve.hasUsed(1 / 3))
     }
 
     @Test func `what can be made again takes nothing of the reserve`() {

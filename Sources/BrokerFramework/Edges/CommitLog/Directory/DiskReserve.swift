@@ -42,8 +42,10 @@ package final class DiskReserve: StorageBackend {
         }
     }
 
-    /// Whether the disk is full, and so many thirds of the reserve are gone.
-    package func hasUsed(thirds: Int64) -> Bool { sizes.withLock { 3 * $0.kept < (3 - thirds) * $0.wanted } && isFull }
+    /// Whether the disk is full, and that share of the reserve is gone.
+    package func hasUsed(_ share: Double) -> Bool {
+        sizes.withLock { Double($0.kept) < (1 - share) * Double($0.wanted) } && isFull
+    }
 
     /// Frees what recovery and checkpoints need, if the disk lacks it.
     package func makeRoomForStart() {

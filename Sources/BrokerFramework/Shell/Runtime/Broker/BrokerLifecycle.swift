@@ -215,14 +215,14 @@ final class BrokerLifecycle: Sendable {
             return nil
         }
         guard hasGiven.load(ordering: .relaxed) else {
-            return need?.contains(now) == true || reserve.hasUsed(thirds: 1) && !isReplaceable() ? false : nil
+            return need?.contains(now) == true || reserve.hasUsed(1 / 3) && !isReplaceable() ? false : nil
         }
         let image = metadata.image
         let waiting = image.topics.all.flatMap {
             $0.partitions.filter { $0.leader == -1 && $0.countedOn.contains(nodeID) }
         }
         guard image.liveBrokers.isEmpty || waiting.contains(where: { $0.replicas.count > 1 }) else {
-            return waiting.isEmpty || reserve.hasUsed(thirds: 1) ? true : nil
+            return waiting.isEmpty || reserve.hasUsed(1 / 3) ? true : nil
         }
         let since = need?.lowerBound ?? now
         hasRoom.withLock { $0 = [:] }

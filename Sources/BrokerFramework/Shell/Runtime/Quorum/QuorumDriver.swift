@@ -180,17 +180,19 @@ package final class QuorumDriver {
     /// soon use it up, and so would tokens, which need no right, and users' configs and producer ids.
     func checkReserve(for records: [MetadataRecord], isOperators: @autoclosure () -> Bool) throws {
         guard let reserve = metadataLog.reserve else { return }
-        var (canWait, byteCount) = (false, 0)
+        var (canWait, deletes, byteCount) = (false, false, 0)
         for record in records {
             switch record {
             case .partition, .delegationToken: (canWait, byteCount) = (true, byteCount + 130)
-            case .producerIDs: canWait = reserve.hasUsed(thirds: 2)
+            case .removeTopic, .removeDelegationToken: deletes = true
+            case .producerIDs: canWait = reserve.hasUsed(2 / 3)
             case .config(let config):
                 byteCount += 100 + config.resourceName.utf8.count + (config.value?.utf8.count ?? 0)
             default: break
             }
         }
-        let isGreedy = byteCount > 64 << 10 || byteCount > 0 && reserve.hasUsed(thirds: 2)
+        let isGreedy =
+            byteCount > 64 << 10 || byteCount > 0 && reserve.hasUsed(2 / 3) || deletes && reserve.hasUsed(5 / 6)
         guard canWait || isGreedy, reserve.isFull(after: Int64(byteCount)), canWait || !isOperators() else { return }
         // Another node may have room. If none has, elections would use the reserves up.
         if let epoch = leaderEpoch, voters.count > 1, world.monotonicMilliseconds >= handsOverFrom {
