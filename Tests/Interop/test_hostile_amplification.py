@@ -36,14 +36,14 @@ def victim(start_module_broker):
 
 
 def attack(broker, request, what, frame, api, version, times=1, left=32 * MIB):
-    """Sends a frame that was written beforehand so many times, each on a connection of its own; gives the answers."""
-    answers = []
+    """Sends a frame that was written beforehand so many times, each on a connection of its own; gives the answers that differ."""
+    answers = set()
     with unnoticed(broker, request, what, left=left, seconds=4):
         for _ in range(times):
             with broker.connect(timeout=120) as wire:
                 wire.write(frame)
-                answers.append(wire.receive(api, version)[1])
-    return answers
+                answers.add(wire.frame())
+    return [wire.decode(answer, api, version)[1] for answer in answers]
 
 
 def test_one_config_resource_asked_for_twenty_thousand_times(victim, request):

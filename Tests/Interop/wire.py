@@ -329,7 +329,11 @@ class Connection:
 
     def receive(self, api, version):
         """The next answer as (correlation id, body); everything in it must be understood."""
-        reader = Reader(self.frame())
+        return self.decode(self.frame(), api, version)
+
+    @staticmethod
+    def decode(frame, api, version):
+        reader = Reader(frame)
         correlation = reader.number(">i")
         flexible = version >= api.flexible
         if flexible and api.key != 18:
