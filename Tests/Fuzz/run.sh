@@ -18,5 +18,5 @@ mkdir -p crashes
 built=$(swift build -c release $sanitize --show-bin-path)
 names='WireFuzz RecordBatchFuzz CodecFuzz LoginFuzz'
 (cd "$found" && mkdir $names)
-printf '%s\n' $names | xargs -P 2 -I{} "$built/{}" -max_total_time="$seconds" -max_len=4096 -timeout=10 \
+printf '%s\n' $names | xargs -P 2 -I{} env "$built/{}" -max_total_time="$seconds" -max_len=4096 -timeout=10 \
     -rss_limit_mb=4096 -print_funcs=0 -artifact_prefix=crashes/{}- "$found/{}" corpus-{}
