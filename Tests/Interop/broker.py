@@ -98,6 +98,10 @@ class External:
 UNPRIVILEGED = ("setpriv", "--bounding-set=-all", "--inh-caps=-all") if os.geteuid() == 0 else ()
 
 
+# Those that were started and are not discarded: a test that fails shows their logs.
+running = set()
+
+
 class Broker(External):
     external = False
     # What the command line begins with.
@@ -126,6 +130,7 @@ class Broker(External):
         return self
 
     def launch(self):
+        running.add(self)
         command = [*self.prefix, *UNPRIVILEGED, self.executable, "start", *self.arguments()]
         for key, value in self.overrides.items():
             command += ["--override", f"{key}={value}"]
@@ -202,6 +207,7 @@ class Broker(External):
             self.kill()
         if self.owns_directory:
             shutil.rmtree(self.directory, ignore_errors=True)
+        running.discard(self)
         self.errors.close()
 
 

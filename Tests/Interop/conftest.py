@@ -11,7 +11,7 @@ import uuid
 
 import pytest
 
-from broker import Broker, External, until
+from broker import Broker, External, running, until
 from command_line import CommandLine
 from groups import Member, fresh, serving
 from messages import CREATE_TOPICS, LIST_OFFSETS, METADATA
@@ -19,7 +19,6 @@ from messages import CREATE_TOPICS, LIST_OFFSETS, METADATA
 # What the shared broker is told beyond its defaults, so that the tests are quick and deterministic.
 SHARED = {"num.partitions": "1", "socket.listen.backlog.size": "1000", "group.initial.rebalance.delay.ms": "0",
           "group.min.session.timeout.ms": "100"}
-running = []
 # Figures that tests want to have told at the end of a run.
 REPORT = pytest.StashKey()
 
@@ -46,9 +45,7 @@ def executable():
 def shared(request):
     address = os.environ.get("BROKER_ADDRESS")
     broker = External(address) if address else Broker(request.getfixturevalue("executable"), overrides=SHARED).start()
-    running.append(broker)
     yield broker
-    running.remove(broker)
     broker.discard()
 
 
@@ -69,14 +66,12 @@ def starting(executable):
     def start(overrides=None, directory=None):
         broker = Broker(executable, directory, overrides)
         mine.append(broker)
-        running.append(broker)
         return broker.start()
 
     try:
         yield start
     finally:
         for broker in mine:
-            running.remove(broker)
             broker.discard()
 
 
@@ -167,7 +162,7 @@ def pytest_runtest_makereport(item, call):
         report.user_properties += [("figures", line) for line in item.config.stash[REPORT]]
         item.config.stash[REPORT].clear()
     if report.failed:
-        for broker in running:
+        for broker in list(running):
             report.sections.append((f"log of the broker at {broker.address}", broker.log()))
 
 

@@ -150,6 +150,15 @@ def test_a_node_that_was_away_finds_a_leader_that_has_moved_meanwhile(node, vote
     assert away.start(60).alive()
 
 
+def test_a_voter_that_has_moved_leads_where_nobody_else_can(node):
+    controllers, nodes = voters_in_the_log(node)
+    start_together(nodes[:2])
+    for each in nodes[:2]:
+        each.kill()
+    change(nodes[1], controllers[2], controllers[2].replace("127.0.0.1", "127.0.0.9"))
+    start_together(nodes[1:])
+
+
 class Distance(socketserver.BaseRequestHandler):
     """Passes a connection on to the server's `target`, whose answers come its `delay` late."""
 

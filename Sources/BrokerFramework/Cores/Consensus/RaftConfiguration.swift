@@ -1,7 +1,11 @@
+package import BrokerPrimitives
+
 /// The timing and limits of a replica. Times are milliseconds; the defaults are Kafka's (`controller.quorum.*`).
 package struct RaftConfiguration: Hashable, Sendable {
     /// The listener at which voters that have several are asked.
     package var listener = ""
+    /// Where it says that it is when it leads; nil for where the log has it. One that has moved may have to lead before the log knows.
+    package var endpoint: Endpoint?
     /// The least time without a leader before an election; the real one is drawn from one to two times this.
     package var electionTimeoutMilliseconds: Int64 = 1000
     /// The most a candidate waits after a lost election.

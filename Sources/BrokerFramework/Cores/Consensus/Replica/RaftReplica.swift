@@ -178,7 +178,9 @@ extension RaftReplica {
         return leader.map { KnownLeader(id: $0.id, endpoints: $0.endpoints.preferring(configuration.listener)) }
     }
 
-    func endpoints(of node: Int32) -> [Endpoint] { voters[node]?.endpoints ?? [] }
+    func endpoints(of node: Int32) -> [Endpoint] {
+        if node == local.id, let own = configuration.endpoint { [own] } else { voters[node]?.endpoints ?? [] }
+    }
 
     var leaderAndEpoch: LeaderAndEpoch { LeaderAndEpoch(epoch: epoch, leaderID: knownLeader?.id) }
 

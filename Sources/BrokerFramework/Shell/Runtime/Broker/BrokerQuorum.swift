@@ -148,6 +148,11 @@ extension BrokerConfig {
     fileprivate var raftConfiguration: RaftConfiguration {
         var raft = RaftConfiguration()
         raft.listener = controllerListener
+        if !list("controller.quorum.bootstrap.servers").isEmpty {
+            raft.endpoint = ListenerPlan.controllerListener(self).flatMap {
+                $0.hasEveryAddress || $0.port == 0 ? nil : $0
+            }
+        }
         raft.electionTimeoutMilliseconds = long("controller.quorum.election.timeout.ms")
         raft.electionBackoffMaxMilliseconds = long("controller.quorum.election.backoff.max.ms")
         raft.fetchTimeoutMilliseconds = long("controller.quorum.fetch.timeout.ms")

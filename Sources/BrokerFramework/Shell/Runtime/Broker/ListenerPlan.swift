@@ -71,7 +71,7 @@ struct ListenerPlan: Sendable {
         return isJoinable ? HostNames.own : "localhost"
     }
 
-    private static func controllerListener(_ config: BrokerConfig) -> Endpoint? {
+    static func controllerListener(_ config: BrokerConfig) -> Endpoint? {
         func first(_ key: String) -> Endpoint? {
             config.list(key).compactMap(Endpoint.init).first { $0.name == config.controllerListener }
         }

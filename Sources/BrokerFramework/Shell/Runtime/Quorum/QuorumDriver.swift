@@ -125,9 +125,9 @@ package final class QuorumDriver {
     package var status: QuorumStatus {
         let now = world.monotonicMilliseconds
         return QuorumStatus(
-            description: replica.description(now: now), voters: voters, kraftVersion: kraftVersion,
-            monotonicMilliseconds: now,
-            wallTime: world.wallTime())
+            description: replica.description(now: now), voters: voters,
+            areVotersCommitted: !replica.voterHistory.changes(from: replica.highWatermark), kraftVersion: kraftVersion,
+            monotonicMilliseconds: now, wallTime: world.wallTime())
     }
 
     /// The offset below which all nodes have this leader's log that have fetched within so many milliseconds.

@@ -80,7 +80,10 @@ final class QuorumJoining: Sendable {
             if quorum.kraftVersion == 0 || hasVote { awaitsVote.store(false, ordering: .relaxed) }
             guard quorum.kraftVersion > 0 else { return }
             if hasVote {
-                if voter?.endpoints != [endpoint] { tellEndpoint(epoch: quorum.description.leader.epoch) }
+                guard voter?.endpoints.map(\.description) == ["\(endpoint)"] else {
+                    return tellEndpoint(epoch: quorum.description.leader.epoch)
+                }
+                if !quorum.areVotersCommitted { again() }
             } else if joins {
                 if let voter { takePlace(of: voter) } else { join() }
             } else if isNamed || voter != nil {
@@ -161,8 +164,8 @@ final class QuorumJoining: Sendable {
             listeners: [.init(name: endpoint.name, host: endpoint.host, port: UInt16(clamping: endpoint.port))],
             kraftVersionFeature: .init(minSupportedVersion: 0, maxSupportedVersion: 1))
         controller.submit(update) { [self] result in
-            guard result.granted == nil else { return }
-            if refusalCount.add(1, ordering: .relaxed).newValue % 60 == 10 {
+            // It is granted before it is committed, and the next leader may not have it.
+            if result.granted == nil, refusalCount.add(1, ordering: .relaxed).newValue % 60 == 10 {
                 logger.warning(
                     "the quorum does not reach this node at its new address, and keeps the old one; see advertised.listeners",
                     metadata: ["address": "\(endpoint.address)"])

@@ -6,6 +6,7 @@ package struct QuorumStatus: Sendable {
     package var description: QuorumDescription
     /// The voters and where they are found.
     package var voters: VoterSet
+    var areVotersCommitted: Bool
     /// 0 where the configuration names them.
     package var kraftVersion: Int16
     /// When it was asked, on both clocks.
