@@ -1065,3 +1065,18 @@ def test_a_paused_broker_that_is_unregistered_comes_back_with_its_records(execut
     finally:
         for node in (second, first):
             node.discard()
+
+
+def test_a_follower_deletes_what_its_leader_has_deleted_and_no_more(cluster):
+    for id, retention in ((1, -1), (2, 1)):
+        cluster[id].overrides |= {"log.retention.ms": retention, "log.retention.check.interval.ms": 100}
+        cluster[id].restart()
+    if (disk := shutil.disk_usage(cluster[2].data)).free < disk.total / 15:
+        pytest.skip("on a full disk it does")
+    followed, led = create(cluster, [1, 2], {}), create(cluster, [2, 1], {})
+    until(lambda: put(cluster[1], followed, b"kept") or (cluster[2].data / f"{followed}-0/{0:020}.index").exists(), every=0.2,
+          what="a sealed segment")
+    put(cluster[2], led, b"deleted")
+    until(lambda: not (cluster[2].data / f"{led}-0/{0:020}.log").exists(), what="retention")
+    until(lambda: f"{led} 0 1" in (cluster[1].data / "log-start-offset-checkpoint").read_text(), what="the leader's start")
+    assert (cluster[2].data / f"{followed}-0/{0:020}.log").exists()

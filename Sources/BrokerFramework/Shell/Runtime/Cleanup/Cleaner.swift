@@ -1,3 +1,4 @@
+internal import BrokerReplication
 internal import BrokerCommitLog
 internal import BrokerMetadata
 internal import BrokerModel
@@ -54,7 +55,12 @@ package struct Cleaner: Sendable {
             plan = policy.plan(for: view)
         }
         guard let last = view.segments.last, partition.isCleaned(by: policy) else { return }
-        if let below = plan.deleteBelow { try delete(below: min(below, last.nextOffset), of: partition) }
+        if let below = plan.deleteBelow {
+            // A follower has its leader's start. What it deleted by a wrong clock or an old config would go everywhere once it leads.
+            let replica = partition.replica
+            let decides = replica.partition.leader == replica.id || partition.logs.lacksRoom()
+            try delete(below: min(below, decides ? last.nextOffset : view.logStartOffset), of: partition)
+        }
         if let range = plan.rewrite { try rewrite(range, of: partition, view, policy) }
     }
 

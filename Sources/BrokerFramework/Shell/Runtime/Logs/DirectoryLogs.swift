@@ -298,11 +298,13 @@ package final class DirectoryLogs: Sendable {
         }
     }
 
+    /// Whether less than 5 % are free. May block.
+    func lacksRoom() -> Bool { (try? space()).map { $0.usable < $0.total / 20 } ?? false }
+
     /// Removes what was deleted long enough ago. May block, for long.
     ///
     /// - Parameter goesOn: asked before each file or directory.
     package func removeDeleted(while goesOn: () -> Bool = { true }) {
-        func lacksRoom() -> Bool { (try? space()).map { $0.usable < $0.total / 20 } ?? false }
         pendingDeletes.removeDue(while: goesOn, lacksRoom: lacksRoom) { [logger] error in
             logger.error("something deleted cannot be removed yet", metadata: ["error": "\(error)"])
         }
