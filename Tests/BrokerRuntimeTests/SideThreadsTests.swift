@@ -25,7 +25,7 @@ struct SideThreadsTests {
         await threads.stop()
     }
 
-    @Test func `an owner has several threads, and leaves one to the others`() async {
+    @Test func `an owner has several threads, and with what takes long leaves some to the others`() async {
         let (threads, gate, begun) = (SideThreads(), DispatchSemaphore(value: 0), AsyncStream<String>.makeStream())
         var owners = begun.stream.makeAsyncIterator()
         for _ in 0..<20 {
@@ -35,9 +35,10 @@ struct SideThreadsTests {
             }
         }
         for _ in 0..<3 { #expect(await owners.next() == "a") }
+        for _ in 0..<2 { threads.runLong { gate.wait() } }
         for _ in 0..<10 { threads.run(for: "b") { begun.continuation.yield("b") } }
         for _ in 0..<10 { #expect(await owners.next() == "b") }
-        for _ in 0..<20 { gate.signal() }
+        for _ in 0..<22 { gate.signal() }
         await threads.idle()
         await threads.stop()
     }
@@ -74,10 +75,11 @@ struct SideThreadsTests {
         await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
             let begun = Atomic(0)
             let hold: @Sendable () -> Void = {
-                if begun.wrappingAdd(1, ordering: .relaxed).newValue == 4 { continuation.resume() }
+                if begun.wrappingAdd(1, ordering: .relaxed).newValue == 6 { continuation.resume() }
                 gate.wait()
             }
-            for _ in 0..<8 { threads.run(hold) }
+            for _ in 0..<2 { threads.runLong(hold) }
+            for _ in 0..<4 { threads.run(hold) }
         }
         await withCheckedContinuation { continuation in threads.runFirst { continuation.resume() } }
         for _ in 0..<8 { gate.signal() }

@@ -130,7 +130,7 @@ struct HandlerList {
         table.add(
             DescribeLogDirsHandler(
                 cluster: cluster, metadata: metadata, storages: data.storages,
-                lane: SharedLane(threads.workers)))
+                lane: SharedLane(threads.inquiries)))
         table.add(ListPartitionReassignmentsHandler(metadata: metadata, controller: controller))
         table.add(DescribeUserScramCredentialsHandler(metadata: metadata))
         table.add(DescribeDelegationTokenHandler(metadata: metadata, secrets: basis.plugins.tokenSecrets, world: world))

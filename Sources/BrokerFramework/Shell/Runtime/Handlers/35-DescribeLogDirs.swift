@@ -11,7 +11,7 @@ struct DescribeLogDirsHandler: APIHandler {
     let cluster: ClusterInfo
     let metadata: MetadataCache
     let storages: LogManager
-    /// On the workers, of which it takes one however many ask: flushes wait for them.
+    /// It takes one thread however many ask.
     let lane: SharedLane
 
     func actions(for request: DescribeLogDirsRequest) -> [AuthorizableAction] { [.cluster(.describe)] }

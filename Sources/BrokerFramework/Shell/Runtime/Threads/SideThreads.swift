@@ -18,6 +18,8 @@ package final class SideThreads: WorkThreads {
         /// What takes long, and how many runners are busy with such.
         var longQueue: Deque<@Sendable () -> Void> = []
         var longCount = 0
+        /// How many are busy with that, or for an owner that has one already. Neither keeps anybody from a turn.
+        var extraCount = 0
         var runnerCount = 0
         /// So many work at a time.
         var runnerLimit: Int
@@ -101,7 +103,7 @@ package final class SideThreads: WorkThreads {
     }
 
     private func addRunnerIfThereIsRoom(_ state: inout State) {
-        let spare = state.firstQueue.isEmpty ? 0 : 1
+        let spare = (state.firstQueue.isEmpty ? 0 : 1) + state.extraCount
         guard !state.isStopped, state.runnerCount < state.runnerLimit + state.stuckCount + spare else { return }
         state.runnerCount += 1
         let thread = state.idle.popLast() ?? Self.start(&state)
@@ -120,7 +122,7 @@ package final class SideThreads: WorkThreads {
         while let work = next(for: thread, &kind) { work() }
     }
 
-    private enum Kind { case usual, first, long }
+    private enum Kind { case usual, first, long, further }
 
     /// - Parameter kind: of what the runner has done, and then of what it gets.
     private func next(for thread: NIOThreadPool, _ kind: inout Kind) -> (@Sendable () -> Void)? {
@@ -128,11 +130,13 @@ package final class SideThreads: WorkThreads {
         defer { for waiter in waiters { waiter.resume() } }
         return state.withLock { state in
             if kind == .first { state.firstCount -= 1 } else if kind == .long { state.longCount -= 1 }
+            if kind == .long || kind == .further { state.extraCount -= 1 }
             // The last runner is for other nodes, unless one is at their work already.
             let room = state.runnerLimit + state.stuckCount - (state.runnerCount - state.firstCount)
-            let isSpare = room < 0
+            let isSpare = room + state.extraCount < 0
             if !isSpare, state.longCount < Self.longLimit + state.stuckCount, let work = state.longQueue.popFirst() {
-                (state.longCount, kind) = (state.longCount + 1, .long)
+                (state.longCount, state.extraCount, kind) = (state.longCount + 1, state.extraCount + 1, .long)
+                if !state.queue.isEmpty || !state.firstQueue.isEmpty { addRunnerIfThereIsRoom(&state) }
                 return work
             }
             // Clients can make other nodes ask for much, so those do not get all threads either.
@@ -144,8 +148,8 @@ package final class SideThreads: WorkThreads {
             }
             kind = .usual
             if !isSpare, let work = state.queue.popFirst() { return work }
-            // One is kept for owners who have none: what is begun cannot be interrupted.
             if room > 0, let index = state.owned.firstIndex(where: { !$1.isEmpty }) {
+                (state.extraCount, kind) = (state.extraCount + 1, .further)
                 return state.owned.values[index].popFirst()
             }
             state.runnerCount -= 1
