@@ -366,6 +366,21 @@ struct ProducerStateTests {
         #expect(Array(kept.prefix(2)) == [0, 50_000])
     }
 
+    @Test func `where all logs together have too many producers, the fullest forgets its idlest`() throws {
+        let logs = try [Int64(20), 200].map { count in
+            let log = try open(MemoryStorageBackend(), smallSegments { $0.segmentBytes = 1 << 30 })
+            for id in 0..<count {
+                _ = try log.appendReplicated(batch(offset: id, producer: id, producerEpoch: 0, sequence: 0), now: 0)
+            }
+            return log
+        }
+        #expect(PartitionLog.limitProducers(of: logs, to: 220) == nil)
+        let share = try #require(PartitionLog.limitProducers(of: logs, to: 100))
+        #expect((40...55).contains(share))
+        #expect(logs[0].activeProducers.count == 20)
+        #expect(logs[1].activeProducers.first?.producerID == Int64(200 - share))
+    }
+
     @Test func `where half of the producers are not idle, not each new one has all of them sorted`() throws {
         let log = try open(MemoryStorageBackend(), smallSegments { $0.segmentBytes = 1 << 30 })
         var bytes = ByteBuffer()

@@ -67,6 +67,9 @@ public enum Machine {
         max(1 << 28, Int(sysconf(Int32(_SC_PHYS_PAGES))) * Int(sysconf(Int32(_SC_PAGESIZE))))
     }
 
+    /// What this process may have of it.
+    package static var usableByteCount: Int { min(memoryByteCount, memoryLimitByteCount ?? .max) }
+
     /// What the process's control group, and those above it, allow of it, in bytes; nil for no limit.
     package static var memoryLimitByteCount: Int? { memoryLimitByteCount(in: ProcFile.text) }
 

@@ -59,7 +59,9 @@ package struct ProducerStateTable: Hashable, Sendable {
     /// Takes over what an append made of a producer; `ended` if the append ended its transaction.
     mutating func commit(_ producer: ProducerState, raisesEpoch: Bool, ended: EndedTransaction?) {
         let before = producers.updateValue(producer, forKey: producer.producerID)
-        if before == nil, producers.count >= sweptCount + Self.maximumCount / 2 { forgetIdlerHalf() }
+        if before == nil, producers.count >= sweptCount + Self.maximumCount / 2 {
+            forgetIdle(keeping: Self.maximumCount / 2)
+        }
         if let ended {
             let from = openTransactions.partitioningIndex { $0.firstOffset >= ended.firstOffset }
             if let index = openTransactions[from...].firstIndex(where: { $0.producerID == ended.producerID }) {
@@ -83,11 +85,13 @@ package struct ProducerStateTable: Hashable, Sendable {
     private var sweptCount = maximumCount / 2
 
     @inline(never)
-    private mutating func forgetIdlerHalf() {
+    mutating func forgetIdle(keeping count: Int) {
         // By their places in the log: clients choose their timestamps.
         let idle = producers.values.filter { $0.transactionStart == nil && !RouterProducerID.contains($0.producerID) }
             .map { (offset: $0.lastOffset, id: $0.producerID) }.sorted { $0 < $1 }
-        for entry in idle.dropLast(Self.maximumCount / 2) { producers[entry.id] = nil }
+        // A dictionary does not shrink.
+        let forgotten = Set(idle.dropLast(count).map(\.id))
+        producers = producers.filter { !forgotten.contains($0.key) }
         sweptCount = max(producers.count, Self.maximumCount / 2)
     }
 

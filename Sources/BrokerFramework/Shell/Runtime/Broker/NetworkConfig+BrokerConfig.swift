@@ -9,7 +9,6 @@ extension NetworkConfig {
     init(_ config: BrokerConfig, isOfControllers: Bool = false) {
         let idle = config.long("connections.max.idle.ms")
         let inFlight = config.long("queued.max.request.bytes")
-        let memory = min(Machine.memoryByteCount, Machine.memoryLimitByteCount ?? .max)
         let sending = config.values["socket.send.buffer.bytes"] == nil ? -1 : config.int("socket.send.buffer.bytes")
         let receiving = config.int("socket.receive.buffer.bytes")
         self.init(
@@ -19,7 +18,8 @@ extension NetworkConfig {
                 idleMilliseconds: idle < 0 ? nil : idle),
             maximumConnections: ConnectionMaximum(config, isOfControllers: isOfControllers),
             maximumInFlightByteCount: min(
-                inFlight <= 0 ? memory / 12 : Int(inFlight), isOfControllers && config.isBroker ? 64 << 20 : .max),
+                inFlight <= 0 ? Machine.usableByteCount / 12 : Int(inFlight),
+                isOfControllers && config.isBroker ? 64 << 20 : .max),
             backlog: config.int("socket.listen.backlog.size"),
             sendBufferByteCount: sending < 0 ? nil : sending,
             receiveBufferByteCount: receiving < 0 || isOfControllers ? nil : receiving)
