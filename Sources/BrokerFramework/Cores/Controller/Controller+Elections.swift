@@ -105,6 +105,12 @@ extension Controller {
         }
     }
 
+    /// The nodes that run, and for whose brokers partitions without a leader wait.
+    package var awaitedBrokers: Set<NodeID> {
+        let planner = PartitionPlanner(self)
+        return Set(image.topics.all.flatMap { $0.partitions.filter { $0.leader == -1 }.flatMap(planner.recovering) })
+    }
+
     private enum ElectionKind: Int8 {
         case preferred = 0
         case unclean = 1

@@ -236,12 +236,15 @@ struct PartitionPlanner {
         }
     }
 
+    /// The replicas whose nodes run, but are not back as brokers to tell where their logs end.
+    func recovering(of partition: PartitionImage) -> [NodeID] {
+        partition.replicas.filter { running.contains($0) && !live.contains($0) && partition.awaitsLogEnd(of: $0) }
+    }
+
     private func leaderAtAPrice(
         of next: PartitionImage, after last: NodeID?, _ topic: TopicImage, _ election: Election
     ) -> NodeID? {
-        let isAnyRecovering = next.replicas.contains {
-            running.contains($0) && !live.contains($0) && next.awaitsLogEnd(of: $0)
-        }
+        let isAnyRecovering = !recovering(of: next).isEmpty
         // By an outdated end a replica is waited for while it is away, but never elected.
         var next = next
         next.editFallen { if !live.contains($0.id) { $0.isOutdated = false } }

@@ -1,3 +1,4 @@
+internal import Logging
 internal import BrokerController
 internal import BrokerMetadata
 internal import BrokerModel
@@ -13,7 +14,7 @@ struct ActiveController {
     private var parked: [Parked] = []
     private var balanceDue: Int64
     private var leaderlessDue: Int64
-    /// Whether a broker has come or gone since ``elections(at:)`` was last asked.
+    /// Whether a broker has come or gone since ``elections(at:_:)`` was last asked.
     private var haveBrokersChanged = true
     private var committedEnd: Offset
     /// Since when it has listened without a pause.
@@ -61,14 +62,14 @@ struct ActiveController {
         config.long("leader.imbalance.check.interval.seconds").multipliedCapped(by: 1000)
     }
 
-    /// When to ask next for silent brokers and for ``elections(at:)``: at once for one that is awaited, with nobody to hear of.
+    /// When to ask next for silent brokers and for ``elections(at:_:)``: at once for one that is awaited, with nobody to hear of.
     var nextDeadline: Int64? {
         controller.image.brokers.count > 1
             ? sessions.nextLook : sessions.nextDeadline ?? (leaderlessDue == .min ? 0 : nil)
     }
 
     /// The elections that nothing but time brings about. To be asked now and then.
-    mutating func elections(at now: Int64) -> [MetadataRecord] {
+    mutating func elections(at now: Int64, _ logger: Logger) -> [MetadataRecord] {
         let config = controller.settings.config
         let isWanted = leaderlessDue == .min
         // So long replicas have to tell where their logs end.
@@ -76,6 +77,11 @@ struct ActiveController {
         if isWanted { return controller.electLeaderless() }
         if now >= leaderlessDue {
             leaderlessDue = now.later(by: config.long("unclean.leader.election.interval.ms"))
+            for broker in controller.awaitedBrokers.sorted() {
+                logger.warning(
+                    "partitions have no leader until a node has recovered its logs; stop it if it hangs, unregister it if it is no broker any more",
+                    metadata: ["broker": "\(broker)"])
+            }
             return controller.electLeaderless(isPatient: false)
         }
         guard now >= balanceDue else { return [] }

@@ -194,7 +194,7 @@ final class QuorumController {
         // Elections wait for the last one in sync, and for those that run in any case.
         let running = silent.filter { active?.controller.running.contains($0) == true }
         for broker in running + silent.filter({ !running.contains($0) }) { fence(broker, isHasty: false) }
-        guard let elections = active?.elections(at: now()), !elections.isEmpty else { return }
+        guard let elections = active?.elections(at: now(), logger), !elections.isEmpty else { return }
         decide(elections, "leaders could not be elected")
     }
 
