@@ -7,7 +7,7 @@ typealias TopicMatch = @Sendable (_ name: String, _ id: TopicID) -> Bool
 
 /// A request for which there is an answer that refuses all of it, with more than one error at the top.
 protocol RefusableRequest: WireRequest {
-    func refusal(_ error: ErrorCode) -> Response
+    func response(with error: ErrorCode) -> Response
 }
 
 /// A request that can be about a topic, and about another one.
@@ -49,7 +49,7 @@ protocol FailableAnswer: WireResponse {
 extension WireRequest {
     /// The answer that refuses all of the request; nil if its API has none.
     func answer(refusing error: ErrorCode) -> Response? {
-        if let request = self as? any RefusableRequest { return request.refusal(error) as? Response }
+        if let request = self as? any RefusableRequest { return request.response(with: error) as? Response }
         guard let type = Response.self as? any TopLevelErrorResponse.Type else { return nil }
         return type.init(topLevelError: error) as? Response
     }

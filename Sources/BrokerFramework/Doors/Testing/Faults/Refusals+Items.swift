@@ -6,7 +6,7 @@ internal import BrokerWire
 // APIs with an error for each thing that was asked for.
 
 extension RefusableRequest where Self: ControllerCommand {
-    func refusal(_ error: ErrorCode) -> Response { response(to: KafkaError(error), version: .max) }
+    func response(with error: ErrorCode) -> Response { response(to: KafkaError(error), version: .max) }
 }
 
 extension AlterConfigsRequest: RefusableRequest {}
@@ -18,7 +18,7 @@ extension DeleteAclsRequest: RefusableRequest {}
 extension DeleteTopicsRequest: RefusableRequest {}
 
 extension DescribeConfigsRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> DescribeConfigsResponse {
+    func response(with error: ErrorCode) -> DescribeConfigsResponse {
         DescribeConfigsResponse(
             results: resources.map {
                 .init(errorCode: error, resourceType: $0.resourceType, resourceName: $0.resourceName)
@@ -27,7 +27,7 @@ extension DescribeConfigsRequest: RefusableRequest {
 }
 
 extension AlterReplicaLogDirsRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> AlterReplicaLogDirsResponse {
+    func response(with error: ErrorCode) -> AlterReplicaLogDirsResponse {
         AlterReplicaLogDirsResponse(
             results: dirs.flatMap(\.topics).map { topic in
                 .init(
@@ -39,7 +39,7 @@ extension AlterReplicaLogDirsRequest: RefusableRequest {
 }
 
 extension DescribeProducersRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> DescribeProducersResponse {
+    func response(with error: ErrorCode) -> DescribeProducersResponse {
         DescribeProducersResponse(
             topics: topics.map { topic in
                 .init(
@@ -50,7 +50,7 @@ extension DescribeProducersRequest: RefusableRequest {
 }
 
 extension DescribeTopicPartitionsRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> DescribeTopicPartitionsResponse {
+    func response(with error: ErrorCode) -> DescribeTopicPartitionsResponse {
         DescribeTopicPartitionsResponse(topics: topics.map { .init(errorCode: error, name: $0.name) })
     }
 }
@@ -58,7 +58,7 @@ extension DescribeTopicPartitionsRequest: RefusableRequest {
 // MARK: Groups
 
 extension FindCoordinatorRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> FindCoordinatorResponse {
+    func response(with error: ErrorCode) -> FindCoordinatorResponse {
         // Several at a time since version 4, each with an error of its own.
         guard !coordinatorKeys.isEmpty else { return FindCoordinatorResponse(errorCode: error, nodeID: -1, port: -1) }
         return FindCoordinatorResponse(
@@ -67,7 +67,7 @@ extension FindCoordinatorRequest: RefusableRequest {
 }
 
 extension OffsetFetchRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> OffsetFetchResponse {
+    func response(with error: ErrorCode) -> OffsetFetchResponse {
         // Several groups at a time since version 8, each with an error of its own.
         guard !groups.isEmpty else { return OffsetFetchResponse(errorCode: error) }
         return OffsetFetchResponse(groups: groups.map { .init(groupID: $0.groupID, errorCode: error) })
@@ -75,19 +75,19 @@ extension OffsetFetchRequest: RefusableRequest {
 }
 
 extension DescribeGroupsRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> DescribeGroupsResponse {
+    func response(with error: ErrorCode) -> DescribeGroupsResponse {
         DescribeGroupsResponse(groups: groups.map { .init(errorCode: error, groupID: $0) })
     }
 }
 
 extension DeleteGroupsRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> DeleteGroupsResponse {
+    func response(with error: ErrorCode) -> DeleteGroupsResponse {
         DeleteGroupsResponse(results: groupsNames.map { .init(groupID: $0, errorCode: error) })
     }
 }
 
 extension ConsumerGroupDescribeRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> ConsumerGroupDescribeResponse {
+    func response(with error: ErrorCode) -> ConsumerGroupDescribeResponse {
         ConsumerGroupDescribeResponse(groups: groupIDs.map { .init(errorCode: error, groupID: $0) })
     }
 }
@@ -95,14 +95,14 @@ extension ConsumerGroupDescribeRequest: RefusableRequest {
 // MARK: Transactions
 
 extension DescribeTransactionsRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> DescribeTransactionsResponse {
+    func response(with error: ErrorCode) -> DescribeTransactionsResponse {
         DescribeTransactionsResponse(
             transactionStates: transactionalIDs.map { .init(errorCode: error, transactionalID: $0) })
     }
 }
 
 extension AddPartitionsToTxnRequest: RefusableRequest {
-    func refusal(_ error: ErrorCode) -> AddPartitionsToTxnResponse {
+    func response(with error: ErrorCode) -> AddPartitionsToTxnResponse {
         AddPartitionsToTxnResponse(
             resultsByTransaction: transactions.map {
                 .init(transactionalID: $0.transactionalID, topicResults: $0.topics.results { _ in error })

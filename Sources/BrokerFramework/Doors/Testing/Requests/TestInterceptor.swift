@@ -98,7 +98,7 @@ final class TestInterceptor: RequestInterceptor {
         // Without answers, the only way to tell of an error is to hang up.
         let call = (request as? ProduceRequest)?.acks == 0 ? call.diverted { _ in call.close() } : call
         if let matching = matching(rule.topic), let split = (request as? any TopicwiseRequest)?.split(matching) {
-            guard let refusal = split.refused.refusal(error) as? Request.Response else { return call.close() }
+            guard let refusal = split.refused.response(with: error) as? Request.Response else { return call.close() }
             guard let rest = split.rest as? Request else { return call.respond(refusal) }
             return proceed(rest, call.diverted { end in call.end(end.joined(with: refusal, in: Request.self)) })
         }

@@ -250,7 +250,7 @@ struct ProduceHandler: APIHandler {
         /// What begins a transaction in its partition.
         var unverified: [(position: RequestPosition, batch: PartitionError.UnverifiedBatch)] = []
 
-        init(_ request: ProduceRequest) { response = request.refusal(.none) }
+        init(_ request: ProduceRequest) { response = request.response(with: .none) }
 
         mutating func note(_ result: Result<AppendedBatch, PartitionError>, at position: RequestPosition) {
             switch result {
@@ -289,7 +289,7 @@ extension ProduceResponse.PartitionProduceResponse {
 
 extension ProduceRequest {
     @inline(__always)
-    package func refusal(_ error: ErrorCode) -> ProduceResponse {
+    package func response(with error: ErrorCode) -> ProduceResponse {
         ProduceResponse(
             responses: topicData.map { topic in
                 .init(

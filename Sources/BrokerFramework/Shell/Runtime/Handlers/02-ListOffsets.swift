@@ -31,7 +31,7 @@ struct ListOffsetsHandler: APIHandler {
         let repeated = request.topics.flatMap { topic in
             topic.partitions.map { TopicPartition(topic: topic.name, partition: $0.partitionIndex) }
         }.repeated
-        var round = PartitionRound(Answers(response: request.refusal(.none), version: call.version))
+        var round = PartitionRound(Answers(response: request.response(with: .none), version: call.version))
         // What takes longer goes on in its topic's lanes, which take turns with other topics'.
         let turnEnd = partitions.timers.deadline(afterMilliseconds: 100)
         for (topicIndex, topic) in request.topics.enumerated() {
@@ -77,7 +77,7 @@ struct ListOffsetsHandler: APIHandler {
 }
 
 extension ListOffsetsRequest {
-    package func refusal(_ error: ErrorCode) -> ListOffsetsResponse {
+    package func response(with error: ErrorCode) -> ListOffsetsResponse {
         ListOffsetsResponse(
             topics: topics.map { topic in
                 .init(

@@ -25,7 +25,7 @@ struct OffsetCommitHandler: APIHandler {
 
     func handle(_ request: OffsetCommitRequest, _ call: Call<OffsetCommitRequest>) {
         guard call.rights.allows(.group(.read, request.groupID)) else {
-            return call.respond(request.refusal(.groupAuthorizationFailed))
+            return call.respond(request.response(with: .groupAuthorizationFailed))
         }
         let image = metadata.image
         let topics = request.topics.map { topic -> GroupShard.CommitTopic in
@@ -38,7 +38,7 @@ struct OffsetCommitHandler: APIHandler {
         let once = Once()
         let timeout = timers.schedule(afterMilliseconds: timeoutMilliseconds) {
             groups.inTurn(of: request.groupID, for: call) {
-                if once.claim() { call.respond(request.refusal(.coordinatorNotAvailable)) }
+                if once.claim() { call.respond(request.response(with: .coordinatorNotAvailable)) }
             }
         }
         @Sendable func answer(_ response: OffsetCommitResponse) {
@@ -50,7 +50,7 @@ struct OffsetCommitHandler: APIHandler {
         } answer: { reply in
             if case .offsetCommit(let response) = reply { answer(response) }
         } refusal: {
-            answer(request.refusal($0.code))
+            answer(request.response(with: $0.code))
         }
     }
 }
@@ -63,7 +63,7 @@ extension OffsetCommitRequest.OffsetCommitRequestTopic {
 }
 
 extension OffsetCommitRequest {
-    package func refusal(_ code: ErrorCode) -> OffsetCommitResponse {
+    package func response(with code: ErrorCode) -> OffsetCommitResponse {
         OffsetCommitResponse(
             topics: topics.map { topic in
                 .init(

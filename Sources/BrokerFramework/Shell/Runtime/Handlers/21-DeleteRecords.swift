@@ -14,7 +14,7 @@ struct DeleteRecordsHandler: APIHandler {
     }
 
     func handle(_ request: DeleteRecordsRequest, _ call: Call<DeleteRecordsRequest>) {
-        var round = PartitionRound(Answers(response: request.refusal(.none)))
+        var round = PartitionRound(Answers(response: request.response(with: .none)))
         for (topicIndex, topic) in request.topics.enumerated() {
             for (index, wanted) in topic.partitions.enumerated() {
                 round.ask(for: .init(topic: topicIndex, partition: index)) { () throws(PartitionError) in
@@ -143,7 +143,7 @@ struct DeleteRecordsHandler: APIHandler {
 }
 
 extension DeleteRecordsRequest {
-    package func refusal(_ error: ErrorCode) -> DeleteRecordsResponse {
+    package func response(with error: ErrorCode) -> DeleteRecordsResponse {
         DeleteRecordsResponse(
             topics: topics.map { topic in
                 .init(

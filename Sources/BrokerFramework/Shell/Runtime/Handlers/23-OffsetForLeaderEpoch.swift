@@ -15,7 +15,7 @@ struct OffsetForLeaderEpochHandler: APIHandler {
         let isFollower = request.replicaID >= 0 && call.rights.allows(.cluster(.clusterAction))
         var seen: Set<TopicPartition> = []
         var repeatCount = 0
-        var round = PartitionRound(Answers(response: request.refusal(.none)))
+        var round = PartitionRound(Answers(response: request.response(with: .none)))
         for (topicIndex, topic) in request.topics.enumerated() {
             for (index, wanted) in topic.partitions.enumerated() {
                 round.ask(for: .init(topic: topicIndex, partition: index)) { () throws(PartitionError) in
@@ -52,7 +52,7 @@ struct OffsetForLeaderEpochHandler: APIHandler {
 }
 
 extension OffsetForLeaderEpochRequest {
-    package func refusal(_ error: ErrorCode) -> OffsetForLeaderEpochResponse {
+    package func response(with error: ErrorCode) -> OffsetForLeaderEpochResponse {
         OffsetForLeaderEpochResponse(
             topics: topics.map { topic in
                 .init(

@@ -25,12 +25,12 @@ struct WriteTxnMarkersHandler: APIHandler {
         // Administrators end transactions that hang.
         let isOfNode = call.rights.allows(.cluster(.clusterAction))
         let isAllowed = isOfNode || call.rights.allows(.cluster(.alter))
-        let response = request.refusal(.clusterAuthorizationFailed)
+        let response = request.response(with: .clusterAuthorizationFailed)
         let count = request.partitionCount
         guard isAllowed, count > 0 else { return call.respond(response) }
         // One that the network has held up until it was sent again would end the next transaction of a producer that keeps its epoch.
         guard lostCounts.note(request.lostCount, of: request.senderID) else {
-            return call.respond(request.refusal(.requestTimedOut))
+            return call.respond(request.response(with: .requestTimedOut))
         }
         let gathering = Gathering(response, left: count)
         // One timer for all: to cancel one takes a search among all others.
@@ -67,7 +67,7 @@ struct WriteTxnMarkersHandler: APIHandler {
 }
 
 extension WriteTxnMarkersRequest {
-    package func refusal(_ code: ErrorCode) -> WriteTxnMarkersResponse {
+    package func response(with code: ErrorCode) -> WriteTxnMarkersResponse {
         WriteTxnMarkersResponse(
             markers: markers.map { marker in
                 .init(

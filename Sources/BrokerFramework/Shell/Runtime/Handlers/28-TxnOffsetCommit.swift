@@ -27,7 +27,7 @@ struct TxnOffsetCommitHandler: APIHandler {
             let mayReadSome = request.topics.contains { call.rights.allows(.topic(.read, $0.name)) }
             guard request.topics.isEmpty || mayReadSome else { throw KafkaError(.topicAuthorizationFailed) }
             partition = try groups.partition(of: request.groupID)
-        } catch { return call.respond(request.refusal(error.code)) }
+        } catch { return call.respond(request.response(with: error.code)) }
         // If the network has held them up, they would replace those of the next transaction in that epoch.
         if call.version < 5, gate.isOvertaken(request.transactionalID, in: request.groupID, over: call.peer.id) {
             return call.close(.networkException)
@@ -43,7 +43,7 @@ struct TxnOffsetCommitHandler: APIHandler {
             let code = verdict(partition.topic)
             let rest: @Sendable () -> Void = {
                 guard code != .none else { return commit(request, call, verification: verification.token) }
-                call.respond(request.refusal(code.ofOffsets(knowsAbortable: call.version >= 4)))
+                call.respond(request.response(with: code.ofOffsets(knowsAbortable: call.version >= 4)))
             }
             // This is an event loop, or the lane of other transactions.
             if call.byteCount <= Self.quickByteCount { rest() } else { call.runLarge(rest) }
@@ -64,13 +64,13 @@ struct TxnOffsetCommitHandler: APIHandler {
         } answer: { reply in
             if case .offsetCommit(let response) = reply { call.respond(TxnOffsetCommitResponse(response)) }
         } refusal: {
-            call.respond(request.refusal($0.code))
+            call.respond(request.response(with: $0.code))
         }
     }
 }
 
 extension TxnOffsetCommitRequest {
-    package func refusal(_ code: ErrorCode) -> TxnOffsetCommitResponse { .init(offsets.refusal(code)) }
+    package func response(with code: ErrorCode) -> TxnOffsetCommitResponse { .init(offsets.response(with: code)) }
 
     /// The same outside of a transaction.
     fileprivate var offsets: OffsetCommitRequest {
