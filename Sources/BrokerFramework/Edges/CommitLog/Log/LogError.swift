@@ -25,6 +25,8 @@ package enum LogError: Error, Hashable, Sendable {
     case unexpectedOffset(expected: Offset, got: Offset)
     /// There is no room, or no descriptor is left. Nothing has changed; the same call works when there is again.
     case noSpace(StorageError)
+    /// Something else is in the way. Nothing has changed; the same call works when that is over.
+    case notNow(reason: String)
     /// What is stored at `offset` is damaged or lost. Nothing was removed because of it.
     case corrupt(offset: Offset, reason: String)
     /// The file holds records in a format older than v2.
@@ -47,7 +49,7 @@ package enum LogError: Error, Hashable, Sendable {
         case .coordinatorFenced: .transactionCoordinatorFenced
         case .invalidTransactionState, .unverifiedTransaction: .invalidTxnState
         case .unexpectedOffset: .unknownServerError
-        case .noSpace, .corrupt, .offline: .kafkaStorageError
+        case .noSpace, .notNow, .corrupt, .offline: .kafkaStorageError
         case .closed: .notLeaderOrFollower
         }
     }
@@ -73,6 +75,7 @@ extension LogError: CustomStringConvertible {
         case .unverifiedTransaction(let producer): "The partition is not part of a transaction of producer \(producer)."
         case .unexpectedOffset(let expected, let got): "The batch has offset \(got) where \(expected) is next."
         case .noSpace(let error): "There is no room, or no descriptor: \(error)"
+        case .notNow(let reason): "The log cannot do that now: \(reason)"
         case .corrupt(let offset, let reason): "The log is damaged at offset \(offset): \(reason)"
         case .unsupportedFormat(let magic): "The log has records of format \(magic); only 2 is served."
         case .offline(let error): "The log is offline: \(error)"

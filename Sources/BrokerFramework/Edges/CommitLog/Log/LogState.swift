@@ -114,7 +114,7 @@ struct LogState: ~Copyable, Sendable {
     mutating func roll(now: Timestamp) throws(LogError) {
         try cutTornTail()
         guard active.size > 0 else { return }
-        if isRollSlow { throw .noSpace(StorageError(.failed, "the segment is full, and not flushed yet")) }
+        if isRollSlow { throw .notNow(reason: "the segment is full, and not flushed yet") }
         // Or a power cut could leave later batches without these, and their producer would send all of them again.
         if awaitsFlush { do { try activeFile.secure() } catch { throw fail(error) } }
         // What was reserved for it and not used is free again. If that fails, nothing but room is lost.

@@ -66,7 +66,7 @@ extension PartitionLog {
         var count = 0
         return try undisturbed { () throws(LogError) -> FoundOffset? in
             count += 1
-            guard count <= 4 else { throw .noSpace(StorageError(.failed, "\(partition) is being cleaned; ask again")) }
+            guard count <= 4 else { throw .notNow(reason: "\(partition) is being cleaned; ask again") }
             return try look()
         }
     }

@@ -197,7 +197,7 @@ package final class PartitionLog: Sendable {
     /// be nobody else's to read, even where other buffers share the storage.
     ///
     /// - Parameter leaderEpoch: asked while nobody else can look at the log's end; nil if the caller leads no more.
-    /// - Throws: nothing was appended then. After `.noSpace` the same append may be tried again.
+    /// - Throws: nothing was appended then. After `.noSpace` or `.notNow` the same append may be tried again.
     package func append(
         _ records: inout ByteBuffer, leaderEpoch: @autoclosure () -> LeaderEpoch?, origin: AppendOrigin, now: Timestamp
     ) throws(LogError) -> AppendResult {
@@ -264,11 +264,10 @@ package final class PartitionLog: Sendable {
                 (try? storage.list(directory))?.contains(where: { $0.name.hasSuffix(".log") && $0.size > 0 }) == true,
                 !hasDirectory.load(ordering: .acquiring)
             {
-                throw .noSpace(StorageError(.failed, "\(directory) was put there after the start: restart the broker."))
+                throw .notNow(reason: "\(directory) was put there after the start: restart the broker.")
             }
             if let found, found != topicID {
-                throw .noSpace(
-                    StorageError(.failed, "\(directory) is another topic's; does the file system ignore case?"))
+                throw .notNow(reason: "\(directory) is another topic's; does the file system ignore case?")
             }
             do {
                 try storage.replaceWhole(files.metadata, with: PartitionMetadata.encode(topicID), durably: .nothing)
