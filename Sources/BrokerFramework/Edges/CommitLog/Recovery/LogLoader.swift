@@ -308,6 +308,7 @@ struct LogLoader: ~Copyable {
             DamagedRange(
                 offsets: start..<end, positions: broken.position..<position,
                 reason: "segment \(scan.segment.baseOffset), byte \(broken.position): \(broken.reason)"))
+        scan.lastHole = nil
         scan.segment.size = position
         scan.segment.nextOffset = end
     }
