@@ -130,6 +130,12 @@ struct CreateTopicsTests {
         #expect(partitions[1].directories == [.one, id(102)], "of several directories none is chosen")
     }
 
+    @Test func `of names that collide within a request the first sound one is created`() throws {
+        var cluster = try Cluster(brokers: 1)
+        let results = try cluster.create(.automatic("a.b.c", factor: 9), .automatic("a.b_c"), .automatic("a_b_c"))
+        #expect(results.map(\.errorCode) == [.invalidReplicationFactor, .none, .invalidTopicException])
+    }
+
     @Test func `a name that is given twice is refused once and not created`() throws {
         var cluster = try Cluster(brokers: 1)
         let results = try cluster.create(.automatic("a"), .automatic("b"), .automatic("a", partitions: 2))

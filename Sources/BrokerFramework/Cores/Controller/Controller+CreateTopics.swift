@@ -17,6 +17,7 @@ extension Controller {
         let count = request.topics.reduce(0) { $0 + max(1, partitionCount(of: $1)) }
         let isExcessive = count > Self.maximumPartitionsPerRequest
         var seen: Set<String> = []
+        var namesInMetrics: [String: String] = [:]
         let definitions = settings.config.schemas.topic.definitions
         let defaults = definitions.map { configEntry($0, [:]) }
         let places = Dictionary(zip(definitions.map(\.name), 0...)) { first, _ in first }
@@ -29,12 +30,15 @@ extension Controller {
                 if isExcessive { throw Self.excessive }
                 topic.configs = try normalized(topic.configs, \.name, \.value, of: .topic, refusal: .invalidConfig)
                 let created = try create(topic, placement: &placement, generator: &generator)
+                let metricForm = TopicName.metricForm(of: topic.name)
+                if let other = namesInMetrics[metricForm] { throw Self.collision(of: topic.name, with: other) }
                 let configs = Self.configs(of: topic)
                 if let judge {
                     let change = creation(of: topic, created, configs: configs, isDryRun: request.validateOnly)
                     if let error = judge(change) { throw error }
                 }
                 if let error = context.charge(topic.name, created.partitions.count) { throw error }
+                namesInMetrics[metricForm] = topic.name
                 result.topicID = created.id
                 if context.rights.allows(.topic(.describeConfigs, topic.name)) {
                     result.numPartitions = Int32(created.partitions.count)
@@ -81,14 +85,15 @@ extension Controller {
         if image.topics[topic.name] != nil {
             throw KafkaError(.topicAlreadyExists, "Topic '\(topic.name)' already exists.")
         }
-        if let other = image.topics.collision(with: topic.name) {
-            throw KafkaError(
-                .invalidTopicException, "Topic '\(topic.name)' collides with existing topic: \(other)")
-        }
+        if let other = image.topics.collision(with: topic.name) { throw Self.collision(of: topic.name, with: other) }
         try checkConfigs(of: topic)
         let replicas = try assignments(for: topic, placement: &placement, generator: &generator)
         let id = KafkaUUID.random(using: &generator)
         return TopicImage(name: topic.name, id: id, partitions: replicas.map(newPartition))
+    }
+
+    private static func collision(of name: String, with other: String) -> KafkaError {
+        KafkaError(.invalidTopicException, "Topic '\(name)' collides with existing topic: \(other)")
     }
 
     private func checkConfigs(of topic: CreateTopicsRequest.CreatableTopic) throws(KafkaError) {
