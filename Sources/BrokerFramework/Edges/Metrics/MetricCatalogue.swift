@@ -154,7 +154,8 @@ extension Metric {
             + "another broker coordinates the group.")
     package static let coordinatorMemory = Metric(
         "broker_coordinator_memory_ratio", .gauge, labels: ["kind"], unit: "ratio",
-        "How much of coordinator.memory.max.bytes groups take, and transactions. From 1 on most new ones are refused.")
+        "How much of coordinator.memory.max.bytes groups take, and transactions; or of its share the fullest partition. From 1 on most new ones are refused."
+    )
     package static let groupOffsets = groups("numoffsets", "Committed offsets that this broker keeps.")
     package static let groupRebalances = Metric(
         "kafka_server_group_coordinator_metrics_group_completed_rebalance_total", .counter,

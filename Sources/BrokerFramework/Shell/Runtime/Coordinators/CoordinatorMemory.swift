@@ -12,11 +12,15 @@ final class CoordinatorMemory: Sendable {
     /// What was loaded beyond the bound, as when another broker's shards are taken over. It takes no room from those at work.
     private let excess = Atomic(0)
     private let isTold = Atomic(false)
+    /// What each shard keeps beyond its least.
+    private let growths = Mutex<[ObjectIdentifier: Int]>([:])
 
     /// A shard's part of the sum, which goes with the shard.
     private final class Part: Sendable {
         let memory: CoordinatorMemory
         let byteCount = Atomic(0)
+        /// The least that it has kept since it was loaded: its own share is for what is beyond.
+        let leastByteCount = Atomic(0)
         let isTold = Atomic(false)
 
         init(of memory: CoordinatorMemory) { self.memory = memory }
@@ -24,7 +28,12 @@ final class CoordinatorMemory: Sendable {
         deinit { _ = set(0, isLoaded: true) }
 
         func set(_ new: Int, isLoaded: Bool) -> Int {
-            if new * MemoryShare.shareCount(of: memory.limit) > memory.limit / 3 * 2,
+            if !isLoaded || new < leastByteCount.load(ordering: .relaxed) {
+                leastByteCount.store(new, ordering: .relaxed)
+            }
+            let growth = new - leastByteCount.load(ordering: .relaxed)
+            memory.growths.withLock { [id = ObjectIdentifier(self)] in $0[id] = growth > 0 ? growth : nil }
+            if growth * MemoryShare.shareCount(of: memory.limit) > memory.limit / 3 * 2,
                 !isTold.exchange(true, ordering: .relaxed)
             {
                 memory.warn(of: "one partition's share of ", byteCount: new)
@@ -44,8 +53,12 @@ final class CoordinatorMemory: Sendable {
         return MemoryShare(limit: limit) { part.set($0, isLoaded: $1) }
     }
 
-    /// How much of the bound all shards keep.
-    var ratio: Double { Double(total.load(ordering: .relaxed)) / Double(max(limit, 1)) }
+    /// How much of the bound all shards keep, or one of its own share if that is more.
+    var ratio: Double {
+        let growth = growths.withLock { $0.values.max() ?? 0 }
+        let counted = max(total.load(ordering: .relaxed), growth * MemoryShare.shareCount(of: limit))
+        return Double(counted) / Double(max(limit, 1))
+    }
 
     private func add(_ more: Int, isLoaded: Bool) -> Int {
         let sum = total.add(more, ordering: .relaxed).newValue
