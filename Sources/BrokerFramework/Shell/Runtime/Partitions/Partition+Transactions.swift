@@ -7,20 +7,18 @@ import Synchronization
 
 /// Transactions of producers that write here.
 extension Partition {
-    /// What lets a producer begin a transaction here.
+    /// What lets a producer begin a transaction here; nil if another of its batches has begun it just now.
     ///
     /// - Throws: an error that is `unverified` if the coordinator is to be asked before.
     func trust(
         _ header: RecordBatchHeader, of batch: ProducedBatch, _ settings: TopicSettings
-    ) throws(PartitionError) -> VerificationGuard {
+    ) throws(PartitionError) -> VerificationGuard? {
         // What is counted now is counted again when the batch comes back.
         state.withLock { $0.traffic.produceRequests &-= 1 }
         let verification = verification(
             of: header.producerID, epoch: header.producerEpoch, raisesEpoch: batch.raisesEpoch,
             sequence: header.baseSequence)
-        guard let verification else {
-            throw PartitionError(.invalidTxnState, "The partition is not part of the producer's transaction.")
-        }
+        guard let verification else { return nil }
         // Older clients have told the coordinator themselves.
         if !batch.raisesEpoch, !settings.verifiesTransactions { return verification }
         throw PartitionError(
