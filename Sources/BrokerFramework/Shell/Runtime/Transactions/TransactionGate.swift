@@ -123,6 +123,8 @@ extension ErrorCode {
         // The only ones that every client tries again.
         case .coordinatorLoadInProgress, .coordinatorNotAvailable, .notCoordinator, .networkException:
             .notEnoughReplicas
+        // The coordinator has not heard yet of another partition of the request.
+        case .operationNotAttempted: .notEnoughReplicas
         default: self
         }
     }
