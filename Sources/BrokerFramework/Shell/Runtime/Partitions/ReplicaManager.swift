@@ -187,7 +187,15 @@ package final class ReplicaManager: Sendable {
     package func beginLeading() { isLeading.store(true, ordering: .releasing) }
 
     /// Another process has taken this broker's place.
-    func endLeading() { for partition in led { state.withLock { $0.remove(partition.key) }?.leave() } }
+    func endLeading() { for partition in led { endLeading(partition) } }
+
+    private func endLeading(_ partition: Partition) {
+        state.withLock { state in
+            // The lead may have come back meanwhile, and another have its place.
+            if state.partitions[partition.key] === partition { _ = state.remove(partition.key) }
+        }
+        partition.leave()
+    }
 
     private func leads(_ partition: PartitionImage) -> Bool {
         partition.leader == nodeID && isLeading.load(ordering: .acquiring)
@@ -296,8 +304,7 @@ package final class ReplicaManager: Sendable {
     private func confirm(_ partition: Partition, _ key: Key) throws(PartitionError) -> Partition {
         let topic = metadata.image.topics[key.topic]
         guard let topic, case let image = topic.partitions[Int(key.partition)], leads(image) else {
-            _ = state.withLock { $0.remove(key) }
-            partition.leave()
+            endLeading(partition)
             throw PartitionError(topic == nil ? .unknownTopicOrPartition : .notLeaderOrFollower)
         }
         partition.assigned(image)
@@ -374,8 +381,7 @@ package final class ReplicaManager: Sendable {
             if image.leader == nodeID {
                 partition.assigned(image)
             } else {
-                _ = state.withLock { $0.remove(partition.key) }
-                partition.leave()
+                endLeading(partition)
             }
         }
         // The move ends when its leader says that it has recovered, which a partition that nobody has touched does not.
