@@ -15,18 +15,6 @@ import Testing
 struct AdministrationTests {
     private let brokers = TestBroker()
 
-    private func alter(
-        _ client: TestClient, _ kind: ConfigResource.Kind, _ name: String, _ key: String, _ value: String?
-    ) async throws -> ErrorCode {
-        let response = try await client.call(
-            IncrementalAlterConfigsRequest(resources: [
-                .init(
-                    resourceType: kind.rawValue, resourceName: name,
-                    configs: [.init(name: key, configOperation: value == nil ? 1 : 0, value: value)])
-            ]), version: 1)
-        return try #require(response.responses.first?.errorCode)
-    }
-
     private func describe(
         _ client: TestClient, _ kind: ConfigResource.Kind, _ name: String, keys: [String]? = nil
     ) async throws -> DescribeConfigsResponse.DescribeConfigsResult {
@@ -100,7 +88,7 @@ struct AdministrationTests {
         let broker = try await brokers.start(isEphemeral: true)
         let client = try await TestClient(broker)
         try await client.create("t")
-        #expect(try await alter(client, .topic, "t", "cleanup.policy", "compact") == .none)
+        #expect(try await client.alter(.topic, "t", [("cleanup.policy", "compact")]).code == .none)
         let response = try await client.call(
             IncrementalAlterConfigsRequest(resources: [
                 .init(
@@ -120,8 +108,8 @@ struct AdministrationTests {
     ) async throws {
         let broker = try await brokers.start(isEphemeral: true)
         let client = try await TestClient(broker)
-        #expect(try await alter(client, .broker, "1", key, value) == .invalidRequest)
-        #expect(try await alter(client, .broker, "", key, value) == .invalidRequest)
+        #expect(try await client.alter(.broker, "1", [(key, value)]).code == .invalidRequest)
+        #expect(try await client.alter(.broker, "", [(key, value)]).code == .invalidRequest)
         await broker.stop()
     }
 
@@ -152,13 +140,13 @@ struct AdministrationTests {
     @Test func `a broker's limit on connections changes while it runs, and is there after a restart`() async throws {
         var broker = try await brokers.start()
         let client = try await TestClient(broker)
-        #expect(try await alter(client, .broker, "1", "max.connections", "1") == .none)
+        #expect(try await client.alter(.broker, "1", [("max.connections", "1")]).code == .none)
         #expect(try await describe(client, .broker, "1", keys: ["max.connections"]).configs.first?.configSource == 2)
         let refused = try await TestClient(broker)
         #expect(await refused.ends())
-        #expect(try await alter(client, .broker, "1", "max.connections", nil) == .none)
+        #expect(try await client.alter(.broker, "1", [("max.connections", nil)]).code == .none)
         let welcome = try await TestClient(broker)
-        #expect(try await alter(welcome, .broker, "", "max.connections", "2") == .none)
+        #expect(try await welcome.alter(.broker, "", [("max.connections", "2")]).code == .none)
         await broker.stop()
         broker = try await brokers.start()
         let (first, second) = (try await TestClient(broker), try await TestClient(broker))
@@ -176,9 +164,9 @@ struct AdministrationTests {
         try await client.create("t")
         let batch = producerBatch(3).build()
         #expect(try await client.produce(batch, to: "t").errorCode == .none)
-        #expect(try await alter(client, .broker, "1", "message.max.bytes", "10") == .none)
+        #expect(try await client.alter(.broker, "1", [("message.max.bytes", "10")]).code == .none)
         #expect(try await client.produce(batch, to: "t").errorCode == .messageTooLarge)
-        #expect(try await alter(client, .topic, "t", "max.message.bytes", "1000000") == .none)
+        #expect(try await client.alter(.topic, "t", [("max.message.bytes", "1000000")]).code == .none)
         #expect(try await client.produce(batch, to: "t").errorCode == .none)
         await broker.stop()
     }
@@ -293,8 +281,8 @@ struct AdministrationTests {
         let broker = try await brokers.start(isEphemeral: true)
         let client = try await TestClient(broker)
         try await client.create("t")
-        #expect(try await alter(client, .group, "g", "streams.num.standby.replicas", "1") == .none)
-        #expect(try await alter(client, .clientMetrics, "m", "interval.ms", "1000") == .none)
+        #expect(try await client.alter(.group, "g", [("streams.num.standby.replicas", "1")]).code == .none)
+        #expect(try await client.alter(.clientMetrics, "m", [("interval.ms", "1000")]).code == .none)
         func list(_ types: [Int8], version: Int16 = 1) async throws -> [String] {
             let response = try await client.call(ListConfigResourcesRequest(resourceTypes: types), version: version)
             #expect(response.errorCode == .none)

@@ -65,13 +65,7 @@ struct BrokerProduceTests {
             "t", partitions: 4, configs: [("partitioner", "vip"), ("partitioner.vip.keys", "acme")])
         #expect(try await broker.produce(to: "t", key: "acme", value: "1").partition == 0)
         #expect(try await broker.produce(to: "t", key: "other", value: "2").partition != 0)
-        let response = try await client.call(
-            IncrementalAlterConfigsRequest(resources: [
-                .init(
-                    resourceType: 2, resourceName: "t",
-                    configs: [.init(name: "partitioner.vip.keys", configOperation: 0, value: "other")])
-            ]), version: 1)
-        #expect(response.responses.first?.errorCode == ErrorCode.none)
+        #expect(try await client.alter(.topic, "t", [("partitioner.vip.keys", "other")]).code == .none)
         #expect(try await broker.produce(to: "t", key: "other", value: "3").partition == 0)
         await broker.stop()
     }
@@ -201,12 +195,7 @@ struct BrokerProduceTests {
         #expect(try await place("vip", "acme") == 0)
         #expect(try await place("vip", "other") != 0)
         #expect(try await place("plain", "acme") == broker.produce(to: "plain", key: "acme", value: "v").partition)
-        _ = try await client.call(
-            IncrementalAlterConfigsRequest(resources: [
-                .init(
-                    resourceType: 2, resourceName: "vip",
-                    configs: [.init(name: "partitioner.vip.keys", configOperation: 0, value: "other")])
-            ]), version: 1)
+        _ = try await client.alter(.topic, "vip", [("partitioner.vip.keys", "other")])
         #expect(try await place("vip", "other") == 0)
 
         // One that this client was not assembled with is an error that says so, and no guess.

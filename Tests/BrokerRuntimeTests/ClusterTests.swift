@@ -285,14 +285,8 @@ struct ClusterTests {
                     name: "t", numPartitions: -1, replicationFactor: -1,
                     assignments: [.init(partitionIndex: 0, brokerIDs: [1])], configs: configs)
             ]), version: 7)
-        _ = try await client.call(
-            IncrementalAlterConfigsRequest(resources: [
-                .init(
-                    resourceType: 4, resourceName: "",
-                    configs: ["leader", "follower"].map {
-                        .init(name: "\($0).replication.throttled.rate", configOperation: 0, value: "1000000")
-                    })
-            ]), version: 1)
+        let rates: [(String, String?)] = ["leader", "follower"].map { ("\($0).replication.throttled.rate", "1000000") }
+        _ = try await client.alter(.broker, "", rates)
         func partition() -> PartitionImage? { brokers[1].metadata.image.topics["t"]?.partitions.first }
         while partition() == nil || brokers[0].metadata.image.topics["t"] == nil { await Task.yield() }
         var batch = RecordBatchBuilder()

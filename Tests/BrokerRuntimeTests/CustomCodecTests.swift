@@ -75,18 +75,6 @@ struct CustomCodecTests {
         return builder.build(payload: payload, compression: .custom5)
     }
 
-    private func alter(
-        _ client: TestClient, _ configs: [(String, String?)]
-    ) async throws -> IncrementalAlterConfigsResponse.AlterConfigsResourceResponse {
-        let response = try await client.call(
-            IncrementalAlterConfigsRequest(resources: [
-                .init(
-                    resourceType: 2, resourceName: "t",
-                    configs: configs.map { .init(name: $0.0, configOperation: $0.1 == nil ? 1 : 0, value: $0.1) })
-            ]), version: 1)
-        return try #require(response.responses.first)
-    }
-
     @Test func `a topic takes a custom codec once it has opted in`() async throws {
         let broker = try await brokers.start()
         let client = try await TestClient(broker)
@@ -100,14 +88,14 @@ struct CustomCodecTests {
         let nobodys = RecordBatchBuilder.assemble(header: unknown, payload: producerBatch(1).payload)
         #expect(try await client.produce(nobodys, to: "t").errorCode == .unsupportedCompressionType)
 
-        #expect(try await alter(client, [("compression.custom", "masking")]).errorCode == .none)
+        #expect(try await client.alter(.topic, "t", [("compression.custom", "masking")]).code == .none)
         #expect(try await client.produce(bytes, to: "t").errorCode == .none)
         #expect(try await client.produce(nobodys, to: "t").errorCode == .unsupportedCompressionType)
         let fetched = try #require(try await client.fetch("t", offset: 0).records?.buffer)
         #expect(try RecordBatch(fetched).payload == RecordBatch(bytes).payload, "it is stored as it came")
 
         // What is stored stays readable when the topic takes no more of it: the offset of a time, for example.
-        #expect(try await alter(client, [("compression.custom", nil)]).errorCode == .none)
+        #expect(try await client.alter(.topic, "t", [("compression.custom", nil)]).code == .none)
         #expect(try await client.produce(bytes, to: "t").errorCode == .unsupportedCompressionType)
         let found = try await client.call(
             ListOffsetsRequest(
@@ -167,21 +155,21 @@ struct CustomCodecTests {
         let broker = try await brokers.start()
         let client = try await TestClient(broker)
         try await client.create("t")
-        let alone = try await alter(client, [("compression.type", "masking")])
-        #expect(alone.errorCode == .invalidConfig)
-        #expect(alone.errorMessage?.contains("compression.type=masking needs compression.custom=masking too") == true)
-        let early = try await alter(client, [("compression.masking.mask", "9")])
-        #expect(early.errorCode == .invalidConfig)
-        #expect(early.errorMessage?.contains("Set compression.custom=masking too") == true)
+        let alone = try await client.alter(.topic, "t", [("compression.type", "masking")])
+        #expect(alone.code == .invalidConfig)
+        #expect(alone.message.contains("compression.type=masking needs compression.custom=masking too"))
+        let early = try await client.alter(.topic, "t", [("compression.masking.mask", "9")])
+        #expect(early.code == .invalidConfig)
+        #expect(early.message.contains("Set compression.custom=masking too"))
         #expect(
-            try await alter(
-                client,
+            try await client.alter(
+                .topic, "t",
                 [("compression.type", "masking"), ("compression.custom", "masking"), ("compression.masking.mask", "9")]
-            ).errorCode == .none)
+            ).code == .none)
         for bytes in [producerBatch(2).build(), try producerBatch(2).build(.zstd), try masked(producerBatch(2))] {
             #expect(try await client.produce(bytes, to: "t").errorCode == .none)
         }
-        #expect(try await alter(client, [("compression.masking.mask", "33")]).errorCode == .none)
+        #expect(try await client.alter(.topic, "t", [("compression.masking.mask", "33")]).code == .none)
         #expect(try await client.produce(producerBatch(2).build(), to: "t").errorCode == .none)
         var batches = RecordBatchSequence(try #require(try await client.fetch("t", offset: 0).records?.buffer))
         var masks: [UInt8] = []
@@ -192,10 +180,10 @@ struct CustomCodecTests {
         // The third came in that codec already, and with its sender's options.
         #expect(masks == [9, 9, 7, 33])
 
-        let out = try await alter(client, [("compression.custom", nil)])
-        #expect(out.errorCode == .invalidConfig, "compression.type still needs it")
-        #expect(try await alter(client, [("compression.masking.mask", "0")]).errorCode == .invalidConfig)
-        #expect(try await alter(client, [("compression.custom", "masking,lzma")]).errorCode == .invalidConfig)
+        let out = try await client.alter(.topic, "t", [("compression.custom", nil)])
+        #expect(out.code == .invalidConfig, "compression.type still needs it")
+        #expect(try await client.alter(.topic, "t", [("compression.masking.mask", "0")]).code == .invalidConfig)
+        #expect(try await client.alter(.topic, "t", [("compression.custom", "masking,lzma")]).code == .invalidConfig)
         await broker.stop()
     }
 

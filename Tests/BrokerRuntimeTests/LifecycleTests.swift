@@ -144,13 +144,7 @@ struct LifecycleTests {
 
         broker = try await brokers.start()
         client = try await TestClient(broker)
-        let changed = try await client.call(
-            IncrementalAlterConfigsRequest(resources: [
-                .init(
-                    resourceType: ConfigResource.Kind.topic.rawValue, resourceName: "t",
-                    configs: [.init(name: "segment.bytes", configOperation: 0, value: "2000000")])
-            ]), version: 1)
-        #expect(changed.responses.map(\.errorCode) == [.none])
+        #expect(try await client.alter(.topic, "t", [("segment.bytes", "2000000")]).code == .none)
         #expect(try broker.partitions.leading("t", 0).log.configuration.segmentBytes == 2_000_000)
         await broker.stop()
     }

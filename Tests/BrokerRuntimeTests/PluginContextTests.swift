@@ -60,12 +60,7 @@ struct PluginContextTests {
         #expect(page.contains(#"plugin_seen_total{plugin="block-list",topic="t",a="",b="x"}"#))
         #expect(page.contains("# TYPE plugin_refused_total counter"))
         #expect(page.contains(#"plugin_refused_total{plugin="block-list",topic="t",reason="list"} 1"#))
-        _ = try await client.call(
-            IncrementalAlterConfigsRequest(resources: [
-                .init(
-                    resourceType: ConfigResource.Kind.topic.rawValue, resourceName: "t",
-                    configs: [.init(name: "interceptor", configOperation: 1, value: nil)])
-            ]), version: 1)
+        _ = try await client.alter(.topic, "t", [("interceptor", nil)])
         for await _ in BlockList.ends.stream { break }
         await broker.stop()
     }

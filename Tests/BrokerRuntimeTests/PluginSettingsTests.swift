@@ -29,21 +29,6 @@ struct PluginSettingsTests {
         return (broker, try await TestClient(broker))
     }
 
-    private typealias Answer = (code: ErrorCode, message: String)
-
-    private func alter(
-        _ client: TestClient, _ kind: ConfigResource.Kind, _ name: String, _ configs: [(String, String?)]
-    ) async throws -> Answer {
-        let response = try await client.call(
-            IncrementalAlterConfigsRequest(resources: [
-                .init(
-                    resourceType: kind.rawValue, resourceName: name,
-                    configs: configs.map { .init(name: $0.0, configOperation: $0.1 == nil ? 1 : 0, value: $0.1) })
-            ]), version: 1)
-        let answer = try #require(response.responses.first)
-        return (answer.errorCode, answer.errorMessage ?? "")
-    }
-
     private func create(
         _ client: TestClient, _ topic: String, _ configs: [(String, String?)]
     ) async throws -> CreateTopicsResponse.CreatableTopicResult {
@@ -92,7 +77,7 @@ struct PluginSettingsTests {
         let (broker, client) = try await start()
         try await client.create("ver", partitions: 4, configs: vip)
         #expect(try await client.produce(batch("other"), to: "ver").errorCode == .invalidRecord)
-        let answer = try await alter(client, .broker, name, [("partitioner.vip.header.values", "x")])
+        let answer = try await client.alter(.broker, name, [("partitioner.vip.header.values", "x")])
         #expect(answer.code == .invalidConfig)
         for part in [
             "partitioner.vip.header.values=x", "the topic 'ver'", "partitioner 'vip'",
@@ -103,8 +88,8 @@ struct PluginSettingsTests {
         #expect(!set.keys.contains { $0.hasPrefix("partitioner") })
 
         let both = [("partitioner.vip.header.values", "x"), ("partitioner.vip.header", "tier")] as [(String, String?)]
-        #expect(try await alter(client, .broker, name, both).code == .none)
-        let half = try await alter(client, .broker, name, [("partitioner.vip.header", nil)])
+        #expect(try await client.alter(.broker, name, both).code == .none)
+        let half = try await client.alter(.broker, name, [("partitioner.vip.header", nil)])
         #expect(half.code == .invalidConfig && half.message.contains("partitioner.vip.header without a value"))
         #expect(try await client.produce(batch("other"), to: "ver").errorCode == .invalidRecord)
         await broker.stop()
@@ -112,11 +97,11 @@ struct PluginSettingsTests {
 
     @Test func `what would take the default's plug-in away is refused for a broker`() async throws {
         let (broker, client) = try await start(["partitioner": "vip"])
-        let answer = try await alter(client, .broker, "1", [("partitioner.vip.header.values", "x")])
+        let answer = try await client.alter(.broker, "1", [("partitioner.vip.header.values", "x")])
         #expect(answer.code == .invalidConfig)
         #expect(answer.message.contains("topics that set nothing themselves"), "\(answer.message)")
-        #expect(try await alter(client, .broker, "1", [("retention.ms", "x")]).code == .invalidRequest)
-        #expect(try await alter(client, .broker, "1", [("log.retention.ms", "5")]).code == .none)
+        #expect(try await client.alter(.broker, "1", [("retention.ms", "x")]).code == .invalidRequest)
+        #expect(try await client.alter(.broker, "1", [("log.retention.ms", "5")]).code == .none)
         await broker.stop()
     }
 
@@ -135,10 +120,10 @@ struct PluginSettingsTests {
         #expect(health.contains("degraded") && health.contains("Topic 'ver'") && health.contains("goes on as it was"))
         #expect(!health.contains("'other'"))
         // It is not to blame for what was so before.
-        #expect(try await alter(client, .broker, "", [("partitioner.vip.hash", "crc32")]).code == .none)
+        #expect(try await client.alter(.broker, "", [("partitioner.vip.hash", "crc32")]).code == .none)
         #expect(try await client.produce(batch("other"), to: "ver").errorCode == .invalidRecord, "still as before")
 
-        #expect(try await alter(client, .topic, "ver", [("partitioner.vip.header", "tier")]).code == .none)
+        #expect(try await client.alter(.topic, "ver", [("partitioner.vip.header", "tier")]).code == .none)
         #expect(try await get("/readyz", of: broker).contains("\"ok\""))
         #expect(try await client.produce(batch("other"), to: "ver").errorCode == .invalidRecord)
         await broker.stop()
@@ -174,7 +159,7 @@ struct PluginSettingsTests {
         #expect(entry.value == nil && entry.isSensitive && entry.synonyms.allSatisfy { $0.value == nil })
         let secret = String(repeating: "hunter2", count: 3)
         for kind in [(ConfigResource.Kind.topic, "t"), (.broker, "1")] {
-            let answer = try await alter(client, kind.0, kind.1, [("interceptor.guarded.token", secret)])
+            let answer = try await client.alter(kind.0, kind.1, [("interceptor.guarded.token", secret)])
             #expect(answer.code != .none && !answer.message.contains("hunter2"))
         }
         await broker.stop()
@@ -197,7 +182,7 @@ struct PluginSettingsTests {
         for kind in [(ConfigResource.Kind.topic, "t"), (.broker, "1"), (.broker, "")] {
             let brokers = ["cleanup.policy": "log.cleanup.policy", "retention.ms": "log.retention.ms"]
             let name = kind.0 == .broker ? brokers[key] ?? key : key
-            let answer = try await alter(client, kind.0, kind.1, [(name, value)])
+            let answer = try await client.alter(kind.0, kind.1, [(name, value)])
             #expect(answer.code != .none && answer.message.count < 600, "\(answer.message.count)")
             #expect(answer.message.contains(key.prefix(20)))
         }
@@ -211,7 +196,7 @@ struct PluginSettingsTests {
         let (broker, client) = try await start()
         let name = String(repeating: "n", count: 32_767)
         for kind in [ConfigResource.Kind.topic, .broker, .group, .brokerLogger] {
-            _ = try await alter(client, kind, name, [("retention.ms", "1")])
+            _ = try await client.alter(kind, name, [("retention.ms", "1")])
             _ = try await described(client, kind, name, "retention.ms")
         }
         #expect(try await create(client, name, []).errorCode == .invalidTopicException)
@@ -228,18 +213,18 @@ struct PluginSettingsTests {
         #expect(created.errorCode == .none)
         #expect(created.configs?.first { $0.name == lane }?.value == "1")
         #expect(try await client.produce(batch("k"), to: "t").errorCode == .invalidRecord)
-        #expect(try await alter(client, .topic, "t", [(track, "0")]).code == .none)
+        #expect(try await client.alter(.topic, "t", [(track, "0")]).code == .none)
         #expect(try await client.produce(batch("k"), to: "t").errorCode == .none)
         for key in [lane, track] {
             let entry = try #require(try await described(client, .topic, "t", key))
             #expect(entry.name == lane && entry.value == "0" && entry.configSource == ConfigSource.topic.rawValue)
         }
-        let both = try await alter(client, .topic, "t", [(track, "1"), (lane, "2")])
+        let both = try await client.alter(.topic, "t", [(track, "1"), (lane, "2")])
         #expect(
             both.code == .invalidRequest && both.message.contains("'\(track)' is its former name"), "\(both.message)")
         let twice = try await create(client, "u", [("partitioner", "one-lane"), (track, "1"), (lane, "2")])
         #expect(twice.errorCode == .invalidConfig && twice.errorMessage?.contains("former name") == true)
-        #expect(try await alter(client, .topic, "t", [(track, nil)]).code == .none)
+        #expect(try await client.alter(.topic, "t", [(track, nil)]).code == .none)
         #expect(try await described(client, .topic, "t", lane)?.configSource == ConfigSource.standard.rawValue)
         await broker.stop()
     }
@@ -248,11 +233,11 @@ struct PluginSettingsTests {
         let lane = "partitioner.one-lane.lane", track = "partitioner.one-lane.track"
         let (broker, client) = try await start([track: "1", "partitioner": "one-lane"])
         #expect(try await described(client, .broker, "1", lane)?.value == "1")
-        #expect(try await alter(client, .broker, "", [(track, "2")]).code == .none)
+        #expect(try await client.alter(.broker, "", [(track, "2")]).code == .none)
         #expect(try await described(client, .broker, "", lane)?.value == "2")
         try await client.create("t", partitions: 4, configs: [("partitioner.mode", "reject")])
         #expect(try await client.produce(batch("k"), to: "t").errorCode == .invalidRecord)
-        #expect(try await alter(client, .broker, "", [(track, "0")]).code == .none)
+        #expect(try await client.alter(.broker, "", [(track, "0")]).code == .none)
         #expect(try await client.produce(batch("k"), to: "t").errorCode == .none)
         await broker.stop()
     }
@@ -266,7 +251,7 @@ struct PluginSettingsTests {
         (broker, client) = try await start()
         #expect(try await client.produce(batch("k"), to: "t").errorCode == .invalidRecord)
         #expect(try await described(client, .topic, "t", "partitioner.one-lane.lane")?.value == "1")
-        #expect(try await alter(client, .topic, "t", [("partitioner.one-lane.track", nil)]).code == .none)
+        #expect(try await client.alter(.topic, "t", [("partitioner.one-lane.track", nil)]).code == .none)
         #expect(try await client.produce(batch("k"), to: "t").errorCode == .none)
         await broker.stop()
         (broker, client) = try await start()
@@ -279,7 +264,7 @@ struct PluginSettingsTests {
     @Test(arguments: ["topic.policies.limits.partitions.max", "storage.vault.key"])
     func `options of what the broker makes at its start cannot be changed while it runs`(key: String) async throws {
         let (broker, client) = try await start([key: "5"])
-        let answer = try await alter(client, .broker, "1", [(key, "7")])
+        let answer = try await client.alter(.broker, "1", [(key, "7")])
         #expect(answer.code == .invalidRequest && answer.message.contains("cannot be changed while the broker runs"))
         #expect(try await described(client, .broker, "1", key)?.readOnly == true)
         // An earlier version has let it in.

@@ -150,12 +150,7 @@ import Testing
         }
         #expect(try await client.fetch("held", offset: 0).values == [])
         // While batches wait there, what comes behind them waits too, interceptor or not.
-        let response = try await client.call(
-            IncrementalAlterConfigsRequest(resources: [
-                .init(
-                    resourceType: 2, resourceName: "held", configs: [.init(name: "interceptor", configOperation: 1)])
-            ]), version: 1)
-        #expect(response.responses.first?.errorCode == ErrorCode.none)
+        #expect(try await client.alter(.topic, "held", [("interceptor", nil)]).code == .none)
         let request = TestClient.produceRequest(values(["3"]).build(), "held", acks: -1)
         sent.append(try await held.send(request, version: 12))
         gate.open()

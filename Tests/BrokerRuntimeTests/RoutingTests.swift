@@ -77,13 +77,7 @@ struct RoutingTests {
     }
 
     private func configure(_ mode: String, by client: TestClient) async throws {
-        let answer = try await client.call(
-            IncrementalAlterConfigsRequest(resources: [
-                .init(
-                    resourceType: 2, resourceName: "t",
-                    configs: [.init(name: "partitioner.mode", configOperation: 0, value: mode)])
-            ]), version: 1)
-        #expect(answer.responses.map(\.errorCode) == [.none])
+        #expect(try await client.alter(.topic, "t", [("partitioner.mode", mode)]).code == .none)
     }
 
     @Test func `a producer goes on where it was when the topic changes who chooses`() async throws {

@@ -77,6 +77,21 @@ extension TestClient {
         #expect(response.topics.map(\.errorCode) == [.none])
     }
 
+    /// Sets configs, and deletes those without a value.
+    func alter(
+        _ kind: ConfigResource.Kind, _ name: String, _ configs: [(String, String?)]
+    ) async throws -> (code: ErrorCode, message: String) {
+        let response = try await call(
+            IncrementalAlterConfigsRequest(resources: [
+                .init(
+                    resourceType: kind.rawValue, resourceName: name,
+                    configs: configs.map { .init(name: $0.0, configOperation: $0.1 == nil ? 1 : 0, value: $0.1) })
+            ]), version: 1)
+        #expect(response.responses.count == 1)
+        let answer = try #require(response.responses.first)
+        return (answer.errorCode, answer.errorMessage ?? "")
+    }
+
     func produce(
         _ bytes: ByteBuffer, to topic: String, acks: Int16 = -1
     ) async throws -> ProduceResponse.PartitionProduceResponse {

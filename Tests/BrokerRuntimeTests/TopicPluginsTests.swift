@@ -78,7 +78,7 @@ struct TopicPluginsTests {
         await broker.applyRetention()
         #expect(try await values(client, "t").count == 18, "without a policy all of it stays")
 
-        #expect(try await alter(client, "t", [("cleanup.policy", "compact")]) == .none)
+        #expect(try await client.alter(.topic, "t", [("cleanup.policy", "compact")]).code == .none)
         await broker.applyRetention()
         let compacted = try await values(client, "t").filter { !$0.contains("xx") }
         // The active segment is not compacted: the last batch of the sealed ones is the newest there.
@@ -86,7 +86,8 @@ struct TopicPluginsTests {
         #expect(compacted.suffix(2) == ["15 a5", "16 b5"], "\(compacted)")
         #expect(compacted == compacted.sorted { Int($0.prefix { $0 != " " })! < Int($1.prefix { $0 != " " })! })
 
-        #expect(try await alter(client, "t", [("cleanup.policy", "delete"), ("retention.ms", "1")]) == .none)
+        #expect(
+            try await client.alter(.topic, "t", [("cleanup.policy", "delete"), ("retention.ms", "1")]).code == .none)
         await broker.applyRetention()
         #expect(try await values(client, "t").isEmpty, "everything is old")
         #expect(try await client.fetch("t", offset: 18).errorCode == .none)
@@ -118,8 +119,8 @@ struct TopicPluginsTests {
         try await produce(4..<6)
         await broker.applyRetention()
         #expect(try await values(client, "t").count == 8, "two thirds are unseen")
-        #expect(try await alter(client, "t", [("cleanup.policy", "")]) == .none)
-        #expect(try await alter(client, "t", [("cleanup.policy", "compact")]) == .none)
+        #expect(try await client.alter(.topic, "t", [("cleanup.policy", "")]).code == .none)
+        #expect(try await client.alter(.topic, "t", [("cleanup.policy", "compact")]).code == .none)
         await broker.applyRetention()
         #expect(try await values(client, "t").count == 4)
         await broker.stop()
@@ -164,11 +165,11 @@ struct TopicPluginsTests {
         #expect(mixed.recordErrors[0].batchIndexErrorMessage?.contains("nothing makes it important") == true)
         #expect(try await client.produce(batch([("acme", "1")]), to: "t").errorCode == .none)
 
-        #expect(try await alter(client, "t", [("partitioner.mode", "count")]) == .none)
+        #expect(try await client.alter(.topic, "t", [("partitioner.mode", "count")]).code == .none)
         #expect(try await client.produce(batch([("acme", "1"), ("other", "2")]), to: "t").errorCode == .none)
         #expect(broker.partitions.led.map(\.traffic.misplacedRecords).reduce(0, +) == 3)
 
-        #expect(try await alter(client, "t", [("partitioner.vip.keys", "acme,other")]) == .none)
+        #expect(try await client.alter(.topic, "t", [("partitioner.vip.keys", "acme,other")]).code == .none)
         #expect(try await client.produce(batch([("other", "2")]), to: "t").errorCode == .none)
         #expect(
             broker.partitions.led.map(\.traffic.misplacedRecords).reduce(0, +) == 3,
@@ -187,7 +188,7 @@ struct TopicPluginsTests {
         let client = try await TestClient(broker)
         try await client.create("t")
         let harmless = [("retention.ms", "5" as String?)] + configs.map { ($0.0, $0.1 as String?) }
-        #expect(try await alter(client, "t", harmless) == .invalidConfig)
+        #expect(try await client.alter(.topic, "t", harmless).code == .invalidConfig)
         let set = broker.metadata.image.config(of: .init(.topic, "t"))
         #expect(set.isEmpty)
         let created = try await client.call(
@@ -201,16 +202,6 @@ struct TopicPluginsTests {
         #expect(configs.contains { answer.errorMessage?.contains($0.0) == true }, "\(answer.errorMessage ?? "")")
         await broker.stop()
     }
-}
-
-private func alter(_ client: TestClient, _ topic: String, _ configs: [(String, String?)]) async throws -> ErrorCode {
-    let response = try await client.call(
-        IncrementalAlterConfigsRequest(resources: [
-            .init(
-                resourceType: 2, resourceName: topic,
-                configs: configs.map { .init(name: $0.0, configOperation: $0.1 == nil ? 1 : 0, value: $0.1) })
-        ]), version: 1)
-    return try #require(response.responses.first).errorCode
 }
 
 /// Removes the records whose keys begin with a word.
@@ -322,9 +313,9 @@ struct RecordPoliciesTests {
             return (policies.first?.policy as? Forget)?.identity
         }
         let first = try #require(try instance())
-        #expect(try await alter(client, "t", [("retention.ms", "1000000000")]) == .none)
+        #expect(try await client.alter(.topic, "t", [("retention.ms", "1000000000")]).code == .none)
         #expect(try instance() === first)
-        #expect(try await alter(client, "t", [("cleanup.policy.forget.word", "order")]) == .none)
+        #expect(try await client.alter(.topic, "t", [("cleanup.policy.forget.word", "order")]).code == .none)
         #expect(try instance() !== first)
         await broker.applyRetention()
         #expect(try await keys(client) == ["last"])

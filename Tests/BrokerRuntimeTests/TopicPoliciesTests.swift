@@ -41,18 +41,6 @@ struct TopicPoliciesTests {
         ).topics
     }
 
-    private func alter(_ client: TestClient, _ topic: String, _ key: String, _ value: String) async throws
-        -> IncrementalAlterConfigsResponse.AlterConfigsResourceResponse
-    {
-        let response = try await client.call(
-            IncrementalAlterConfigsRequest(resources: [
-                .init(
-                    resourceType: 2, resourceName: topic,
-                    configs: [.init(name: key, configOperation: 0, value: value)])
-            ]), version: 1)
-        return try #require(response.responses.first)
-    }
-
     private func names(_ client: TestClient) async throws -> [String] {
         try await client.call(MetadataRequest(topics: nil), version: 12).topics.compactMap(\.name).sorted()
     }
@@ -89,22 +77,16 @@ struct TopicPoliciesTests {
                 CreatePartitionsRequest(topics: [.init(name: "t", count: count, assignments: nil)]), version: 3)
             #expect(grown.results.map(\.errorCode) == [code])
         }
-        let refused = try await alter(client, "t", "retention.ms", "-1")
-        #expect(refused.errorCode == .policyViolation)
-        #expect(refused.errorMessage == "Nothing is for ever. (topic policy 'modesty')")
-        #expect(try await alter(client, "t", "retention.ms", "1000").errorCode == .none)
+        let refused = try await client.alter(.topic, "t", [("retention.ms", "-1")])
+        #expect(refused.code == .policyViolation)
+        #expect(refused.message == "Nothing is for ever. (topic policy 'modesty')")
+        #expect(try await client.alter(.topic, "t", [("retention.ms", "1000")]).code == .none)
         let replaced = try await client.call(
             AlterConfigsRequest(resources: [
                 .init(resourceType: 2, resourceName: "t", configs: [.init(name: "retention.ms", value: "-1")])
             ]), version: 2)
         #expect(replaced.responses.map(\.errorCode) == [.policyViolation])
-        let brokerConfig = try await client.call(
-            IncrementalAlterConfigsRequest(resources: [
-                .init(
-                    resourceType: 4, resourceName: "",
-                    configs: [.init(name: "log.retention.ms", configOperation: 0, value: "-1")])
-            ]), version: 1)
-        #expect(brokerConfig.responses.map(\.errorCode) == [.none], "a broker is no topic")
+        #expect(try await client.alter(.broker, "", [("log.retention.ms", "-1")]).code == .none, "a broker is no topic")
         await broker.stop()
     }
 
@@ -195,7 +177,7 @@ struct TopicPoliciesTests {
             ]), version: 1)
         var arrivals = entered.makeAsyncIterator()
         _ = await arrivals.next()
-        #expect(try await alter(quick, "t", "retention.bytes", "1").errorCode == .none)
+        #expect(try await quick.alter(.topic, "t", [("retention.bytes", "1")]).code == .none)
         gate.signal()
         let response = try await slow.receive(IncrementalAlterConfigsResponse.self, version: 1, id: id)
         #expect(response.responses.map(\.errorCode) == [.policyViolation])

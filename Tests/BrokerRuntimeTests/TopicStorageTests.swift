@@ -269,23 +269,13 @@ struct TopicStorageTests {
         let client = try await TestClient(broker)
         #expect(try await create(client, "a", "memory").errorCode == .none)
         try await client.create("b")
-        func alter(_ topic: String, _ value: String?) async throws -> (ErrorCode, String) {
-            let response = try await client.call(
-                IncrementalAlterConfigsRequest(resources: [
-                    .init(
-                        resourceType: 2, resourceName: topic,
-                        configs: [.init(name: "storage", configOperation: value == nil ? 1 : 0, value: value)])
-                ]), version: 1)
-            let answer = try #require(response.responses.first)
-            return (answer.errorCode, answer.errorMessage ?? "")
-        }
         for (topic, value) in [("a", "file"), ("a", nil), ("b", "memory")] {
-            let (code, message) = try await alter(topic, value)
+            let (code, message) = try await client.alter(.topic, topic, [("storage", value)])
             #expect(code == .invalidConfig)
             #expect(message.contains("is chosen when a topic is created"), "\(message)")
         }
-        #expect(try await alter("a", "memory").0 == .none)
-        #expect(try await alter("b", "file").0 == .none, "it says what holds anyway")
+        #expect(try await client.alter(.topic, "a", [("storage", "memory")]).code == .none)
+        #expect(try await client.alter(.topic, "b", [("storage", "file")]).code == .none, "it says what holds anyway")
 
         // The older request replaces all configs, and need not name what cannot be changed.
         let replaced = try await client.call(
@@ -366,11 +356,9 @@ struct TopicStorageTests {
         let two = try await second.send(TestClient.produceRequest(producerBatch(1).build(), "a", acks: -1), version: 12)
         let read = try await third.send(TestClient.fetchRequest("a", offset: 1, minBytes: 1), version: 12)
         try await expectEverything(other, of: "b")
-        let altered = try await other.call(
-            IncrementalAlterConfigsRequest(resources: [
-                .init(resourceType: 2, resourceName: "a", configs: [.init(name: "retention.ms", value: "1000000")])
-            ]), version: 1)
-        #expect(altered.responses.map(\.errorCode) == [.none], "the controller does not wait for it either")
+        #expect(
+            try await other.alter(.topic, "a", [("retention.ms", "1000000")]).code == .none,
+            "the controller does not wait for it either")
         try await expectEverything(other, of: "b")
 
         held.release()
