@@ -15,21 +15,11 @@ import Testing
 struct AdministrationTests {
     private let brokers = TestBroker()
 
-    private func describe(
-        _ client: TestClient, _ kind: ConfigResource.Kind, _ name: String, keys: [String]? = nil
-    ) async throws -> DescribeConfigsResponse.DescribeConfigsResult {
-        let response = try await client.call(
-            DescribeConfigsRequest(
-                resources: [.init(resourceType: kind.rawValue, resourceName: name, configurationKeys: keys)],
-                includeSynonyms: true, includeDocumentation: true), version: 4)
-        return try #require(response.results.first)
-    }
-
     @Test func `every kind of resource describes its configs, or says why not`() async throws {
         let broker = try await brokers.start(["ssl.keystore.password": "secret"], isEphemeral: true)
         let client = try await TestClient(broker)
         try await client.create("t")
-        let configs = try await describe(client, .broker, "1").configs
+        let configs = try await client.describe(.broker, "1").configs
         let schemas = ConfigSchemas(try PluginSet { DefaultPlugins() })
         let told = schemas.broker.definitions.map(\.name).filter {
             !$0.hasSuffix(".throttled.rate") && $0 != "replica.alter.log.dirs.io.max.bytes.per.second"
@@ -39,15 +29,15 @@ struct AdministrationTests {
         let password = try #require(configs.first { $0.name == "ssl.keystore.password" })
         #expect(password.isSensitive && password.value == nil && password.synonyms.allSatisfy { $0.value == nil })
         #expect(password.configSource == ConfigSource.staticBroker.rawValue)
-        let topic = try await describe(client, .topic, "t").configs
+        let topic = try await client.describe(.topic, "t").configs
         #expect(topic.prefix(33).map(\.name) == ConfigSchema.topic.definitions.map(\.name))
         #expect(topic.map(\.name) == schemas.topic.definitions.map(\.name))
         #expect(topic.first { $0.name == "partitioner.vip.partitions" }?.documentation?.isEmpty == false)
-        #expect(try await describe(client, .group, "g").configs.count == 17)
+        #expect(try await client.describe(.group, "g").configs.count == 17)
         #expect(
-            try await describe(client, .clientMetrics, "m").configs.map(\.name) == ["metrics", "interval.ms", "match"])
+            try await client.describe(.clientMetrics, "m").configs.map(\.name) == ["metrics", "interval.ms", "match"])
         for (kind, name) in [(ConfigResource.Kind.brokerLogger, "1"), (.group, ""), (.unknown, "x"), (.broker, "2")] {
-            let refused = try await describe(client, kind, name)
+            let refused = try await client.describe(kind, name)
             #expect(refused.errorCode == .invalidRequest && refused.errorMessage?.isEmpty == false)
         }
         await broker.stop()
@@ -96,7 +86,7 @@ struct AdministrationTests {
                     configs: [.init(name: "cleanup.policy", configOperation: 1, value: "")])
             ]), version: 1)
         #expect(response.responses.first?.errorCode == ErrorCode.none)
-        #expect(try await describe(client, .topic, "t", keys: ["cleanup.policy"]).configs.first?.value == "delete")
+        #expect(try await client.describe(.topic, "t", keys: ["cleanup.policy"]).configs.first?.value == "delete")
         await broker.stop()
     }
 
@@ -141,7 +131,7 @@ struct AdministrationTests {
         var broker = try await brokers.start()
         let client = try await TestClient(broker)
         #expect(try await client.alter(.broker, "1", [("max.connections", "1")]).code == .none)
-        #expect(try await describe(client, .broker, "1", keys: ["max.connections"]).configs.first?.configSource == 2)
+        #expect(try await client.describe(.broker, "1", keys: ["max.connections"]).configs.first?.configSource == 2)
         let refused = try await TestClient(broker)
         #expect(await refused.ends())
         #expect(try await client.alter(.broker, "1", [("max.connections", nil)]).code == .none)
@@ -150,9 +140,9 @@ struct AdministrationTests {
         await broker.stop()
         broker = try await brokers.start()
         let (first, second) = (try await TestClient(broker), try await TestClient(broker))
-        let shared = try await describe(first, .broker, "", keys: nil).configs
+        let shared = try await first.describe(.broker, "", keys: nil).configs
         #expect(shared.first { $0.name == "max.connections" }?.value == "2")
-        #expect(try await describe(second, .broker, "1", keys: ["max.connections"]).configs.first?.configSource == 3)
+        #expect(try await second.describe(.broker, "1", keys: ["max.connections"]).configs.first?.configSource == 3)
         let third = try await TestClient(broker)
         #expect(await third.ends())
         await broker.stop()

@@ -219,14 +219,9 @@ struct CustomCodecTests {
         let broker = try await brokers.start(["compression.custom": "masking"])
         let client = try await TestClient(broker)
         try await client.create("t", configs: [("compression.type", "masking")])
-        let response = try await client.call(
-            DescribeConfigsRequest(
-                resources: [
-                    .init(
-                        resourceType: 2, resourceName: "t",
-                        configurationKeys: ["compression.custom", "compression.masking.mask"])
-                ], includeDocumentation: true), version: 4)
-        let configs = try #require(response.results.first).configs
+        let described = try await client.describe(
+            .topic, "t", keys: ["compression.custom", "compression.masking.mask"])
+        let configs = described.configs
         #expect(configs.map(\.value) == ["masking", "1"])
         #expect(configs.map(\.configSource) == [4, 5], "the broker's file, and the default")
         #expect(configs.first?.documentation?.contains("Makes nothing smaller.") == true)

@@ -44,11 +44,7 @@ struct PluginSettingsTests {
     private func described(
         _ client: TestClient, _ kind: ConfigResource.Kind, _ name: String, _ key: String
     ) async throws -> DescribeConfigsResponse.DescribeConfigsResourceResult? {
-        let response = try await client.call(
-            DescribeConfigsRequest(
-                resources: [.init(resourceType: kind.rawValue, resourceName: name, configurationKeys: [key])],
-                includeSynonyms: true), version: 4)
-        return try #require(response.results.first).configs.first
+        try await client.describe(kind, name, keys: [key]).configs.first
     }
 
     /// Writes a config past all judgement, as a broker with other plug-ins would.

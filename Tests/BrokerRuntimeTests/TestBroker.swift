@@ -92,6 +92,16 @@ extension TestClient {
         return (answer.errorCode, answer.errorMessage ?? "")
     }
 
+    func describe(
+        _ kind: ConfigResource.Kind, _ name: String, keys: [String]? = nil
+    ) async throws -> DescribeConfigsResponse.DescribeConfigsResult {
+        let response = try await call(
+            DescribeConfigsRequest(
+                resources: [.init(resourceType: kind.rawValue, resourceName: name, configurationKeys: keys)],
+                includeSynonyms: true, includeDocumentation: true), version: 4)
+        return try #require(response.results.first)
+    }
+
     func produce(
         _ bytes: ByteBuffer, to topic: String, acks: Int16 = -1
     ) async throws -> ProduceResponse.PartitionProduceResponse {

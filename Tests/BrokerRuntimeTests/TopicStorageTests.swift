@@ -283,11 +283,8 @@ struct TopicStorageTests {
                 .init(resourceType: 2, resourceName: "a", configs: [.init(name: "retention.ms", value: "5")])
             ]), version: 2)
         #expect(replaced.responses.first?.errorCode == ErrorCode.none)
-        let described = try await client.call(
-            DescribeConfigsRequest(
-                resources: [.init(resourceType: 2, resourceName: "a", configurationKeys: ["storage", "retention.ms"])]),
-            version: 4)
-        let configs = try #require(described.results.first).configs.sorted { $0.name < $1.name }
+        let described = try await client.describe(.topic, "a", keys: ["storage", "retention.ms"])
+        let configs = described.configs.sorted { $0.name < $1.name }
         #expect(configs.map(\.value) == ["5", "memory"] && configs.map(\.readOnly) == [false, true])
         #expect(try await create(client, "c", "cupboard").errorCode == .invalidConfig)
         await broker.stop()
