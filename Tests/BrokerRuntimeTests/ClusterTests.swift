@@ -188,13 +188,7 @@ struct ClusterTests {
     @Test func `what all in sync have acknowledged is there when the leader's node is gone`() async throws {
         let cluster = try await TestCluster()
         var brokers = try await cluster.start()
-        let created = try await TestClient(brokers[0]).call(
-            CreateTopicsRequest(topics: [
-                .init(
-                    name: "t", numPartitions: -1, replicationFactor: -1,
-                    assignments: [.init(partitionIndex: 0, brokerIDs: [2, 3, 1])])
-            ]), version: 7)
-        #expect(created.topics.map(\.errorCode) == [.none])
+        try await TestClient(brokers[0]).create("t", on: [2, 3, 1])
         func leader() -> Broker? {
             brokers.first { $0.metadata.image.topics["t"]?.partitions.first?.leader == $0.nodeID }
         }
@@ -227,13 +221,7 @@ struct ClusterTests {
     @Test func `a partition that moves takes its records along, and leaves nothing behind`() async throws {
         let brokers = try await TestCluster().start()
         let client = try await TestClient(brokers[0])
-        let created = try await client.call(
-            CreateTopicsRequest(topics: [
-                .init(
-                    name: "t", numPartitions: -1, replicationFactor: -1,
-                    assignments: [.init(partitionIndex: 0, brokerIDs: [1])])
-            ]), version: 7)
-        #expect(created.topics.map(\.errorCode) == [.none])
+        try await client.create("t", on: [1])
         func partition(_ broker: Broker) -> PartitionImage? { broker.metadata.image.topics["t"]?.partitions.first }
         while partition(brokers[0]) == nil { await Task.yield() }
         for _ in 0..<20 { #expect(try await client.produce(producerBatch(3).build(), to: "t").errorCode == .none) }
@@ -276,15 +264,8 @@ struct ClusterTests {
     @Test func `a partition moves no faster than its throttle lets it`() async throws {
         let brokers = try await TestCluster().start()
         let client = try await TestClient(brokers[0])
-        let configs = ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"].map {
-            CreateTopicsRequest.CreatableTopicConfig(name: $0, value: "*")
-        }
-        _ = try await client.call(
-            CreateTopicsRequest(topics: [
-                .init(
-                    name: "t", numPartitions: -1, replicationFactor: -1,
-                    assignments: [.init(partitionIndex: 0, brokerIDs: [1])], configs: configs)
-            ]), version: 7)
+        let configs = ["leader", "follower"].map { ("\($0).replication.throttled.replicas", "*") }
+        try await client.create("t", on: [1], configs: configs)
         let rates: [(String, String?)] = ["leader", "follower"].map { ("\($0).replication.throttled.rate", "1000000") }
         _ = try await client.alter(.broker, "", rates)
         func partition() -> PartitionImage? { brokers[1].metadata.image.topics["t"]?.partitions.first }

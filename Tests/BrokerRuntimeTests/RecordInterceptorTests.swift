@@ -186,15 +186,10 @@ import Testing
     @Test func `an unknown interceptor, or an option of one that is not used, is refused`() async throws {
         let broker = try await TestBroker(plugins: [Use(Self.stamp)]).start()
         let client = try await TestClient(broker)
-        let created = try await client.call(
-            CreateTopicsRequest(topics: [
-                .init(
-                    name: "t", numPartitions: 1, replicationFactor: 1,
-                    configs: [.init(name: "interceptor", value: "stmap")])
-            ]), version: 7)
-        #expect(created.topics.first?.errorCode == .invalidConfig)
+        let created = try await client.tryCreating("t", configs: [("interceptor", "stmap")])
+        #expect(created.errorCode == .invalidConfig)
         #expect(
-            created.topics.first?.errorMessage
+            created.errorMessage
                 == "Invalid value 'stmap' for 'interceptor': it must be one of stamp. Did you mean 'stamp'?")
         await broker.stop()
     }
@@ -207,9 +202,7 @@ import Testing
         }
         let broker = try await TestBroker(authorizer: Silent()).start()
         let client = try await TestClient(broker)
-        let created = try await client.call(
-            CreateTopicsRequest(topics: [.init(name: "t", numPartitions: 1, replicationFactor: 1)]), version: 7)
-        #expect(created.topics.map(\.errorCode) == [.topicAuthorizationFailed])
+        #expect(try await client.tryCreating("t").errorCode == .topicAuthorizationFailed)
         await broker.stop()
     }
 

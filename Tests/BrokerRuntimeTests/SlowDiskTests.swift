@@ -69,10 +69,7 @@ struct SlowDiskTests {
         let client = try await TestClient(brokers[0])
         while brokers[0].metadata.image.liveBrokers.count < 2 { await Task.yield() }
         brokers[1].parts.threads.workers.run { hold.wait() }
-        let topic = CreateTopicsRequest.CreatableTopic(
-            name: "t", numPartitions: -1, replicationFactor: -1,
-            assignments: [.init(partitionIndex: 0, brokerIDs: [1, 2])])
-        _ = try await client.call(CreateTopicsRequest(topics: [topic]), version: 7)
+        try await client.create("t", on: [1, 2])
         while brokers[1].partitions.all.isEmpty, !Task.isCancelled { await Task.yield() }
         hold.signal()
         for broker in brokers { await broker.stop() }

@@ -68,12 +68,29 @@ extension TestClient {
     }
 
     func create(_ topic: String, partitions: Int32 = 1, configs: [(String, String)] = []) async throws {
+        let result = try await tryCreating(topic, partitions: partitions, configs: configs)
+        #expect(result.errorCode == .none)
+    }
+
+    func tryCreating(
+        _ topic: String, partitions: Int32 = 1, configs: [(String, String)] = []
+    ) async throws -> CreateTopicsResponse.CreatableTopicResult {
         let response = try await call(
             CreateTopicsRequest(topics: [
                 .init(
                     name: topic, numPartitions: partitions, replicationFactor: 1,
                     configs: configs.map { .init(name: $0.0, value: $0.1) })
             ]), version: 7)
+        return try #require(response.topics.first)
+    }
+
+    /// With one partition, on these brokers.
+    func create(_ topic: String, on brokers: [NodeID], configs: [(String, String)] = []) async throws {
+        let wanted = CreateTopicsRequest.CreatableTopic(
+            name: topic, numPartitions: -1, replicationFactor: -1,
+            assignments: [.init(partitionIndex: 0, brokerIDs: brokers)],
+            configs: configs.map { .init(name: $0.0, value: $0.1) })
+        let response = try await call(CreateTopicsRequest(topics: [wanted]), version: 7)
         #expect(response.topics.map(\.errorCode) == [.none])
     }
 

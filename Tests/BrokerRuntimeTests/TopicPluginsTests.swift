@@ -191,13 +191,7 @@ struct TopicPluginsTests {
         #expect(try await client.alter(.topic, "t", harmless).code == .invalidConfig)
         let set = broker.metadata.image.config(of: .init(.topic, "t"))
         #expect(set.isEmpty)
-        let created = try await client.call(
-            CreateTopicsRequest(topics: [
-                .init(
-                    name: "u", numPartitions: 1, replicationFactor: 1,
-                    configs: configs.map { .init(name: $0.0, value: $0.1) })
-            ]), version: 7)
-        let answer = try #require(created.topics.first)
+        let answer = try await client.tryCreating("u", configs: configs)
         #expect(answer.errorCode == .invalidConfig)
         #expect(configs.contains { answer.errorMessage?.contains($0.0) == true }, "\(answer.errorMessage ?? "")")
         await broker.stop()

@@ -51,13 +51,7 @@ struct TopicStorageTests {
     private func create(
         _ client: TestClient, _ topic: String, _ storage: String
     ) async throws -> CreateTopicsResponse.CreatableTopicResult {
-        let response = try await client.call(
-            CreateTopicsRequest(topics: [
-                .init(
-                    name: topic, numPartitions: 2, replicationFactor: 1,
-                    configs: [.init(name: "storage", value: storage)])
-            ]), version: 7)
-        return try #require(response.topics.first)
+        try await client.tryCreating(topic, partitions: 2, configs: [("storage", storage)])
     }
 
     private func directories(_ client: TestClient) async throws -> [DescribeLogDirsResponse.DescribeLogDirsResult] {
