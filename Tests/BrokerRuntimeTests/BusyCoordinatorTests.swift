@@ -85,19 +85,6 @@ struct BusyCoordinatorTests {
         await broker.stop()
     }
 
-    /// Keeps the shard of a group at one step, until `door` is signalled.
-    private func holdShard(of group: String, _ broker: Broker, _ door: DispatchSemaphore) async {
-        let groups = broker.parts.data.groups
-        await withCheckedContinuation { held in
-            groups.inTurn(of: group, for: nil) {
-                try? groups.ask(group) { _, _ in
-                    held.resume()
-                    door.wait()
-                }
-            }
-        }
-    }
-
     @Test func `groups that take their time, and who describes them, hold up nothing else`() async throws {
         let (broker, client) = try await start()
         let (groups, door) = (["a", "b", "c", "d"], DispatchSemaphore(value: 0))
@@ -381,5 +368,18 @@ struct BusyCoordinatorTests {
         #expect(response.results.allSatisfy { $0.errorCode == .groupIdNotFound })
         #expect(broker.parts.threads.side.begunCount >= before + 3)
         await broker.stop()
+    }
+}
+
+/// Keeps the shard of a group at one step, until `door` is signalled.
+func holdShard(of group: String, _ broker: Broker, _ door: DispatchSemaphore) async {
+    let groups = broker.parts.data.groups
+    await withCheckedContinuation { held in
+        groups.inTurn(of: group, for: nil) {
+            try? groups.ask(group) { _, _ in
+                held.resume()
+                door.wait()
+            }
+        }
     }
 }

@@ -291,27 +291,14 @@ struct GroupCoordinatorTests {
         await broker.stop()
     }
 
-    /// Keeps the shard of a group at one step, until what is returned is signalled.
-    private func holdShard(of group: String, _ broker: Broker) async -> DispatchSemaphore {
-        let (groups, door) = (broker.parts.data.groups, DispatchSemaphore(value: 0))
-        await withCheckedContinuation { held in
-            groups.inTurn(of: group, for: nil) {
-                try? groups.ask(group) { _, _ in
-                    held.resume()
-                    door.wait()
-                }
-            }
-        }
-        return door
-    }
-
     @Test func `a shard that takes its time holds up only those who ask it, and answers them in order`() async throws {
         let broker = try await brokers.start(quick.merging(["num.network.threads": "1"]) { $1 }, isEphemeral: true)
         let (client, other) = (try await TestClient(broker), try await TestClient(broker))
         try await client.create("t")
         _ = try await find(client: client)
         let member = try await member(of: "g", client)
-        let door = await holdShard(of: "g", broker)
+        let door = DispatchSemaphore(value: 0)
+        await holdShard(of: "g", broker, door)
 
         let beat = HeartbeatRequest(groupID: "g", generationID: member.generationID, memberID: member.memberID)
         let first = try await client.send(beat, version: 4)
@@ -339,7 +326,8 @@ struct GroupCoordinatorTests {
         let broker = try await brokers.start(quick, isEphemeral: true)
         let (client, other) = (try await TestClient(broker), try await TestClient(broker))
         _ = try await find(client: client)
-        let door = await holdShard(of: "g", broker)
+        let door = DispatchSemaphore(value: 0)
+        await holdShard(of: "g", broker, door)
         let waiting = try await client.send(
             LeaveGroupRequest(groupID: "g", members: [.init(memberID: "m")]), version: 4)
         // Requests of one connection are begun in order.
