@@ -110,6 +110,14 @@ final class GroupBench {
         return join(group, member: joined(first)?.memberID ?? "", protocols: protocols)
     }
 
+    /// Joins as the only member, and answers its id when the rebalance has ended.
+    func joinAlone() throws -> String {
+        let call = joinNew()
+        advance(1)
+        let response = joined(call)
+        return try #require(response).memberID
+    }
+
     @discardableResult
     func sync(
         _ group: String = "g", _ member: String, _ generation: Int32, assigning: [String: String] = [:],
@@ -186,6 +194,18 @@ final class GroupBench {
         shard.delete(group: group, call, at: now)
         settle()
         return call
+    }
+
+    /// Deletes offsets of group "g" in topics of one partition; answers the codes, nil if all is refused or unanswered.
+    func deleteOffsets(of names: [String], partitions: [Int32] = [0]) -> [ErrorCode]? {
+        let call = call()
+        var request = OffsetDeleteRequest(groupID: "g")
+        request.topics = names.map { .init(name: $0, partitions: partitions.map { .init(partitionIndex: $0) }) }
+        let topics = names.map { GroupShard.CommitTopic(name: $0, id: .zero, partitionCount: 1, refusal: nil) }
+        shard.delete(request, topics: topics, call, at: now)
+        settle()
+        guard case .offsetDelete(let response) = replies[call], response.errorCode == .none else { return nil }
+        return response.topics.flatMap(\.partitions).map(\.errorCode)
     }
 
     // MARK: Replies

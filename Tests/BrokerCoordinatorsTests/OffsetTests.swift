@@ -36,9 +36,7 @@ struct OffsetTests {
     @Test("Only a member of the generation commits while there are members")
     func membersOnly() throws {
         let bench = GroupBench()
-        let call = bench.joinNew()
-        bench.advance(1)
-        let id = try #require(bench.joined(call)).memberID
+        let id = try bench.joinAlone()
         #expect(bench.committed(bench.commit("g", 1, member: id, generation: 1)) == .rebalanceInProgress)
         bench.sync("g", id, 1, assigning: [:])
         #expect(bench.committed(bench.commit("g", 1, member: id, generation: 1)) == ErrorCode.none)
@@ -55,9 +53,7 @@ struct OffsetTests {
     @Test("A commit keeps the session alive")
     func signOfLife() throws {
         let bench = GroupBench()
-        let call = bench.joinNew()
-        bench.advance(1)
-        let id = try #require(bench.joined(call)).memberID
+        let id = try bench.joinAlone()
         bench.sync("g", id, 1, assigning: [:])
         bench.advance(9_000)
         bench.commit("g", 1, member: id, generation: 1)
@@ -105,9 +101,7 @@ struct OffsetTests {
     @Test("Offsets of a group that once had members are kept until the retention after the last one left")
     func retentionAfterMembers() throws {
         let bench = GroupBench { $0.offsetsRetention = 3_600_000 }
-        let call = bench.joinNew()
-        bench.advance(1)
-        let id = try #require(bench.joined(call)).memberID
+        let id = try bench.joinAlone()
         bench.sync("g", id, 1, assigning: [:])
         bench.commit("g", 1, member: id, generation: 1)
         for _ in 0..<1_000 {
@@ -126,9 +120,7 @@ struct OffsetTests {
     func unsubscribed() throws {
         let bench = GroupBench { $0.offsetsRetention = 3_600_000 }
         bench.commit("g", 5, topic: "old")
-        let call = bench.joinNew()
-        bench.advance(1)
-        let id = try #require(bench.joined(call)).memberID
+        let id = try bench.joinAlone()
         bench.sync("g", id, 1, assigning: [:])
         bench.commit("g", 1, member: id, generation: 1)
         for _ in 0..<500 {
@@ -142,9 +134,7 @@ struct OffsetTests {
     @Test("A group that has neither members nor offsets goes when offsets are next looked through")
     func nothingLeft() throws {
         let bench = GroupBench()
-        let call = bench.joinNew()
-        bench.advance(1)
-        let id = try #require(bench.joined(call)).memberID
+        let id = try bench.joinAlone()
         #expect(bench.leave("g", id) == .none)
         #expect(try bench.reloaded().groups["g"]?.state == .empty)
         bench.advance(600_000)
@@ -178,9 +168,7 @@ struct OffsetTests {
     func deletion() throws {
         let bench = GroupBench()
         #expect(bench.deleted(bench.delete("g")) == .groupIdNotFound)
-        let call = bench.joinNew()
-        bench.advance(1)
-        let id = try #require(bench.joined(call)).memberID
+        let id = try bench.joinAlone()
         bench.commit("h", 1)
         #expect(bench.deleted(bench.delete("g")) == .nonEmptyGroup)
         _ = bench.leave("g", id)
@@ -207,16 +195,7 @@ struct OffsetTests {
         let bench = GroupBench { $0.initialRebalanceDelay = 1_000 }
         for _ in 0..<80 { _ = bench.join(protocols: [("range", String(repeating: "t", count: 30_000))], version: 3) }
         for _ in 0..<3 { bench.advance(1_000) }
-        let token = bench.call()
-        bench.shard.delete(
-            OffsetDeleteRequest(groupID: "g", topics: [.init(name: "old", partitions: [.init(partitionIndex: 0)])]),
-            topics: [.init(name: "old", id: .zero, partitionCount: 1, refusal: nil)], token, at: bench.now)
-        bench.settle()
-        guard case .offsetDelete(let response) = bench.replies[token] else {
-            Issue.record("There is no answer.")
-            return
-        }
-        #expect(response.topics.map { $0.partitions[0].errorCode } == [.groupSubscribedToTopic])
+        #expect(bench.deleteOffsets(of: ["old"]) == [.groupSubscribedToTopic])
     }
 
     @Test func `offsets stay that a member of the newer protocol reads, by name or by pattern`() {
@@ -224,43 +203,17 @@ struct OffsetTests {
         var consumer = BenchConsumer(id: "a")
         consumer.pattern = "log.*"
         bench.heartbeat(&consumer, BenchTopics(["t": 1, "logs": 1, "old": 1]))
-        let token = bench.call()
-        bench.shard.delete(
-            OffsetDeleteRequest(
-                groupID: "g", topics: names.map { .init(name: $0, partitions: [.init(partitionIndex: 0)]) }),
-            topics: names.map { .init(name: $0, id: .zero, partitionCount: 1, refusal: nil) }, token, at: bench.now)
-        bench.settle()
-        guard case .offsetDelete(let response) = bench.replies[token] else {
-            Issue.record("There is no answer.")
-            return
-        }
-        let codes: [ErrorCode] = [.groupSubscribedToTopic, .groupSubscribedToTopic, .none]
-        #expect(response.topics.map { $0.partitions[0].errorCode } == codes)
+        #expect(bench.deleteOffsets(of: names) == [.groupSubscribedToTopic, .groupSubscribedToTopic, .none])
     }
 
     @Test("Offsets of a topic that somebody reads are not deleted; those of others are")
     func offsetDeletion() throws {
         let bench = GroupBench()
         bench.commit("g", 5, topic: "old")
-        let call = bench.joinNew()
-        bench.advance(1)
-        let id = try #require(bench.joined(call)).memberID
+        let id = try bench.joinAlone()
         bench.sync("g", id, 1, assigning: [:])
         bench.commit("g", 1, member: id, generation: 1)
-        let token = bench.call()
-        var request = OffsetDeleteRequest()
-        request.groupID = "g"
-        request.topics = ["t", "old"].map { .init(name: $0, partitions: [.init(partitionIndex: 0)]) }
-        bench.shard.delete(
-            request, topics: request.topics.map { .init(name: $0.name, id: .zero, partitionCount: 1, refusal: nil) },
-            token, at: bench.now)
-        bench.settle()
-        guard case .offsetDelete(let response) = bench.replies[token] else {
-            Issue.record("There is no answer.")
-            return
-        }
-        #expect(response.errorCode == .none)
-        #expect(response.topics.map { $0.partitions[0].errorCode } == [.groupSubscribedToTopic, .none])
+        #expect(bench.deleteOffsets(of: ["t", "old"]) == [.groupSubscribedToTopic, .none])
         #expect(bench.shard.committed("g", "old", 0) == nil)
         #expect(bench.shard.committed("g", "t", 0)?.offset == 1)
     }

@@ -113,20 +113,8 @@ import Testing
         bench.commit("g", 1)
         bench.commit("g", 5, by: 7)
         bench.commit("g", 6, topic: "new", by: 7)
-        var request = OffsetDeleteRequest()
-        request.groupID = "g"
-        request.topics = ["t", "new"].map { .init(name: $0, partitions: [0, 1].map { .init(partitionIndex: $0) }) }
-        let call = bench.call()
-        let topics = request.topics.map {
-            GroupShard.CommitTopic(name: $0.name, id: .zero, partitionCount: 1, refusal: nil)
-        }
-        bench.shard.delete(request, topics: topics, call, at: bench.now)
-        bench.settle()
-        guard case .offsetDelete(let response) = bench.replies[call] else {
-            Issue.record("There is no answer.")
-            return
-        }
-        #expect(response.topics.allSatisfy { $0.partitions.map(\.errorCode) == [.none, .unknownTopicOrPartition] })
+        let codes: [ErrorCode] = [.none, .unknownTopicOrPartition, .none, .unknownTopicOrPartition]
+        #expect(bench.deleteOffsets(of: ["t", "new"], partitions: [0, 1]) == codes)
         bench.end(transactionOf: 7, commits: true)
         #expect(bench.shard.committed("g", "t", 0) == nil && bench.shard.committed("g", "new", 0) == nil)
     }
