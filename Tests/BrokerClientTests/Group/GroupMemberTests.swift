@@ -26,9 +26,7 @@ private let closed = ClientError(.connectionClosed, "test")
 
     @Test func `the leader counts partitions and shares them out`() throws {
         var bench = MemberBench()
-        bench.give(.subscribed(["t"], followsNewTopics: false))
-        bench.give(.polled)
-        bench.give(.coordinatorFound)
+        bench.beginJoining()
         #expect(bench.joined(leader: "m", members: [("m", ["t"]), ("n", ["t", "u"])]) == ["count t,u"])
         #expect(bench.counted(["t": 2, "u": 1]) == ["sync 1"])
         var shares: [String: [TopicPartition]] = [:]
@@ -50,9 +48,7 @@ private let closed = ClientError(.connectionClosed, "test")
         #expect(subscription.owned == [partition(0), partition(1)])
         #expect(subscription.generationID == 1)
         var eager = MemberBench(assignors: [RoundRobinAssignor(), RangeAssignor()])
-        eager.give(.subscribed(["t"], followsNewTopics: false))
-        eager.give(.polled)
-        eager.give(.coordinatorFound)
+        eager.beginJoining()
         #expect(eager.lastJoin.protocols.map(\.name) == ["roundrobin", "range"])
     }
 
@@ -91,9 +87,7 @@ private let closed = ClientError(.connectionClosed, "test")
 
     @Test func `a coordinator that moved while the member joined is found and joined`() {
         var bench = MemberBench()
-        bench.give(.subscribed(["t"], followsNewTopics: false))
-        bench.give(.polled)
-        bench.give(.coordinatorFound)
+        bench.beginJoining()
         #expect(bench.joined(.notCoordinator) == ["find"])
         #expect(bench.give(.coordinatorFound) == [])
         #expect(bench.tick(after: 100) == ["join "])
@@ -102,9 +96,7 @@ private let closed = ClientError(.connectionClosed, "test")
 
     @Test func `a coordinator that loads is asked again`() {
         var bench = MemberBench()
-        bench.give(.subscribed(["t"], followsNewTopics: false))
-        bench.give(.polled)
-        bench.give(.coordinatorFound)
+        bench.beginJoining()
         #expect(bench.joined(.coordinatorLoadInProgress) == [])
         #expect(bench.tick(after: 100) == ["join "])
     }
@@ -114,9 +106,7 @@ private let closed = ClientError(.connectionClosed, "test")
     ])
     func `what keeps a member out is told, and tried again`(error: ErrorCode) {
         var bench = MemberBench()
-        bench.give(.subscribed(["t"], followsNewTopics: false))
-        bench.give(.polled)
-        bench.give(.coordinatorFound)
+        bench.beginJoining()
         #expect(bench.joined(error) == ["fail \(error)"])
         #expect(bench.tick(after: 100) == ["join "])
     }
@@ -327,9 +317,7 @@ private let closed = ClientError(.connectionClosed, "test")
 
     @Test func `a static leader that comes back leaves the assignment as it is`() {
         var bench = MemberBench(instanceID: "one")
-        bench.give(.subscribed(["t"], followsNewTopics: false))
-        bench.give(.polled)
-        bench.give(.coordinatorFound)
+        bench.beginJoining()
         #expect(bench.joined(leader: "m", members: [("m", ["t"])], skip: true) == ["sync 1"])
         #expect(bench.lastSync.assignments.isEmpty)
     }
@@ -338,9 +326,7 @@ private let closed = ClientError(.connectionClosed, "test")
 
     @Test func `the leader notices new partitions and has the group rebalance`() {
         var bench = MemberBench()
-        bench.give(.subscribed(["t"], followsNewTopics: false))
-        bench.give(.polled)
-        bench.give(.coordinatorFound)
+        bench.beginJoining()
         _ = bench.joined(leader: "m", members: [("m", ["t"])])
         _ = bench.counted(["t": 2])
         _ = bench.synced(.none, [partition(0), partition(1)])
@@ -356,9 +342,7 @@ private let closed = ClientError(.connectionClosed, "test")
 
     @Test func `a topic that is missing is looked for more often`() {
         var bench = MemberBench()
-        bench.give(.subscribed(["t"], followsNewTopics: false))
-        bench.give(.polled)
-        bench.give(.coordinatorFound)
+        bench.beginJoining()
         _ = bench.joined(leader: "m", members: [("m", ["t"])])
         _ = bench.counted([:])
         _ = bench.synced()

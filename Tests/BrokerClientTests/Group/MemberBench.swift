@@ -107,11 +107,16 @@ struct MemberBench {
         give(.heartbeatAnswered(request: beat, .success(error)))
     }
 
-    /// Subscribes to t and becomes a member that holds partitions.
-    mutating func settle(_ partitions: [TopicPartition] = [partition(0), partition(1)]) {
+    /// Subscribes to t, and gets as far as its first JoinGroup.
+    mutating func beginJoining() {
         give(.subscribed(["t"], followsNewTopics: false))
         give(.polled)
         give(.coordinatorFound)
+    }
+
+    /// Subscribes to t and becomes a member that holds partitions.
+    mutating func settle(_ partitions: [TopicPartition] = [partition(0), partition(1)]) {
+        beginJoining()
         _ = joined(.memberIdRequired)
         _ = joined()
         _ = synced(.none, partitions)
