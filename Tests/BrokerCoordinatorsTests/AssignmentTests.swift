@@ -92,12 +92,8 @@ struct AssignmentTests {
         #expect(bench.synced(bench.sync("g", "foreign", 1))?.errorCode == .unknownMemberId)
         #expect(bench.synced(bench.sync("other", ids[0], 1))?.errorCode == .unknownMemberId)
         let call = bench.call()
-        var request = SyncGroupRequest()
-        request.groupID = "g"
-        request.memberID = ids[0]
-        request.generationID = 1
-        request.protocolType = "consumer"
-        request.protocolName = "other"
+        let request = SyncGroupRequest(
+            groupID: "g", generationID: 1, memberID: ids[0], protocolType: "consumer", protocolName: "other")
         bench.shard.sync(request, call, at: bench.now)
         bench.settle()
         #expect(bench.synced(call)?.errorCode == .inconsistentGroupProtocol)

@@ -83,25 +83,16 @@ struct ClassicConsumer {
         subscription.ownedPartitions = owned.isEmpty ? [] : [.init(topic: "t", partitions: owned.map(\.partition))]
         subscription.generationID = generation
         let metadata = (try? ConsumerProtocol.encode(subscription, version: 2)) ?? ByteBuffer()
-        var request = JoinGroupRequest()
-        request.groupID = "g"
-        request.memberID = id
-        request.groupInstanceID = instance
-        request.sessionTimeoutMs = 10_000
-        request.rebalanceTimeoutMs = 8_000
-        request.protocolType = "consumer"
-        request.protocols = [.init(name: protocolName, metadata: metadata)]
+        let request = JoinGroupRequest(
+            groupID: "g", sessionTimeoutMs: 10_000, rebalanceTimeoutMs: 8_000, memberID: id, groupInstanceID: instance,
+            protocolType: "consumer", protocols: [.init(name: protocolName, metadata: metadata)])
         step = .joining(bench.join(request, topics.now))
     }
 
     private mutating func sync(_ bench: GroupBench, _ topics: BenchTopics, _ answer: JoinGroupResponse) {
-        var request = SyncGroupRequest()
-        request.groupID = "g"
-        request.memberID = id
-        request.groupInstanceID = instance
-        request.generationID = generation
-        request.protocolType = answer.protocolType
-        request.protocolName = answer.protocolName
+        var request = SyncGroupRequest(
+            groupID: "g", generationID: generation, memberID: id, groupInstanceID: instance,
+            protocolType: answer.protocolType, protocolName: answer.protocolName)
         if answer.leader == id { request.assignments = assign(answer.members, topics["t"] ?? 0) }
         step = .syncing(bench.sync(request, topics.now))
     }

@@ -57,11 +57,8 @@ struct BenchConsumer {
 
     /// The request to send next; the first one tells everything.
     mutating func request() -> ConsumerGroupHeartbeatRequest {
-        var request = ConsumerGroupHeartbeatRequest()
-        request.groupID = "g"
-        request.memberID = id
-        request.instanceID = instance
-        request.memberEpoch = epoch
+        var request = ConsumerGroupHeartbeatRequest(
+            groupID: "g", memberID: id, memberEpoch: epoch, instanceID: instance)
         if epoch == 0 || !hasToldAll {
             request.rebalanceTimeoutMs = 5_000
             request.subscribedTopicNames = topics
@@ -115,11 +112,8 @@ extension GroupBench {
     }
 
     func leave(_ consumer: BenchConsumer, forGood: Bool = true, topics: BenchTopics = BenchTopics([:])) {
-        var request = ConsumerGroupHeartbeatRequest()
-        request.groupID = "g"
-        request.memberID = consumer.id
-        request.instanceID = consumer.instance
-        request.memberEpoch = forGood ? -1 : -2
+        let request = ConsumerGroupHeartbeatRequest(
+            groupID: "g", memberID: consumer.id, memberEpoch: forGood ? -1 : -2, instanceID: consumer.instance)
         let heartbeat = ConsumerHeartbeat(
             request: request, client: GroupClient(id: "c", address: "192.0.2.1"), topics: topics.now, newID: "",
             sessionTimeout: 45_000, interval: 5_000)

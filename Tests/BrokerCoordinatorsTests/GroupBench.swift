@@ -87,14 +87,10 @@ final class GroupBench {
         version: Int16 = 9
     ) -> CallToken {
         let call = call()
-        var request = JoinGroupRequest()
-        request.groupID = group
-        request.memberID = member
-        request.groupInstanceID = instance
-        request.sessionTimeoutMs = session
-        request.rebalanceTimeoutMs = rebalance
-        request.protocolType = type
-        request.protocols = protocols.map { .init(name: $0.0, metadata: subscription(to: $0.1)) }
+        let request = JoinGroupRequest(
+            groupID: group, sessionTimeoutMs: session, rebalanceTimeoutMs: rebalance, memberID: member,
+            groupInstanceID: instance, protocolType: type,
+            protocols: protocols.map { .init(name: $0.0, metadata: subscription(to: $0.1)) })
         shard.join(
             GroupJoin(
                 request: request, version: version, client: GroupClient(id: "client", address: "10.0.0.1"), call: call,
@@ -124,11 +120,8 @@ final class GroupBench {
         instance: String? = nil
     ) -> CallToken {
         let call = call()
-        var request = SyncGroupRequest()
-        request.groupID = group
-        request.memberID = member
-        request.generationID = generation
-        request.groupInstanceID = instance
+        var request = SyncGroupRequest(
+            groupID: group, generationID: generation, memberID: member, groupInstanceID: instance)
         request.assignments = assigning.sorted { $0.key < $1.key }.map {
             .init(memberID: $0.key, assignment: ByteBuffer(string: $0.value))
         }
@@ -140,11 +133,8 @@ final class GroupBench {
     func heartbeat(
         _ group: String = "g", _ member: String, _ generation: Int32, instance: String? = nil
     ) -> ErrorCode {
-        var request = HeartbeatRequest()
-        request.groupID = group
-        request.memberID = member
-        request.generationID = generation
-        request.groupInstanceID = instance
+        let request = HeartbeatRequest(
+            groupID: group, generationID: generation, memberID: member, groupInstanceID: instance)
         defer { settle() }
         return shard.heartbeat(request, at: now)
     }
@@ -163,11 +153,8 @@ final class GroupBench {
         by producer: ProducerID? = nil
     ) -> CallToken {
         let call = call()
-        var request = OffsetCommitRequest()
-        request.groupID = group
-        request.memberID = member
-        request.generationIDOrMemberEpoch = generation
-        request.retentionTimeMs = retention
+        var request = OffsetCommitRequest(
+            groupID: group, generationIDOrMemberEpoch: generation, memberID: member, retentionTimeMs: retention)
         request.topics = [
             .init(
                 name: topic,

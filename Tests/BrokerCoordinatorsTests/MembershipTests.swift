@@ -227,10 +227,7 @@ struct MembershipTests {
         var refused = 0
         for _ in 0..<70 {
             let call = bench.call()
-            var request = JoinGroupRequest()
-            request.groupID = "g"
-            request.sessionTimeoutMs = 10_000
-            request.protocolType = "consumer"
+            var request = JoinGroupRequest(groupID: "g", sessionTimeoutMs: 10_000, protocolType: "consumer")
             // With its name it is a mebibyte.
             request.protocols = [.init(name: "range", metadata: ByteBuffer(repeating: 7, count: (1 << 20) - 5))]
             bench.shard.join(

@@ -12,13 +12,10 @@ struct RemovalTests {
 
     private func join(_ bench: GroupBench, member: String, byteCount: Int) -> CallToken {
         let call = bench.call()
-        var request = JoinGroupRequest()
-        request.groupID = "g"
-        request.memberID = member
-        request.sessionTimeoutMs = 10_000
-        request.rebalanceTimeoutMs = 30_000
-        request.protocolType = "consumer"
-        request.protocols = [.init(name: "range", metadata: ByteBuffer(repeating: 7, count: byteCount))]
+        let request = JoinGroupRequest(
+            groupID: "g", sessionTimeoutMs: 10_000, rebalanceTimeoutMs: 30_000, memberID: member,
+            protocolType: "consumer",
+            protocols: [.init(name: "range", metadata: ByteBuffer(repeating: 7, count: byteCount))])
         bench.shard.join(
             GroupJoin(
                 request: request, version: 3, client: GroupClient(id: "c", address: "h"), call: call,

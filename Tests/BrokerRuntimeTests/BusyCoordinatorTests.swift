@@ -109,9 +109,7 @@ struct BusyCoordinatorTests {
         let door = DispatchSemaphore(value: 0)
         await holdShard(of: "g", broker, door)
         func commit(_ offset: Int64) -> OffsetCommitRequest {
-            var request = OffsetCommitRequest()
-            request.groupID = "g"
-            request.generationIDOrMemberEpoch = -1
+            var request = OffsetCommitRequest(groupID: "g", generationIDOrMemberEpoch: -1)
             request.topics = [.init(name: "t", partitions: [.init(partitionIndex: 0, committedOffset: offset)])]
             return request
         }

@@ -17,9 +17,7 @@ struct GroupCoordinatorTests {
     private let quick = ["group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "5"]
 
     private func commitRequest(_ offset: Int64, of topic: String = "t", group: String = "g") -> OffsetCommitRequest {
-        var request = OffsetCommitRequest()
-        request.groupID = group
-        request.generationIDOrMemberEpoch = -1
+        var request = OffsetCommitRequest(groupID: group, generationIDOrMemberEpoch: -1)
         request.topics = [.init(name: topic, partitions: [.init(partitionIndex: 0, committedOffset: offset)])]
         return request
     }
@@ -44,12 +42,9 @@ struct GroupCoordinatorTests {
     }
 
     private func member(of group: String, _ client: TestClient) async throws -> JoinGroupResponse {
-        var request = JoinGroupRequest()
-        request.groupID = group
-        request.sessionTimeoutMs = 10_000
-        request.rebalanceTimeoutMs = 10_000
-        request.protocolType = "consumer"
-        request.protocols = [.init(name: "range")]
+        var request = JoinGroupRequest(
+            groupID: group, sessionTimeoutMs: 10_000, rebalanceTimeoutMs: 10_000, protocolType: "consumer",
+            protocols: [.init(name: "range")])
         request.memberID = try await client.call(request, version: 9).memberID
         return try await client.call(request, version: 9)
     }
@@ -76,12 +71,9 @@ struct GroupCoordinatorTests {
         _ = try await find(client: client)
         #expect(try await commit(42, client) == .none)
         let joined = try await member(of: "members", client)
-        var sync = SyncGroupRequest()
-        sync.groupID = "members"
-        sync.memberID = joined.memberID
-        sync.generationID = joined.generationID
-        sync.protocolType = "consumer"
-        sync.protocolName = "range"
+        var sync = SyncGroupRequest(
+            groupID: "members", generationID: joined.generationID, memberID: joined.memberID, protocolType: "consumer",
+            protocolName: "range")
         sync.assignments = [.init(memberID: joined.memberID, assignment: ByteBuffer(string: "mine"))]
         #expect(try await client.call(sync, version: 5).errorCode == .none)
         await broker.stop()
@@ -93,10 +85,8 @@ struct GroupCoordinatorTests {
         #expect(offset == 42)
         // That group is in another partition, which is loaded by itself.
         while try await committed("t", group: "members", client) == nil {}
-        var heartbeat = HeartbeatRequest()
-        heartbeat.groupID = "members"
-        heartbeat.memberID = joined.memberID
-        heartbeat.generationID = joined.generationID
+        let heartbeat = HeartbeatRequest(
+            groupID: "members", generationID: joined.generationID, memberID: joined.memberID)
         #expect(try await client.call(heartbeat, version: 4).errorCode == .none)
         #expect(String(buffer: try await client.call(sync, version: 5).assignment) == "mine")
         await broker.stop()
@@ -207,10 +197,7 @@ struct GroupCoordinatorTests {
         let client = try await TestClient(broker)
         try await client.create("t1")
         _ = try await find(client: client)
-        var request = ConsumerGroupHeartbeatRequest()
-        request.groupID = "g"
-        request.memberID = "m"
-        request.rebalanceTimeoutMs = 10_000
+        var request = ConsumerGroupHeartbeatRequest(groupID: "g", memberID: "m", rebalanceTimeoutMs: 10_000)
         request.subscribedTopicRegex = "t.*"
         request.topicPartitions = []
         let joined = try await client.call(request, version: 1)
@@ -275,11 +262,8 @@ struct GroupCoordinatorTests {
         let broker = try await brokers.start(["group.initial.rebalance.delay.ms": "60000"], isEphemeral: true)
         let client = try await TestClient(broker)
         _ = try await find(client: client)
-        var request = JoinGroupRequest()
-        request.groupID = "g"
-        request.sessionTimeoutMs = 10_000
-        request.protocolType = "consumer"
-        request.protocols = [.init(name: "range")]
+        let request = JoinGroupRequest(
+            groupID: "g", sessionTimeoutMs: 10_000, protocolType: "consumer", protocols: [.init(name: "range")])
         let waiting = try await client.send(request, version: 3)
         // Requests of one connection are begun in order: the join is taken in first.
         let deletion = try await client.send(
