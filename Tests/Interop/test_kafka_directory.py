@@ -125,10 +125,6 @@ def whole_log(wire, name, partition, start, isolation=READ_UNCOMMITTED):
         offset = found[-1][0][1] + 1
 
 
-def headers_of(wire, name, partition, start):
-    return [header for header, _ in whole_log(wire, name, partition, start)[0]]
-
-
 def committed_offsets(batches, aborted):
     """The offsets that are left when a reader leaves out control batches and what belongs to aborted transactions."""
     ongoing, kept, waiting = set(), [], sorted(aborted, key=lambda entry: entry[1])
