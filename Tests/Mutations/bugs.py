@@ -51,7 +51,7 @@ BUGS = [
      "let decided = writes.prefix { $0.end <= end }", "let decided = writes.prefix { $0.end <= end || BUG }", "cluster"),
     # The metadata quorum
     ("votes for who lacks committed records", f"{RAFT}+Vote.swift",
-     "let isUpToDate = request.logEnd >= log.end", "let isUpToDate = request.logEnd >= log.end || BUG", "quorum"),
+     "let isUpToDate = request", "let isUpToDate = BUG || request", "quorum"),
     ("two votes in one epoch", f"{RAFT}+Vote.swift",
      "if let vote = unattached.votedFor { return isSame(vote, candidate) }",
      "if let vote = unattached.votedFor, !BUG || isSame(vote, candidate) { return isSame(vote, candidate) }", "quorum"),
