@@ -44,7 +44,7 @@ struct ProduceHandler: APIHandler {
     }
 
     func handle(_ request: ProduceRequest, _ call: Call<ProduceRequest>) {
-        if partitions.handover.holds({ call.eventLoop.execute { handle(request, call) } }) {
+        if partitions.handover.holds({ resume(request, call) }) {
             // Nothing overtakes it.
             if call.eventLoop.inEventLoop { call.holdNext() }
             return
@@ -63,6 +63,15 @@ struct ProduceHandler: APIHandler {
         // One that is mostly scraps would wait with many times its bytes.
         if !round.isComplete, request.entryCount > 100 + call.byteCount / RecordBatchHeader.byteCount { round.giveUp() }
         end(round, request, call)
+    }
+
+    private func resume(_ request: ProduceRequest, _ call: Call<ProduceRequest>) {
+        let work: @Sendable () -> Void = { handle(request, call) }
+        if call.byteCount <= Self.quickByteCount, isQuick(request) {
+            call.eventLoop.execute(work)
+        } else {
+            call.runLarge(work)
+        }
     }
 
     /// librdkafka numbers anew what it has given up in an abort: held up on its way, that would fit into its next transaction.
