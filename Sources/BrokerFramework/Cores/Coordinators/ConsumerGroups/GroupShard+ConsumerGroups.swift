@@ -216,13 +216,13 @@ extension GroupShard {
         _ members: [LeaveGroupRequest.MemberIdentity], from id: String, _ call: CallToken, at now: CoordinatorTime
     ) {
         context.now = now
+        let isBusy = context.isChanging(id)
+        // A member that closes does not ask again. And an upgrade that is being written would bring it back.
+        if isBusy, members.count == 1 { return context.wait(for: id, .leave(members[0], call)) }
         guard let group = consumerGroups[id] else {
             let answers = leave(id, members, at: now)
             return context.reply(call, .left(answers))
         }
-        let isBusy = context.isChanging(id)
-        // A member that closes does not ask again.
-        if isBusy, members.count == 1 { return context.wait(for: id, .leave(members[0], call)) }
         var instances: [String: String] = [:]
         for member in group.members.values {
             if let instance = member.instanceID { instances[instance] = member.id }
