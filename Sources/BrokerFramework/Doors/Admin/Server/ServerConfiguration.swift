@@ -48,7 +48,7 @@ enum ServerConfiguration {
     /// The configured listeners, the first of the clients' on another port.
     private static func listeners(of values: [String: String], with port: Int) -> String {
         var listeners = ConfigDefinition.items(of: values["listeners"] ?? "PLAINTEXT://:9092")
-        let controllers = ConfigDefinition.items(of: values["controller.listener.names"]?.uppercased() ?? "")
+        let controllers = ConfigDefinition.items(of: values["controller.listener.names"]?.uppercased() ?? "CONTROLLER")
         let index = listeners.firstIndex { !controllers.contains(Endpoint($0)?.name ?? "") } ?? 0
         // What cannot be read stays for the start to refuse: nothing that is open to all must take its place.
         if var first = listeners.dropFirst(index).first.flatMap({ Endpoint($0) }) {
