@@ -16,11 +16,11 @@ struct ListenerPlan: Sendable {
     init(_ config: BrokerConfig) throws(BrokerStartError) {
         let controllerNames = config.controllerListeners
         var all = try Self.parse("listeners", config)
-        do throws(BrokerConfigError) {
+        do throws(PluginError) {
             for index in all.indices {
                 all[index].securityProtocol = try config.securityProtocol(of: all[index].name).rawValue
             }
-        } catch { throw BrokerStartError(error.description) }
+        } catch { throw BrokerStartError(error.message) }
         brokerListeners = all.filter { !controllerNames.contains($0.name) }
         controllerListeners = all.filter { controllerNames.contains($0.name) }
         advertised = try Self.parse("advertised.listeners", config).map { endpoint in

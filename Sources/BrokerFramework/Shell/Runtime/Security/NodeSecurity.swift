@@ -30,7 +30,7 @@ struct NodeSecurity: Sendable {
         do throws(PluginError) {
             var servers: [String: Encryption] = [:]
             for listener in listeners {
-                let kind = try Self.securityProtocol(of: listener, config)
+                let kind = try config.securityProtocol(of: listener)
                 if kind.usesTLS {
                     servers[listener] = Encryption(
                         try Self.provider(plugins, listener).server(config.tlsSettings(of: listener)))
@@ -66,14 +66,6 @@ struct NodeSecurity: Sendable {
             (self.brokers, self.controllers) = (brokers, controllers)
             self.clients = clients
         } catch { throw BrokerStartError(error.message) }
-    }
-
-    private static func securityProtocol(
-        of listener: String, _ config: BrokerConfig
-    ) throws(PluginError) -> SecurityProtocol {
-        do throws(BrokerConfigError) { return try config.securityProtocol(of: listener) } catch {
-            throw .reject(error.description)
-        }
     }
 
     private static func provider(_ plugins: BrokerPlugins, _ listener: String) throws(PluginError) -> any TLSProvider {
@@ -121,7 +113,7 @@ struct NodeSecurity: Sendable {
     ) throws(PluginError) -> OutboundSecurity {
         var security = OutboundSecurity()
         guard let listener else { return security }
-        let kind = try securityProtocol(of: listener, config)
+        let kind = try config.securityProtocol(of: listener)
         if kind.usesTLS {
             let encryption = Encryption(try provider(plugins, listener).client(config.tlsSettings(of: listener)))
             clients.append(encryption)
@@ -142,7 +134,7 @@ struct NodeSecurity: Sendable {
     ) throws(BrokerStartError) -> ListenerSecurity {
         do throws(PluginError) {
             var security = ListenerSecurity()
-            security.securityProtocol = try Self.securityProtocol(of: name, config)
+            security.securityProtocol = try config.securityProtocol(of: name)
             if let encryption = servers[name] { security.encryption = { encryption.endpoint } }
             var mechanisms: [String: ServerLogins.Offer] = [:]
             if security.securityProtocol.usesSASL {

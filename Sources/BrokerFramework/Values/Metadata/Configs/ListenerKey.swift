@@ -99,15 +99,15 @@ extension BrokerConfig {
     /// How a listener protects its connections.
     ///
     /// - Throws: a name that stands for no protocol.
-    package func securityProtocol(of listener: String) throws(BrokerConfigError) -> SecurityProtocol {
+    package func securityProtocol(of listener: String) throws(PluginError) -> SecurityProtocol {
         let entries = list("listener.security.protocol.map").map { $0.uppercased().split(separator: ":") }
         // To pass an entry over would leave a listener with the protocol that it is named after.
         var named: Set<Substring> = []
         for entry in entries {
             guard entry.count == 2, !entry[0].contains(where: \.isWhitespace), named.insert(entry[0]).inserted else {
-                throw BrokerConfigError(problems: [
+                throw PluginError.reject(
                     "listener.security.protocol.map must name each listener once, as NAME:PROTOCOL, with commas between them."
-                ])
+                )
             }
         }
         let mapped = entries.first { $0[0] == listener }.map { ConfigDefinition.trimmed(String($0[1])) }
@@ -121,9 +121,9 @@ extension BrokerConfig {
             || !values.keys.contains { ["ssl.", "sasl.", "listener.name."].contains(where: $0.hasPrefix) }
         if mapped == nil, entries.isEmpty, isOpen, isMeantOpen { return .plaintext }
         let names = SecurityProtocol.allCases.map(\.name).joined(separator: ", ")
-        throw BrokerConfigError(problems: [
+        throw PluginError.reject(
             mapped.map { "listener.security.protocol.map gives \(listener) the protocol \($0); there are \(names)." }
                 ?? "The listener \(listener) has no entry in listener.security.protocol.map: add \(listener):SASL_SSL, for example."
-        ])
+        )
     }
 }
