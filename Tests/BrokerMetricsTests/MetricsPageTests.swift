@@ -66,13 +66,4 @@ struct MetricsPageTests {
     }
 
     @Test func `a metric nobody has a sample of is left out`() { #expect(text(MetricsPage()).isEmpty) }
-
-    @Test func `every collector is asked at every scrape`() {
-        let registry = MetricsRegistry()
-        let cells = AtomicCells(count: 1)
-        registry.add { [gauge] page in page.add(gauge, cells[0]) }
-        #expect(text(registry.scrape()).hasSuffix("b 0\n"))
-        cells.add(5, at: 0)
-        #expect(text(registry.scrape()).hasSuffix("b 5\n"))
-    }
 }

@@ -1,7 +1,6 @@
 import BrokerCommitLog
 import BrokerController
 import BrokerMetadata
-import BrokerMetrics
 import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
@@ -31,7 +30,6 @@ struct BrokerAssembly {
 
     private mutating func assemble(isEphemeral: Bool, formatsEmptyDirectories: Bool) async throws -> Broker {
         let operations = Operations(world: world)
-        operations.registerOwnMetrics()
         let door = try await OperationsServer.start(
             operations, config: config, tls: plugins.tls, logger: logger)
         shutdown.add { await door?.stop() }
@@ -238,7 +236,7 @@ struct BrokerAssembly {
         let collectors = BrokerCollectors(
             cluster: basis.cluster, config: config, data: data, quorum: quorum, clients: clients,
             containment: basis.directory.containment)
-        operations.metrics.add(collectors.collect)
+        operations.collect(by: collectors)
         operations.requireReady { [groups = data.groups] in groups.health("groups") }
         operations.requireReady { [transactions = data.transactions] in transactions.health("transactions") }
         operations.requireReady { [containment = basis.directory.containment] in containment.health }

@@ -208,24 +208,22 @@ struct BrokerCollectors: Sendable {
 
 extension Operations {
     /// The metrics that are there before any other part of the broker: its state, its recovery, its process.
-    func registerOwnMetrics() {
-        metrics.add { [progress, world] page in
-            let now = progress.snapshot
-            page.add(.brokerState, now.phase.kafkaState)
-            page.add(.remainingLogs, now.partitionCount - now.recoveredCount)
-            page.add(.recoveredBytes, now.recoveredByteCount)
-            page.add(.buildInfo, of: [BrokerRelease.version, BrokerRelease.kafkaVersion], 1)
-            let usage = ProcessUsage.current
-            page.add(.residentMemory, usage.residentByteCount)
-            page.add(.virtualMemory, usage.virtualByteCount)
-            page.add(.cpuSeconds, usage.cpuSeconds)
-            page.add(.openDescriptors, usage.openDescriptorCount)
-            page.add(.maximumDescriptors, usage.maximumDescriptorCount)
-            page.add(.threadCount, usage.threadCount)
-            page.add(.diskReadBytes, usage.diskReadByteCount)
-            page.add(.diskWriteBytes, usage.diskWriteByteCount)
-            page.add(.startTime, Double(world.wallTime().milliseconds) / 1000 - usage.ageSeconds)
-        }
+    func collectOwn(into page: inout MetricsPage) {
+        let now = progress.snapshot
+        page.add(.brokerState, now.phase.kafkaState)
+        page.add(.remainingLogs, now.partitionCount - now.recoveredCount)
+        page.add(.recoveredBytes, now.recoveredByteCount)
+        page.add(.buildInfo, of: [BrokerRelease.version, BrokerRelease.kafkaVersion], 1)
+        let usage = ProcessUsage.current
+        page.add(.residentMemory, usage.residentByteCount)
+        page.add(.virtualMemory, usage.virtualByteCount)
+        page.add(.cpuSeconds, usage.cpuSeconds)
+        page.add(.openDescriptors, usage.openDescriptorCount)
+        page.add(.maximumDescriptors, usage.maximumDescriptorCount)
+        page.add(.threadCount, usage.threadCount)
+        page.add(.diskReadBytes, usage.diskReadByteCount)
+        page.add(.diskWriteBytes, usage.diskWriteByteCount)
+        page.add(.startTime, Double(world.wallTime().milliseconds) / 1000 - usage.ageSeconds)
     }
 }
 

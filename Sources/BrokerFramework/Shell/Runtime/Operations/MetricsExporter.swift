@@ -44,7 +44,7 @@ final class MetricsExporter: Sendable {
     func export() {
         guard !isUnderWay.exchange(true, ordering: .relaxed) else { return }
         let now = operations.world.wallTime().milliseconds
-        let page = operations.metrics.scrape().openTelemetry(of: resource, since: begun, at: now)
+        let page = operations.scrape().openTelemetry(of: resource, since: begun, at: now)
         HTTPAnswer.of(
             "/v1/metrics", host: collector.host, port: collector.port, posting: ByteBuffer(bytes: page),
             timeout: .seconds(10)

@@ -1,4 +1,4 @@
-package import BrokerMetrics
+internal import BrokerMetrics
 package import BrokerWorld
 package import NIOCore
 internal import Synchronization
@@ -12,13 +12,13 @@ package final class Operations: Sendable {
     package typealias ReadinessCheck = @Sendable () -> HealthCheck
 
     package let progress = StartProgress()
-    package let metrics = MetricsRegistry()
     let world: World
 
     private struct State: Sendable {
         var pulses: [ThreadPulse] = []
         var standing: (@Sendable () -> HealthReport.Standing)?
         var checks: [ReadinessCheck] = []
+        var collectors: BrokerCollectors?
         var console: ConsoleDoor?
     }
 
@@ -46,6 +46,17 @@ package final class Operations: Sendable {
     /// From now on `/readyz` knows how the broker stands.
     func follow(_ standing: @escaping @Sendable () -> HealthReport.Standing) {
         state.withLock { $0.standing = standing }
+    }
+
+    /// From now on the metrics of all parts are told.
+    func collect(by collectors: BrokerCollectors) { state.withLock { $0.collectors = collectors } }
+
+    /// The metrics as of now. Unlike the rest, this may wait for the broker's threads.
+    func scrape() -> MetricsPage {
+        var page = MetricsPage()
+        collectOwn(into: &page)
+        state.withLock { $0.collectors }?.collect(into: &page)
+        return page
     }
 
     package var readiness: HealthReport {

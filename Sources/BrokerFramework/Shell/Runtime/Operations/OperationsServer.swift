@@ -21,7 +21,7 @@ struct OperationsServer: Sendable {
     ) async throws(BrokerStartError) -> OperationsServer? {
         let plan = try HTTPListenerPlan(config)
         guard let first = plan.endpoints.first else { return nil }
-        let page = SharedPage(operations.metrics)
+        let page = SharedPage(operations)
         let encryption = plan.isEncrypted ? Encryption(try encryption(config, tls)) : nil
         let rules = AccessRules(token: config.text("http.token"), listener: first)
         let door = WebSocketDoor { request in

@@ -11,9 +11,9 @@ final class SharedPage: Sendable {
     }
 
     private let state = Mutex(State())
-    private let metrics: MetricsRegistry
+    private let operations: Operations
 
-    init(_ metrics: MetricsRegistry) { self.metrics = metrics }
+    init(_ operations: Operations) { self.operations = operations }
 
     /// The page as of now or later.
     func make(_ format: MetricsPage.Format, on eventLoop: any EventLoop) -> EventLoopFuture<ByteBuffer> {
@@ -33,7 +33,7 @@ final class SharedPage: Sendable {
                 return exchange(&state.waiting, with: [])
             }
             guard !waiting.isEmpty else { return }
-            let page = metrics.scrape()
+            let page = operations.scrape()
             for (format, all) in Dictionary(grouping: waiting, by: \.format) {
                 let bytes = ByteBuffer(bytes: page.text(format))
                 for one in all { one.promise.succeed(bytes) }
