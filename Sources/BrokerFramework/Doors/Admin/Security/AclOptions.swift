@@ -29,14 +29,6 @@ struct AclOptions: ParsableArguments {
         if hosts.count > 1 { throw ValidationError("Give the command once for each address of --from.") }
     }
 
-    /// The operations and resources that are named.
-    struct Subject: Hashable {
-        var operation: AclOperation?
-        var resource: ResourceType
-        var pattern: AccessControlEntry.PatternType
-        var name: String
-    }
-
     /// The host as a broker spells a client's; nil if it is no address that one can have.
     var address: String? {
         let address = host.flatMap { try? SocketAddress(ipAddress: $0, port: 0) }?.ipAddress
@@ -55,30 +47,29 @@ struct AclOptions: ParsableArguments {
 
     var isEmpty: Bool { host == nil && [read, write, group, transaction, operation].allSatisfy(\.isEmpty) }
 
-    var subjects: [Subject] {
-        get throws(CommandFailure) {
-            func all(_ names: [String], _ operation: AclOperation, _ resource: ResourceType) -> [Subject] {
-                names.map { Self.subject($0, operation, resource) }
-            }
-            var subjects =
-                all(read, .read, .topic) + all(write, .write, .topic) + all(group, .read, .group)
-                + all(transaction, .write, .transactionalID)
-            for text in operation { subjects.append(try Self.subject(text)) }
-            guard !subjects.isEmpty else {
-                throw CommandFailure(
-                    "Say what for: --read, --write, --group, --transaction or --operation.", kind: .usage)
-            }
-            return subjects
+    /// The rules that say that of a user.
+    func entries(_ permission: AccessControlEntry.Permission, _ user: String) throws(CommandFailure)
+        -> [AccessControlEntry]
+    {
+        var subjects: [Subject] = []
+        for name in read { subjects.append((.read, .topic, name)) }
+        for name in write { subjects.append((.write, .topic, name)) }
+        for name in group { subjects.append((.read, .group, name)) }
+        for name in transaction { subjects.append((.write, .transactionalID, name)) }
+        for text in operation { subjects.append(try Self.subject(text)) }
+        guard !subjects.isEmpty else {
+            throw CommandFailure("Say what for: --read, --write, --group, --transaction or --operation.", kind: .usage)
+        }
+        return subjects.map { subject -> AccessControlEntry in
+            let name = subject.resource == .user && subject.name != "*" ? Self.principal(subject.name) : subject.name
+            let isPrefix = name.count > 1 && name.hasSuffix("*")
+            return AccessControlEntry(
+                permission, Self.principal(user), host: host ?? "*", to: subject.operation, on: subject.resource,
+                isPrefix ? .prefixed : .literal, named: isPrefix ? String(name.dropLast()) : name)
         }
     }
 
-    private static func subject(_ name: String, _ operation: AclOperation?, _ resource: ResourceType) -> Subject {
-        let name = resource == .user && name != "*" ? principal(name) : name
-        let isPrefix = name.count > 1 && name.hasSuffix("*")
-        return Subject(
-            operation: operation, resource: resource, pattern: isPrefix ? .prefixed : .literal,
-            name: isPrefix ? String(name.dropLast()) : name)
-    }
+    private typealias Subject = (operation: AclOperation?, resource: ResourceType, name: String)
 
     private static func subject(_ text: String) throws(CommandFailure) -> Subject {
         let parts = text.split(separator: ":", maxSplits: 2).map(String.init)
@@ -93,18 +84,7 @@ struct AclOptions: ParsableArguments {
                     + ResourceType.allCases.map(\.words).joined(separator: ", ") + ".")
         }
         let operation = AclOperation.allCases.first { $0.words == parts[0] }
-        return subject(parts.count == 3 ? parts[2] : "kafka-cluster", operation, resource)
-    }
-
-    /// The rules that say that of a user.
-    func entries(_ permission: AccessControlEntry.Permission, _ user: String) throws(CommandFailure)
-        -> [AccessControlEntry]
-    {
-        try subjects.map { subject in
-            AccessControlEntry(
-                permission, Self.principal(user), host: host ?? "*", to: subject.operation, on: subject.resource,
-                subject.pattern, named: subject.name)
-        }
+        return (operation, resource, parts.count == 3 ? parts[2] : "kafka-cluster")
     }
 
     /// Makes the rules, and says them.
@@ -113,10 +93,10 @@ struct AclOptions: ParsableArguments {
     ) async throws {
         let entries = try entries(permission, user)
         try checkHost()
-        for subject in try subjects where subject.resource == .topic && subject.name != "*" {
-            guard subject.name.contains(where: "*?, ".contains) else { continue }
+        for entry in entries where entry.resource == .topic && entry.name != "*" {
+            guard entry.name.contains(where: "*?, ".contains) else { continue }
             throw CommandFailure(
-                "'\(subject.name)' would match no topic.", kind: .usage,
+                "'\(entry.name)' would match no topic.", kind: .usage,
                 advice: "Repeat the option for each topic. A star counts only at the end.")
         }
         try await connection.withAdmin { admin in

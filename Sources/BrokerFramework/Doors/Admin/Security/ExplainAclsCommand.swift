@@ -22,7 +22,7 @@ struct ExplainAclsCommand: AsyncParsableCommand {
 
     func run() async throws {
         AclOptions.noteMeaning(of: user)
-        let subjects = try acls.subjects
+        let subjects = try acls.entries(.allow, user)
         try acls.checkHost()
         try await connection.withAdmin { admin in
             let entries = try await admin.acls()
