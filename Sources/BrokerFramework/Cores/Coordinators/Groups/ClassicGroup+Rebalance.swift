@@ -16,7 +16,7 @@ extension ClassicGroup {
         }
         context.cancel(.sync, of: id)
         let isFirst = state == .empty
-        move(to: .preparingRebalance, at: context.now)
+        move(to: .preparingRebalance, at: context.now.wall)
         if !isFirst, allHaveJoined { return completeJoin(&context) }
         guard isFirst else { return context.set(.join, of: id, in: rebalanceTimeout) }
         // The first members of a group seldom come alone: they wait a little for the others.

@@ -35,7 +35,7 @@ extension ClassicGroup {
             add(restored)
         }
         leader = value.leader
-        restore(members.isEmpty ? .empty : .stable, since: Timestamp(value.currentStateTimestamp))
+        move(to: members.isEmpty ? .empty : .stable, at: Timestamp(value.currentStateTimestamp))
         noteSubscriptions()
     }
 }

@@ -58,7 +58,7 @@ extension ClassicGroup {
             forgetAssignments(failure, &context)
             return prepareRebalance(&context)
         }
-        move(to: .stable, at: context.now)
+        move(to: .stable, at: context.now.wall)
         for member in members.values {
             if let call = member.sync { tell(member.id, call, &context) }
         }

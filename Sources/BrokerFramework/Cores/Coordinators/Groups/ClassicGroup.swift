@@ -66,10 +66,10 @@ package struct ClassicGroup: Sendable {
     /// Whether nothing would be lost if the group were forgotten, its offsets apart.
     var isTrivial: Bool { isBlank && pendingMembers.isEmpty }
 
-    mutating func move(to state: State, at now: CoordinatorTime) {
+    mutating func move(to state: State, at time: Timestamp) {
         previousState = self.state
         self.state = state
-        stateTimestamp = now.wall
+        stateTimestamp = time
     }
 
     // MARK: Members
@@ -168,7 +168,7 @@ package struct ClassicGroup: Sendable {
         pendingSyncs = []
         protocolName = members.isEmpty ? nil : electedProtocol()
         noteSubscriptions()
-        move(to: members.isEmpty ? .empty : .completingRebalance, at: now)
+        move(to: members.isEmpty ? .empty : .completingRebalance, at: now.wall)
     }
 
     /// Reads what the members are subscribed to.
@@ -199,10 +199,4 @@ package struct ClassicGroup: Sendable {
 
     /// Whether a member wants the topic, as far as can be told.
     func isSubscribed(to topic: String) -> Bool { subscribedTopics?.contains(topic) ?? isOfConsumers }
-
-    /// Enters a state that was read from the log.
-    mutating func restore(_ state: State, since timestamp: Timestamp) {
-        self.state = state
-        stateTimestamp = timestamp
-    }
 }
