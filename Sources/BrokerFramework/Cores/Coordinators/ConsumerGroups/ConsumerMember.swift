@@ -43,8 +43,6 @@ package struct ConsumerMember: Equatable, Sendable {
     /// The epoch from which on it has had each of them. Not written down.
     private(set) var heldSince: [AssignablePartition: Int32] = [:]
 
-    init(id: String) { self.id = id }
-
     /// The epoch of a static member that will be back soon.
     static let awayEpoch: Int32 = -2
 

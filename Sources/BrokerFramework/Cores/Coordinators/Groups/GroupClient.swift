@@ -4,12 +4,9 @@ package struct GroupClient: Hashable, Sendable {
     package var id: String
     /// The client's address, in Kafka's form: with a slash in front.
     package var host: String
+}
 
+extension GroupClient {
     /// - Parameter address: without a slash.
     package init(id: String, address: String) { self.init(id: id, host: "/" + address) }
-
-    init(id: String, host: String) {
-        self.id = id
-        self.host = host
-    }
 }
