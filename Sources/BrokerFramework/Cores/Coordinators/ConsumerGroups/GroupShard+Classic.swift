@@ -49,7 +49,7 @@ extension GroupShard {
             else { throw KafkaError(.inconsistentGroupProtocol) }
             keepAlive(member, of: group.id)
             context.reply(call, .sync(response))
-        } catch { context.reply(call, .sync(.failure(error.code))) }
+        } catch { context.reply(call, .sync(.init(errorCode: error.code))) }
     }
 
     mutating func heartbeat(_ request: HeartbeatRequest, _ group: ConsumerGroup) -> ErrorCode {

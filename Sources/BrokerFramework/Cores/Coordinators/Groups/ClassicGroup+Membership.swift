@@ -58,6 +58,6 @@ extension ClassicGroup {
 
     func refuseCalls(of member: ClassicMember, _ code: ErrorCode, _ context: inout GroupContext) {
         if let join = member.join { refuse(join, code, memberID: member.id, &context) }
-        if let sync = member.sync { context.reply(sync, .sync(.failure(code))) }
+        if let sync = member.sync { context.reply(sync, .sync(.init(errorCode: code))) }
     }
 }

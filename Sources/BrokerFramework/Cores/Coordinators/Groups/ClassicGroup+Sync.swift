@@ -22,13 +22,13 @@ extension ClassicGroup {
                 tell(request.memberID, call, &context)
             }
         } catch {
-            context.reply(call, .sync(.failure(error.code)))
+            context.reply(call, .sync(.init(errorCode: error.code)))
         }
     }
 
     private mutating func wait(_ memberID: String, _ call: CallToken, _ context: inout GroupContext) {
         if let earlier = members[memberID]?.sync {
-            context.reply(earlier, .sync(.failure(.rebalanceInProgress)))
+            context.reply(earlier, .sync(.init(errorCode: .rebalanceInProgress)))
         }
         update(memberID) { $0.sync = call }
         synced(memberID, &context)
@@ -77,7 +77,7 @@ extension ClassicGroup {
     mutating func forgetAssignments(_ code: ErrorCode, _ context: inout GroupContext) {
         for member in members.values {
             if let call = member.sync {
-                context.reply(call, .sync(.failure(code)))
+                context.reply(call, .sync(.init(errorCode: code)))
                 keepAlive(member, &context)
             }
             update(member.id) { member in

@@ -32,9 +32,3 @@ extension LeaveGroupRequest.MemberIdentity {
         .init(memberID: memberID, groupInstanceID: groupInstanceID, errorCode: code)
     }
 }
-
-extension SyncGroupResponse {
-    package static func failure(_ code: ErrorCode) -> SyncGroupResponse {
-        SyncGroupResponse(errorCode: code)
-    }
-}

@@ -306,7 +306,7 @@ package struct GroupShard: CoordinatorShard {
         context.now = now
         let id = request.groupID
         if let group = consumerGroups[id] { return sync(request, call, topics, group) }
-        func refuse(_ code: ErrorCode) { context.reply(call, .sync(.failure(code))) }
+        func refuse(_ code: ErrorCode) { context.reply(call, .sync(.init(errorCode: code))) }
         guard !context.isChanging(id) else { return refuse(.rebalanceInProgress) }
         guard !id.isEmpty else { return refuse(.invalidGroupId) }
         guard groups[id] != nil else { return refuse(.unknownMemberId) }

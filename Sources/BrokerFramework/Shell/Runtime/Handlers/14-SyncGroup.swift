@@ -15,15 +15,16 @@ struct SyncGroupHandler: APIHandler {
     func handle(_ request: SyncGroupRequest, _ call: Call<SyncGroupRequest>) {
         let call = call.lightened(for: .group(.read, request.groupID))
         guard call.rights.allows(.group(.read, request.groupID)) else {
-            return call.respond(.failure(.groupAuthorizationFailed))
+            return call.respond(.init(errorCode: .groupAuthorizationFailed))
         }
         // Since version 5 a member must say what it believes was agreed on.
         guard call.version < 5 || request.protocolType != nil && request.protocolName != nil else {
-            return call.respond(.failure(.inconsistentGroupProtocol))
+            return call.respond(.init(errorCode: .inconsistentGroupProtocol))
         }
         @Sendable func answer(_ response: SyncGroupResponse) {
             // Java's consumer ends at that one. It hears of it when it joins again.
-            call.respond(response.errorCode == .coordinatorLoadInProgress ? .failure(.rebalanceInProgress) : response)
+            call.respond(
+                response.errorCode == .coordinatorLoadInProgress ? .init(errorCode: .rebalanceInProgress) : response)
         }
         groups.pace(call, at: request.groupID)
         groups.submit(request.groupID, for: call) { shard, token, now in
@@ -32,7 +33,7 @@ struct SyncGroupHandler: APIHandler {
         } answer: { reply in
             if case .sync(let response) = reply { answer(response) }
         } refusal: {
-            answer(.failure($0.code))
+            answer(.init(errorCode: $0.code))
         }
     }
 }
