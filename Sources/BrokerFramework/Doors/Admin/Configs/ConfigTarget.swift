@@ -53,11 +53,5 @@ struct ConfigTarget: ParsableArguments {
     }
 
     /// The keys such a thing can have, as far as this command knows them.
-    var schema: ConfigSchema? {
-        switch resource.kind {
-        case .topic: AdminPlugins.schemas.topic
-        case .broker: AdminPlugins.schemas.broker
-        default: nil
-        }
-    }
+    var schema: ConfigSchema? { group == nil ? AdminPlugins.schemas[resource.kind] : nil }
 }

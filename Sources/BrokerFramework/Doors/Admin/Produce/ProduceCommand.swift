@@ -32,12 +32,6 @@ struct ProduceCommand: AsyncParsableCommand {
     /// The longest input line: 64 MiB.
     private static let maximumLineByteCount = 64 << 20
 
-    /// How input lines are read.
-    enum InputFormat: String, ExpressibleByArgument, CaseIterable, Sendable {
-        case text
-        case json
-    }
-
     @Argument(help: "The topic's name.", completion: .custom(Candidates.topics))
     var topic: String
     @Option(name: [.short, .long], help: "The partition; chosen by the key if left out.")
@@ -59,7 +53,7 @@ struct ProduceCommand: AsyncParsableCommand {
     @Flag(name: [.customShort("Z"), .long], help: "Take empty values as null (tombstones), and empty keys as no key.")
     var tombstones = false
     @Option(help: "How input lines are read: text or json.")
-    var input: InputFormat = .text
+    var input: OutputFormat = .text
     @Flag(help: "With --input json, keep each line's partition.")
     var keepPartitions = false
     @Flag(help: "With --input json, give records the present time instead of each line's timestamp.")

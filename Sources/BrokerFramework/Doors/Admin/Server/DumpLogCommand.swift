@@ -72,11 +72,8 @@ struct DumpLogCommand: AsyncParsableCommand {
                 parts[(index + 2)...].joined(separator: "/")
             )
         }
-        let directory = parts.count == 1 ? "." : parts.dropLast().joined(separator: "/")
-        return (
-            try storages.open(storages.names.first ?? "file", at: directory.isEmpty ? "/" : directory),
-            String(parts.last ?? "")
-        )
+        let (directory, file) = Paths.split(path)
+        return (try storages.open(storages.names.first ?? "file", at: directory), file)
     }
 
     private static func isMetadata(_ path: String) -> Bool {
