@@ -67,11 +67,7 @@ struct DevBroker {
     private func seed(_ broker: Broker) async throws {
         guard !topics.topics.isEmpty, let listener = broker.listeners.first else { return }
         let address = BrokerAddress(host: ReadyLine.reachable(listener), port: listener.port)
-        let login: ClientSecurity?
-        do throws(ClientError) { login = try security?.login(of: "admin") } catch {
-            throw CommandFailure(error.message)
-        }
-        try await topics.create(at: address, login)
+        try await topics.create(at: address, try security?.login(of: "admin"))
     }
 
     /// What to do now, for people.

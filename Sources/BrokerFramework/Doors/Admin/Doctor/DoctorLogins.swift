@@ -14,9 +14,6 @@ struct DoctorLogins: Sendable {
     init(_ config: BrokerConfig, _ file: String?) throws {
         let own = try? BrokerPlugins(config).outboundSecurity(config)
         controllers = own.map { ClientSecurity($0.controllers) } ?? ClientSecurity()
-        do throws(ClientError) {
-            brokers =
-                try ConnectionOptions.security(in: file) ?? own.map { ClientSecurity($0.brokers) } ?? ClientSecurity()
-        } catch { throw CommandFailure(error, servers: "") }
+        brokers = try ConnectionOptions.security(in: file) ?? own.map { ClientSecurity($0.brokers) } ?? ClientSecurity()
     }
 }
