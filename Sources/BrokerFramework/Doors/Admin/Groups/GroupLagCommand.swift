@@ -65,34 +65,24 @@ struct GroupLagCommand: AsyncParsableCommand {
 
     private func write(_ groups: [WatchedGroup]) {
         output.list(groups, ["GROUP", "LAG", "VERDICT"]) { group in
-            [group.id, "\(group.lag)", group.verdict?.sentence]
+            [group.id, "\(group.lag)", group.verdict.map { "\($0.words.name)\($0.words.detail)" }]
         } json: { group in
-            ["group": .string(group.id), "lag": .integer(group.lag), "verdict": .optional(group.verdict?.name)]
+            ["group": .string(group.id), "lag": .integer(group.lag), "verdict": .optional(group.verdict?.words.name)]
         }
     }
 }
 
 extension LagWatch.Verdict {
-    fileprivate var name: String {
+    /// What programs are told, and what people are told beside it.
+    fileprivate var words: (name: String, detail: String) {
         switch self {
-        case .caughtUp: "caught up"
-        case .unread: "unread"
-        case .advancing: "advancing"
-        case .behind: "behind"
-        case .stalled: "stalled"
-        case .unknown: "unknown"
-        }
-    }
-
-    fileprivate var sentence: String {
-        switch self {
-        case .caughtUp: name
-        case .unread: "unread: the group has no members"
-        case .advancing(nil): "advancing: it keeps up with what comes"
-        case .advancing(let seconds?): "advancing: through in about \(seconds + 1) s"
-        case .behind(let pace): "behind: \(pace) records/s more come than it reads"
-        case .stalled: "stalled: its members commit nothing"
-        case .unknown: "unknown: a partition has no leader, is gone, or ends before the group's offset"
+        case .caughtUp: ("caught up", "")
+        case .unread: ("unread", ": the group has no members")
+        case .advancing(nil): ("advancing", ": it keeps up with what comes")
+        case .advancing(let seconds?): ("advancing", ": through in about \(seconds + 1) s")
+        case .behind(let pace): ("behind", ": \(pace) records/s more come than it reads")
+        case .stalled: ("stalled", ": its members commit nothing")
+        case .unknown: ("unknown", ": a partition has no leader, is gone, or ends before the group's offset")
         }
     }
 }
