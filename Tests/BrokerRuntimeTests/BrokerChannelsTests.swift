@@ -34,9 +34,9 @@ struct BrokerChannelsTests {
         for number in 0..<64 * owners {
             channels.ask(fetch, of: broker.nodeID, about: ["t\(number % topics)"], for: "eve \(number / 64)") { _ in }
         }
-        while broker.waitingFetchCount < share, !Task.isCancelled { await Task.yield() }
+        while broker.parts.clients.parked.count < share, !Task.isCancelled { await Task.yield() }
         #expect(await isAnswered())
-        #expect(broker.waitingFetchCount == share)
+        #expect(broker.parts.clients.parked.count == share)
         await broker.stop()
     }
 
@@ -55,7 +55,7 @@ struct BrokerChannelsTests {
         var fetch = TestClient.fetchRequest("t", offset: 0, maxWait: 100_000)
         fetch.topics[0].topicID = try #require(broker.metadata.image.topics["t"]).id
         channels.ask(fetch, of: broker.nodeID, about: ["t"]) { _ in }
-        while broker.waitingFetchCount == 0, !Task.isCancelled { await Task.yield() }
+        while broker.parts.clients.parked.count == 0, !Task.isCancelled { await Task.yield() }
         let socket = try #require(opened.withLock { $0 } as? any SocketOptionProvider)
         let linger: (isOn: CInt, seconds: CInt) = try await socket.unsafeGetSocketOption(
             level: .socket, name: .so_linger

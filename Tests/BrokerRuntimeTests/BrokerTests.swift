@@ -59,7 +59,7 @@ struct BrokerTests {
             let client = try await TestClient(broker)
             try await client.create("t")
             let waiting = try await client.send(TestClient.fetchRequest("t", offset: 0, maxWait: 60_000), version: 12)
-            while broker.waitingFetchCount == 0 { await Task.yield() }
+            while broker.parts.clients.parked.count == 0 { await Task.yield() }
             let duration = await ContinuousClock().measure { await broker.stop() }
             shortest = min(shortest, duration)
             let response = try await client.receive(FetchResponse.self, version: 12, id: waiting)

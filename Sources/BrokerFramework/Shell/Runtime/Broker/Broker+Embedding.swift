@@ -11,9 +11,6 @@ extension Broker {
     /// Decides changes of the metadata.
     package var controller: ControllerDriver { parts.controller }
 
-    /// How many fetches wait for records.
-    package var waitingFetchCount: Int { parts.clients.parked.count }
-
     /// Cleans now as the topics' policies say, and lets go of producers' state that expired.
     package func applyRetention() async {
         parts.threads.workers.run { [parts] in parts.periodicTasks.clean() }
