@@ -350,7 +350,7 @@ package final class PartitionLog: Sendable {
 
     /// Where logs remember more than `limit` producers in all, those that have most forget the idlest. May block.
     ///
-    /// - Returns: how many each may keep; nil if there was room.
+    /// - Returns: how many each may keep; nil if none had more.
     package static func limitProducers(of logs: [PartitionLog], to limit: Int) -> Int? {
         let counts = logs.map { $0.state.withLock { $0.producers.producers.count } }
         guard counts.reduce(0, +) > limit, var share = counts.max() else { return nil }
@@ -358,7 +358,7 @@ package final class PartitionLog: Sendable {
         for (log, count) in zip(logs, counts) where count > share {
             log.state.withLock { $0.producers.forgetIdle(keeping: share) }
         }
-        return share
+        return counts.contains { $0 > share } ? share : nil
     }
 
     package func removeExpiredProducers(now: Timestamp) {
