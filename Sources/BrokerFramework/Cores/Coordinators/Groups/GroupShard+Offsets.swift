@@ -269,7 +269,8 @@ extension GroupShard {
         if let since = group.emptiedAt, context.now.monotonic - since < retention { return [] }
         let unsubscribed = group.unsubscribed(among: known.topicNames)
         return tombstones(of: group.id, in: unsubscribed.contains) {
-            context.now.wall - $1.commitTimestamp >= retention
+            if let expiry = $1.expireTimestamp { return context.now.wall >= expiry }
+            return context.now.wall - $1.commitTimestamp >= retention
         }
     }
 
