@@ -29,6 +29,11 @@ enum HealthChecks {
                     advice: "http://\(address)/readyz?verbose tells every check."))
         } else if readiness.status == 200 {
             findings.append(.ok("health", "The broker says that it is ready (http://\(address)/readyz)."))
+        } else if readiness.status == 401 {
+            findings.append(
+                .warn(
+                    "health", "The broker tells its health only for its http.token.",
+                    advice: "Name its properties file."))
         } else {
             findings.append(
                 .fail(

@@ -35,7 +35,10 @@ struct DescribeGroupCommand: AsyncParsableCommand {
             let groups = all ? try await admin.listGroups().map(\.id) : names
             var out = Output()
             for id in groups {
-                let group = try await admin.describeGroup(id, connection)
+                let group: GroupDescription
+                do { group = try await admin.describeGroup(id, connection) } catch let failure as CommandFailure
+                    where all && failure.kind == .notFound
+                { continue }
                 let held = group.members.flatMap { $0.assignment ?? [] }
                 let progress = try await admin.groupLag(group.id, others: held)
                 switch output {

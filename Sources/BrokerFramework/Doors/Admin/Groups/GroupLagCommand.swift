@@ -44,8 +44,10 @@ struct GroupLagCommand: AsyncParsableCommand {
             guard !ids.isEmpty else { return Output.note("There are no groups.") }
             var groups = ids.map { WatchedGroup(id: $0) }
             for round in 0... {
-                for index in groups.indices where groups[index].verdict == nil {
-                    try await look(at: &groups[index], admin)
+                for index in groups.indices.reversed() where groups[index].verdict == nil {
+                    do { try await look(at: &groups[index], admin) } catch let failure as CommandFailure
+                        where names.isEmpty && failure.kind == .notFound
+                    { groups.remove(at: index) }
                 }
                 if groups.allSatisfy({ $0.verdict != nil }) { break }
                 if round == 0 { Output.note("Watching the groups' commits for a few seconds…") }
