@@ -1080,3 +1080,23 @@ def test_a_follower_deletes_what_its_leader_has_deleted_and_no_more(cluster):
     until(lambda: not (cluster[2].data / f"{led}-0/{0:020}.log").exists(), what="retention")
     until(lambda: f"{led} 0 1" in (cluster[1].data / "log-start-offset-checkpoint").read_text(), what="the leader's start")
     assert (cluster[2].data / f"{followed}-0/{0:020}.log").exists()
+
+
+@pytest.mark.timeout(180)
+def test_an_election_waits_for_a_replica_whose_node_runs_and_says_so(cluster):
+    topic = create(cluster, [1, 2, 3], {})
+    put(cluster[1], topic, b"kept")
+    recovering = cluster[3]
+    recovering.stop(30)
+    end(cluster, topic, {1, 2})
+    # Nobody can tell this from a recovery that never ends.
+    shutil.rmtree(recovering.data / f"{topic}-0")
+    recovering.properties.write_text(re.sub("broker,|advertised.*|PLAINTEXT://[^,]*,", "", recovering.properties.read_text()))
+    start_together([recovering])
+    for id in (1, 2):
+        cluster[id].kill()
+    start_together([cluster[1], cluster[2]])
+    until(lambda: any("has recovered its logs" in node.log() for node in cluster.values()), 60, 0.5, "the warning")
+    assert leader(cluster, topic)[0] == -1
+    recovering.kill()
+    assert end(cluster, topic, {1, 2}) == 1
