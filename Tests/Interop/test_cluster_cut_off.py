@@ -1,6 +1,7 @@
 """What a broker does that does not reach its controller."""
 import contextlib
 import select
+import shutil
 import signal
 import socket
 import socketserver
@@ -82,7 +83,7 @@ def test_a_leader_that_is_cut_off_does_not_call_a_batch_out_of_order_at_first(ex
 
 
 @pytest.mark.parametrize("goes", ["freeze", "kill"], ids=["a silent controller", "one that refuses"])
-def test_a_broker_that_would_not_hear_of_a_missing_replica_keeps_tombstones(executable, goes):
+def test_a_broker_that_would_not_hear_of_a_missing_replica_or_a_new_policy_cleans_nothing(executable, goes):
     with running(under_one_controller(executable, 2, more=PATIENT + "log.cleaner.backoff.ms=100\n")) as (first, second):
         topic = create({1: first, 2: second}, [2], {
             "cleanup.policy": "compact", "segment.ms": 100, "delete.retention.ms": 100, "min.cleanable.dirty.ratio": 0})
@@ -94,6 +95,7 @@ def test_a_broker_that_would_not_hear_of_a_missing_replica_keeps_tombstones(exec
             time.sleep(0.1)
             put(second, topic, b"x", b"other")
         second.kill()
+        assert "compacted a log" not in second.log() or (disk := shutil.disk_usage(second.data)).free < disk.total / 15
         assert any(b"deleted" in file.read_bytes() for file in second.data.glob(f"{topic}-0/*.log*") if file.suffix != ".deleted")
 
 

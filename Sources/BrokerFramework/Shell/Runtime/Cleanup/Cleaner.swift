@@ -224,8 +224,10 @@ package struct Cleaner: Sendable {
 }
 
 extension Partition {
-    /// Whether its topic still wants that: a round may take hours, and one that has changed its role hears of no configs any more.
+    /// Whether its topic is known to want that still: a round may take hours, and one that has changed its role, or is cut off,
+    /// hears of no configs any more.
     fileprivate func isCleaned(by policy: ContainedCleanupPolicy) -> Bool {
         !isGone && settings.plugins.judges(by: policy)
+            && (!standstill.mayBeDeposed(at: world.monotonicNanoseconds()) || logs.lacksRoom())
     }
 }
