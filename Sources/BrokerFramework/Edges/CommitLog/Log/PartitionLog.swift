@@ -313,6 +313,15 @@ package final class PartitionLog: Sendable {
         return !(known.hasLeft && other.hasPassed(known.producerID, epoch: known.epoch, sequence: header.baseSequence))
     }
 
+    /// Whether a batch is the next of a producer that has left `other` so long ago that only numbers which have wrapped fit there.
+    package func hasLongServed(_ header: RecordBatchHeader, after other: PartitionLog) -> Bool {
+        guard let known = state.withLock({ $0.producers[header.producerID] }), known.isFollowed(by: header) else {
+            return false
+        }
+        let left = other.state.withLock { $0.producers[header.producerID]?.lastTimestamp } ?? -1
+        return !known.hasLeft && known.unbrokenCount > 1 << 20 && known.lastTimestamp > left
+    }
+
     /// Whether a batch is here and committed, but no more among its producer's last ones. Not known of transactions.
     package func hasCommittedEarlier(_ header: RecordBatchHeader) -> Bool {
         guard !header.attributes.contains(.transactional),

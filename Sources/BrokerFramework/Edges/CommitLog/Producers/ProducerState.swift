@@ -28,7 +28,7 @@ package struct ProducerState: Hashable, Sendable {
     /// Whether the batch that would come next was handed to another log.
     var hasLeft = false
     /// How many sequence numbers up to the last have come here without a gap, as far as is known: no snapshot has this.
-    private var unbrokenCount: Int32 = 0
+    private(set) var unbrokenCount: Int32 = 0
 
     init(producerID: ProducerID) { self.producerID = producerID }
 
