@@ -32,6 +32,8 @@ package final class ReplicaManager: Sendable {
         var settings: [TopicID: TopicSettings] = [:]
         /// Those whose logs could not be opened when that was last tried.
         var unopenable: [Key: LogError] = [:]
+        /// When the lead of a failed log was last offered to a replica that is not in sync; the time in monotonic milliseconds.
+        var offers: [Key: (epoch: LeaderEpoch, time: Int64)] = [:]
         /// Topics that wait for a worker: each change of one partition would have all of them looked at once more.
         var awaitingCopies: Set<TopicID> = []
         var awaitingRouting: Set<TopicID> = []

@@ -64,12 +64,22 @@ extension ReplicaManager {
         let unopenable = state.withLock { $0.unopenable }.filter { $0.value != .closed }.keys.filter {
             image.topics[$0.topic].flatMap(storages.threads) == nil
         }
-        return (failed.map(\.key) + unopenable).contains { key in
+        let offline = Set(failed.filter { $0.log.failure != nil }.map(\.key) + unopenable)
+        return (failed.map(\.key) + unopenable).count { key in
             guard let partition = image.topics.partition(key.partition, of: key.topic), partition.isr.contains(nodeID)
             else { return false }
-            return partition.isr.count > 1
-                || partition.eligibleLeaderReplicas.contains { image.isThere($0) }
-        }
+            guard partition.isr.count == 1 else { return true }
+            guard partition.eligibleLeaderReplicas.contains(where: image.isThere) else { return false }
+            guard offline.contains(key) else { return true }
+            // That one's log may have failed, too: they would have themselves fenced in turn.
+            return state.withLock { [time = world.monotonicMilliseconds] state in
+                if let last = state.offers[key], time - last.time < 120_000 {
+                    return last.epoch == partition.leaderEpoch
+                }
+                state.offers[key] = (partition.leaderEpoch, time)
+                return true
+            }
+        } > 0
     }
 
     /// In milliseconds: longer than from one look to the next.
