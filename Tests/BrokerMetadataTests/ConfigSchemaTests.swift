@@ -23,7 +23,7 @@ struct ConfigSchemaTests {
         // As many as Kafka has, without those of ZooKeeper and of clients.
         #expect(ConfigSchema.topic.definitions.count == 33)
         #expect(
-            ConfigSchema.broker.definitions.count == 359 + 12,
+            ConfigSchema.broker.definitions.count == 359 + 13,
             "Two are Kafka's authorizer's, and ten this broker's own.")
         #expect(ConfigSchema.group.definitions.count == 17)
         for schema in [ConfigSchema.broker, .topic, .group, .clientMetrics] {

@@ -151,7 +151,7 @@ def cost(broker, work, kernel=True):
 
 
 def test_the_partitions_of_a_topic_that_was_once_routed_do_not_each_ask_all_others(start_broker):
-    broker = start_broker()
+    broker = start_broker({"routing.memory.max.bytes": 4 << 30})
     plain, former = (create_topic(broker, partitions=3000, partitioner_mode=mode) for mode in ("clients", "route"))
     CommandLine(broker.executable, broker).ask("configs", "set", "--topic", former, "partitioner.mode=clients")
     with broker.connect(timeout=60) as wire:

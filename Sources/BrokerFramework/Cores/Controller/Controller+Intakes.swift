@@ -36,6 +36,7 @@ extension Controller {
         }
         // Before the records are made, which can take a second.
         guard growing.isEmpty || count <= Self.maximumPartitionCount else { throw Self.tooWide }
+        if !growing.isEmpty { try checkMemory(routing: Set(growing.map(\.id))) }
         for topic in growing {
             let name = TopicName.intake(of: topic.id)
             let intake = image.topics[name]
@@ -58,6 +59,20 @@ extension Controller {
             }
         }
         return records
+    }
+
+    /// A partition remembers for good how far each other one of its topic has brought it records.
+    private func checkMemory(routing new: Set<TopicID>) throws(KafkaError) {
+        let routed = new.union(image.topics.all.compactMap { TopicName.owner(ofIntake: $0.name) })
+        let pairs = routed.compactMap { image.topics[$0]?.partitions }.map {
+            $0.count * $0.reduce(0) { $0 + $1.replicas.count }
+        }
+        let byteCount = pairs.reduce(0, +) * 400 / max(1, image.brokers.count)
+        guard byteCount > settings.config.int("routing.memory.max.bytes") else { return }
+        throw KafkaError(
+            .policyViolation,
+            "Routed topics could take \(byteCount) bytes on each broker: use fewer partitions, or raise routing.memory.max.bytes."
+        )
     }
 
     /// What makes intakes follow their partitions, where the change concerns either: only who leads both can take in what clients send

@@ -58,6 +58,10 @@ extension BrokerKeys {
             "connection.failed.authentication.delay.ms", .int, "100",
             "How long a connection that failed to authenticate is kept before it is closed.", .notNegative),
         key(
+            "routing.memory.max.bytes", .long, "1073741824",
+            "How much memory routed topics may come to take on the average broker: each replica keeps 400 bytes for each partition "
+                + "of its topic. Beyond it the controller refuses further routed partitions. Not Kafka's.", .positive),
+        key(
             "queued.max.request.bytes", .long, "-1",
             "How many bytes of requests may be in hand before connections are no longer read; -1 for a twelfth of the "
                 + "memory. With what is half read or decoded, and their answers, they can take ten times as much.",
