@@ -32,6 +32,7 @@ package struct ProducerState: Hashable, Sendable {
 
     init(producerID: ProducerID) { self.producerID = producerID }
 
+    var isForgettable: Bool { transactionStart == nil && !RouterProducerID.contains(producerID) }
     package var lastSequence: Int32 { batches.last?.lastSequence ?? -1 }
     package var lastOffset: Offset { batches.last?.lastOffset ?? -1 }
 

@@ -84,14 +84,19 @@ package struct ProducerStateTable: Hashable, Sendable {
     /// How many the last sweep has left, half of that at least: each is paid for by as many new ones, though most may not be idle.
     private var sweptCount = maximumCount / 2
 
+    /// How many entries `forgetIdle` could take.
+    var idleCount: Int { max(producers.values.count(where: \.isForgettable), verifications.count) }
+
     @inline(never)
     mutating func forgetIdle(keeping count: Int) {
         // By their places in the log: clients choose their timestamps.
-        let idle = producers.values.filter { $0.transactionStart == nil && !RouterProducerID.contains($0.producerID) }
-            .map { (offset: $0.lastOffset, id: $0.producerID) }.sorted { $0 < $1 }
+        let idle = producers.values.filter(\.isForgettable).map { (offset: $0.lastOffset, id: $0.producerID) }.sorted {
+            $0 < $1
+        }
         // A dictionary does not shrink.
         let forgotten = Set(idle.dropLast(count).map(\.id))
         producers = producers.filter { !forgotten.contains($0.key) }
+        if verifications.count > count { keepVerifications(count) }
         sweptCount = max(producers.count, Self.maximumCount / 2)
     }
 
@@ -118,8 +123,7 @@ package struct ProducerStateTable: Hashable, Sendable {
         producers = producers.filter { _, producer in
             // Its leader may have forgotten it, and cleaned its last batches away: what was copied tells a false sequence then.
             let copied = producer.batches.last.flatMap { $0.lastOffset < holeEnd ? $0.timestamp : nil }
-            return producer.transactionStart != nil || now - (copied ?? producer.lastTimestamp) < lifetime
-                || RouterProducerID.contains(producer.producerID)
+            return !producer.isForgettable || now - (copied ?? producer.lastTimestamp) < lifetime
         }
         verifications = verifications.filter { now - $0.value.timestamp < lifetime }
     }
@@ -141,16 +145,18 @@ package struct ProducerStateTable: Hashable, Sendable {
             verifications[producerID] = known
             return VerificationGuard(token: known.token)
         }
-        if verifications.count >= Self.maximumCount {
-            // Those of invented producers are never used.
-            verifications = verifications.filter { [nextGuard] in nextGuard - $0.value.token < Self.maximumCount / 2 }
-        }
+        if verifications.count >= Self.maximumCount { keepVerifications(Self.maximumCount / 2) }
         // Anybody can name a higher epoch: that must not spoil the guard which the producer holds.
         let token = verifications[producerID]?.token ?? nextGuard
         nextGuard += 1
         verifications[producerID] = Verification(
             token: token, epoch: epoch, raisesEpoch: raisesEpoch, lowestSequence: sequence, timestamp: now)
         return VerificationGuard(token: token)
+    }
+
+    /// Those of invented producers are never used.
+    private mutating func keepVerifications(_ count: Int) {
+        verifications = verifications.filter { [nextGuard] in nextGuard - $0.value.token <= count }
     }
 
     func isVerified(_ producerID: ProducerID, by given: VerificationGuard?) -> Bool {

@@ -61,16 +61,7 @@ final class PeriodicTasks: Sendable {
         every(1000, "removal") { tasks, logs in
             logs.removeDeleted { !tasks.isStopped.load(ordering: .relaxed) }
         }
-        // A third of the memory, at 400 bytes for each.
-        every(5000, "producers") { [limit = Machine.usableByteCount / 1200] tasks, logs in
-            let open = tasks.data.partitions.all.filter { $0.logs === logs }.map(\.log)
-            guard let share = PartitionLog.limitProducers(of: open, to: limit) else {
-                return
-            }
-            tasks.logger.warning(
-                "too many producers for the memory: the idlest are forgotten, and their repeats stored again; lower producer.id.expiration.ms",
-                metadata: ["keptInEachPartition": "\(share)"])
-        }
+        every(5000, "producers") { $1.limitProducers() }
         every(20_000, "memory") { tasks in
             Machine.returnFreedMemory(onEachThread: tasks.threads.runOnEach)
         }

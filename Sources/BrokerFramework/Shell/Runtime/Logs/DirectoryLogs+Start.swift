@@ -1,3 +1,4 @@
+internal import Synchronization
 package import BrokerCommitLog
 package import BrokerMetadata
 package import BrokerModel
@@ -206,9 +207,16 @@ extension DirectoryLogs {
         let rounds = Dictionary(grouping: partitions) { $0.1.id }.values.flatMap { partitions in
             stride(from: 0, to: partitions.count, by: size).map { partitions[$0..<min($0 + size, partitions.count)] }
         }
+        let producerCount = Atomic(0)
         await threads.forEach(rounds) { [self] round in
             guard let topic = round.first?.1 else { return }
             recover(round.map(\.0), of: topic, configuration(topic), progress)
+            // Those that were forgotten before the crash have been read again.
+            let logs = state.withLock { state in round.compactMap { state.entries[$0.0]?.log } }
+            let found = producerCount.add(logs.map(\.idleProducerCount).reduce(0, +), ordering: .relaxed).newValue
+            guard found > Self.producerLimit / 4 else { return }
+            producerCount.store(0, ordering: .relaxed)
+            limitProducers()
         }
     }
 

@@ -312,6 +312,18 @@ package final class DirectoryLogs: Sendable {
 
     // MARK: Cleaning
 
+    /// A third of the memory, at 400 bytes for each.
+    static let producerLimit = Machine.usableByteCount / 1200
+
+    /// May block.
+    func limitProducers() {
+        let logs = state.withLock { $0.entries.values.compactMap(\.log) }
+        guard let share = PartitionLog.limitProducers(of: logs, to: Self.producerLimit) else { return }
+        logger.warning(
+            "too many producers for the memory: the idlest are forgotten, and their repeats stored again; lower producer.id.expiration.ms",
+            metadata: ["keptInEachPartition": "\(share)"])
+    }
+
     /// The first offset of a log that no pass of a cleanup policy has judged.
     package func firstUncleanedOffset(of log: PartitionLog, by policy: String) -> Offset {
         state.withLock { state in
