@@ -259,7 +259,8 @@ let testTargets: [Target] = [
         "BrokerAdmin",
         [
             "BrokerPrimitives", "BrokerModel", "BrokerMetadata", "BrokerClient", "BrokerTestKit", "BrokerPluginAPI",
-            "BrokerPluginTesting", "DefaultPlugins", "SASLPlain", "BrokerHTTP", nioCore, argumentParser,
+            "BrokerPluginTesting", "DefaultPlugins", "SASLPlain", "BrokerHTTP", "BrokerCommitLog", nioCore,
+            argumentParser,
         ]),
     tests("BrokerTesting", ["BrokerClient", "BrokerModel", "BrokerWire", "BrokerPrimitives", nioCore]),
     tests("FileStorage", ["BrokerPluginAPI", "BrokerPluginTesting", nioCore]),

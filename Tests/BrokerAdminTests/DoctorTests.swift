@@ -1,5 +1,6 @@
 import ArgumentParser
 import BrokerClient
+import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel
 import BrokerPrimitives
@@ -62,7 +63,7 @@ struct DoctorTests {
         facts.totalByteCount = 100 << 30
         facts.freeFileCount = 1 << 20
         facts.isEmpty = false
-        facts.meta = .init(clusterID: "c", nodeID: 1)
+        facts.meta = .init(clusterID: "c", nodeID: 1, directoryID: nil)
         facts.isClean = true
         return facts
     }

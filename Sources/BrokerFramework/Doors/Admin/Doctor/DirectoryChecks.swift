@@ -1,3 +1,5 @@
+internal import BrokerCommitLog
+
 /// Judges a log directory.
 enum DirectoryChecks {
     /// - Parameter nodeID: this node's, as configured.

@@ -22,14 +22,9 @@ struct DirectoryFacts: Hashable, Sendable {
     /// The process that holds the lock; nil if nobody does.
     var lockedBy: Int32?
     var isEmpty = true
-    var meta: Meta?
+    var meta: MetaProperties?
     /// Whether the last broker ended in order.
     var isClean = false
-
-    struct Meta: Hashable, Sendable {
-        var clusterID: String
-        var nodeID: Int32
-    }
 
     static func gather(_ path: String) -> DirectoryFacts {
         var facts = DirectoryFacts(path: path)
@@ -49,11 +44,8 @@ struct DirectoryFacts: Hashable, Sendable {
         facts.isEmpty = (try? LogDirectoryFormat.refuseForeign(FileStorageBackend(root: path), path: path)) != nil
         facts.lockedBy = holder(of: path + "/.lock")
         facts.isClean = access(path + "/.kafka_cleanshutdown", F_OK) == 0
-        if let text = TextFile.read(path + "/" + MetaProperties.fileName),
-            let meta = MetaProperties(ByteBuffer(string: text))
-        {
-            facts.meta = Meta(clusterID: meta.clusterID, nodeID: meta.nodeID)
-        }
+        let text = TextFile.read(path + "/" + MetaProperties.fileName)
+        facts.meta = text.flatMap { MetaProperties(ByteBuffer(string: $0)) }
         return facts
     }
 

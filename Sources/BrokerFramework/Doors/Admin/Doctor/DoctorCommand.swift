@@ -1,5 +1,6 @@
 import ArgumentParser
 import BrokerClient
+import BrokerCommitLog
 import BrokerHTTP
 import BrokerMetadata
 import BrokerPrimitives
