@@ -28,10 +28,10 @@ extension RaftReplica {
         if voters.contains(request.replica) {
             leader.hear(from: request.replica.id, now: now, configuration: configuration)
         }
-        let position = log.position(ofFetchAt: request.fetchOffset, lastFetchedEpoch: request.lastFetchedEpoch)
+        let correction = log.correction(ofFetchAt: request.fetchOffset, lastFetchedEpoch: request.lastFetchedEpoch)
         // A reader that is no replica is served and not remembered.
         let isReplica = request.replica.id >= 0
-        if position == .valid, isReplica {
+        if correction == nil, isReplica {
             leader.fetched(
                 by: request.replica, at: request.fetchOffset, leaderEnd: log.endOffset,
                 isVoter: voters.contains(request.replica),
@@ -44,12 +44,7 @@ extension RaftReplica {
         for fetch in superseded { replyFetch(fetch.token) }
         // Before the answer, so that it tells the high watermark this fetch brought about.
         advanceLeaderHighWatermark()
-
-        switch position {
-        case .diverging(let end): replyFetch(token, content: .diverging(end))
-        case .snapshot(let id): replyFetch(token, content: .snapshot(id))
-        case .valid: serve(request, token)
-        }
+        if let correction { replyFetch(token, content: correction) } else { serve(request, token) }
     }
 
     private mutating func serve(_ request: FetchRequest, _ token: RequestToken) {
