@@ -23,10 +23,7 @@ extension RaftReplica {
         }
         if isVoter, state.votedFor == local, state.leaderID == nil { return newCandidate(in: state.epoch) }
         if let leader = state.leaderID.flatMap({ voters[$0] }) {
-            return .follower(
-                Follower(
-                    epoch: state.epoch, leader: KnownLeader(id: leader.key.id, endpoints: leader.endpoints),
-                    votedFor: state.votedFor, fetchDeadline: now + configuration.fetchTimeoutMilliseconds))
+            return newFollower(of: KnownLeader(id: leader.key.id, endpoints: leader.endpoints), epoch: state.epoch)
         }
         return newUnattached(votedFor: state.votedFor)
     }

@@ -65,12 +65,13 @@ extension RaftReplica {
 
     mutating func becomeFollower(of leader: KnownLeader, epoch: Int32) {
         lostElections = 0
-        let votedFor = epoch == self.epoch ? election.votedFor : nil
-        become(
-            .follower(
-                Follower(
-                    epoch: epoch, leader: leader, votedFor: votedFor,
-                    fetchDeadline: now + configuration.fetchTimeoutMilliseconds)))
+        become(newFollower(of: leader, epoch: epoch))
+    }
+
+    func newFollower(of leader: KnownLeader, epoch: Int32) -> Role {
+        let vote = epoch == self.epoch ? election.votedFor : nil
+        let deadline = now + configuration.fetchTimeoutMilliseconds
+        return .follower(Follower(epoch: epoch, leader: leader, votedFor: vote, fetchDeadline: deadline))
     }
 
     mutating func becomeProspective() {
