@@ -7,21 +7,14 @@ internal import Synchronization
 public final class RequestLog: Sendable {
     private static let capacity = 10_000
 
-    private struct Waiter {
-        var isSatisfied: @Sendable (LoggedRequest) -> Bool
-        var continuation: AsyncStream<LoggedRequest>.Continuation
-    }
-
     private struct State {
         var entries: [LoggedRequest] = []
         /// The number of the first of them, of all that ever came.
         var first = 0
-        var waiters: [Int: Waiter] = [:]
+        var waiters: [Int: @Sendable (LoggedRequest) -> Void] = [:]
         var nextWaiter = 0
 
-        func tellWaiters(of entry: LoggedRequest) {
-            for waiter in waiters.values where waiter.isSatisfied(entry) { waiter.continuation.yield(entry) }
-        }
+        func tellWaiters(of entry: LoggedRequest) { for tell in waiters.values { tell(entry) } }
     }
 
     private let state = Mutex(State())
@@ -72,7 +65,7 @@ public final class RequestLog: Sendable {
         let id = state.withLock { state in
             if includingPast, let past = state.entries.first(where: isSatisfied) { continuation.yield(past) }
             state.nextWaiter += 1
-            state.waiters[state.nextWaiter] = Waiter(isSatisfied: isSatisfied, continuation: continuation)
+            state.waiters[state.nextWaiter] = { entry in if isSatisfied(entry) { continuation.yield(entry) } }
             return state.nextWaiter
         }
         defer { state.withLock { $0.waiters[id] = nil } }
