@@ -30,7 +30,6 @@ package final class PluginContainment: Sendable {
 
     private let world: World
     private let logger: Logger
-    private let quarantined: Set<Key>
     private let state = UnfairMutex(State())
     /// Where calls run that a network thread must not wait for.
     package let threads = SideThreads()
@@ -49,9 +48,8 @@ package final class PluginContainment: Sendable {
         self.metrics = metrics
         self.world = world
         self.logger = logger
-        self.quarantined = Set(quarantined.map { Key(kind: $0.0, name: $0.1) })
         // Health tells of them before anybody asks for one.
-        for (kind, name) in quarantined { _ = monitor(kind, name) }
+        for (kind, name) in quarantined { _ = monitor(kind, name, isQuarantined: true) }
     }
 
     /// A use of a plug-in of that kind and name.
@@ -66,11 +64,11 @@ package final class PluginContainment: Sendable {
         metrics.context(of: kind, name, topic: topic, logger)
     }
 
-    private func monitor(_ kind: PluginKind, _ name: String) -> PluginMonitor {
+    private func monitor(_ kind: PluginKind, _ name: String, isQuarantined: Bool = false) -> PluginMonitor {
         let key = Key(kind: kind, name: name)
         return state.withLock { state in
             if let monitor = state.monitors[key] { return monitor }
-            let monitor = PluginMonitor(kind: kind, name: name, isQuarantined: quarantined.contains(key), world: world)
+            let monitor = PluginMonitor(kind: kind, name: name, isQuarantined: isQuarantined, world: world)
             state.monitors[key] = monitor
             return monitor
         }
