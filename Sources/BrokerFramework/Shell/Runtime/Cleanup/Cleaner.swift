@@ -227,7 +227,8 @@ extension Partition {
     /// Whether its topic is known to want that still: a round may take hours, and one that has changed its role, or is cut off,
     /// hears of no configs any more.
     fileprivate func isCleaned(by policy: ContainedCleanupPolicy) -> Bool {
-        !isGone && settings.plugins.judges(by: policy)
-            && (!standstill.mayBeDeposed(at: world.monotonicNanoseconds()) || logs.lacksRoom())
+        !isGone && settings.plugins.judges(by: policy) && mayBeCleaned
     }
+
+    var mayBeCleaned: Bool { !standstill.mayBeDeposed(at: world.monotonicNanoseconds()) || logs.lacksRoom() }
 }

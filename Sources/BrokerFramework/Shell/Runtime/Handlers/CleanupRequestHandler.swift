@@ -145,6 +145,9 @@ extension RunCleanupRequest: CleanupRequest {
             _ = try partition.log.flush(upTo: sealed, now: partition.world.wallTime())
             guard try cleaner.clean(partition) != nil else { return nil }
         }
+        guard partition.mayBeCleaned else {
+            throw PartitionError(.notLeaderOrFollower, "The broker may not know the newest configs; ask again.")
+        }
         return RunCleanupResponse(bytesBefore: before, bytesAfter: partition.log.byteCount)
     }
 }
