@@ -357,13 +357,14 @@ package final class PartitionLog: Sendable {
     /// All producers the log remembers, by id.
     package var activeProducers: [ProducerState] { state.withLock { $0.producers }.list }
 
-    package var idleProducerCount: Int { state.withLock { $0.producers.idleCount } }
+    package var producerCount: Int { state.withLock { $0.producers.entryCount } }
 
     /// Where logs remember more than `limit` producers in all, those that have most forget the idlest. May block.
     ///
     /// - Returns: how many each may keep; nil if none had more.
     package static func limitProducers(of logs: [PartitionLog], to limit: Int) -> Int? {
-        let counts = logs.map(\.idleProducerCount)
+        guard logs.map(\.producerCount).reduce(0, +) > limit else { return nil }
+        let counts = logs.map { $0.state.withLock { $0.producers.idleCount } }
         guard counts.reduce(0, +) > limit, var share = counts.max() else { return nil }
         while share > 16, counts.reduce(0, { $0 + min($1, share) }) > limit / 4 * 3 { share -= share / 8 }
         for (log, count) in zip(logs, counts) where count > share {

@@ -84,6 +84,7 @@ package struct ProducerStateTable: Hashable, Sendable {
     /// How many the last sweep has left, half of that at least: each is paid for by as many new ones, though most may not be idle.
     private var sweptCount = maximumCount / 2
 
+    var entryCount: Int { max(producers.count, verifications.count) }
     /// How many entries `forgetIdle` could take.
     var idleCount: Int { max(producers.values.count(where: \.isForgettable), verifications.count) }
 

@@ -213,7 +213,7 @@ extension DirectoryLogs {
             recover(round.map(\.0), of: topic, configuration(topic), progress)
             // Those that were forgotten before the crash have been read again.
             let logs = state.withLock { state in round.compactMap { state.entries[$0.0]?.log } }
-            let found = producerCount.add(logs.map(\.idleProducerCount).reduce(0, +), ordering: .relaxed).newValue
+            let found = producerCount.add(logs.map(\.producerCount).reduce(0, +), ordering: .relaxed).newValue
             guard found > Self.producerLimit / 4 else { return }
             producerCount.store(0, ordering: .relaxed)
             limitProducers()
