@@ -14,27 +14,16 @@ extension RaftReplica {
         let previous = role
         role = next
         outbound.reset()
-        persistElectionState()
+        if election != persisted { emit(.persistElectionState(election)) }
+        persisted = election
         if case .follower(let follower) = previous, let download = follower.download {
             emit(.abandonSnapshotDownload(download.id))
         }
         if case .leader(let leader) = previous {
             for fetch in leader.parkedFetches { replyFetch(fetch.token, error: .notLeaderOrFollower) }
         }
-        announceLeader()
-    }
-
-    private mutating func persistElectionState() {
-        guard election != persisted else { return }
-        persisted = election
-        emit(.persistElectionState(election))
-    }
-
-    private mutating func announceLeader() {
-        let leader = leaderAndEpoch
-        guard leader != announced else { return }
-        announced = leader
-        emit(.leaderChanged(leader))
+        if leaderAndEpoch != announced { emit(.leaderChanged(leaderAndEpoch)) }
+        announced = leaderAndEpoch
     }
 
     // MARK: To each role

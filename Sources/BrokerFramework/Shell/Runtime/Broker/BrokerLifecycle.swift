@@ -88,7 +88,8 @@ final class BrokerLifecycle: Sendable {
             while !isServing {
                 if isSuperseded { throw KafkaError(.duplicateBrokerRegistration, "another has taken its node.id.") }
                 if controller.standing == .failed { throw KafkaError(.kafkaStorageError, "its metadata log failed.") }
-                try await showLife()
+                // Somebody may have unregistered it.
+                if try await controller.submit(heartbeat()).errorCode == .staleBrokerEpoch { try await register() }
                 if !isServing { await timers.pause(milliseconds: 10) }
             }
         } catch { throw BrokerStartError("The broker could not register: \(error.message)") }
@@ -179,12 +180,6 @@ final class BrokerLifecycle: Sendable {
         return BrokerHeartbeatRequest(
             brokerID: nodeID, brokerEpoch: brokerEpoch,
             currentMetadataOffset: offset, wantFence: gives, wantShutDown: leaves)
-    }
-
-    private func showLife() async throws(KafkaError) {
-        let answer = try await controller.submit(heartbeat())
-        // Somebody has unregistered it.
-        if answer.errorCode == .staleBrokerEpoch { try await register() }
     }
 
     /// Apart from the heartbeat and the network threads: it waits for who writes to logs, and there may be hundreds of thousands.

@@ -11,7 +11,8 @@ struct ActiveController {
     private(set) var controller: Controller
     /// Which of the brokers are there.
     var sessions: BrokerSessions
-    private var parked: [Parked] = []
+    /// Replies that wait for the records below `end` to be committed.
+    private var parked: [(end: Offset, answer: (KafkaError?) -> Void)] = []
     private var balanceDue: Int64
     private var leaderlessDue: Int64
     /// Whether a broker has come or gone since ``elections(at:_:)`` was last asked.
@@ -19,12 +20,6 @@ struct ActiveController {
     private var committedEnd: Offset
     /// Since when it has listened without a pause.
     private var awakeSince: Int64
-
-    /// A reply that waits for the records below `end` to be committed.
-    private struct Parked {
-        var end: Offset
-        var answer: (KafkaError?) -> Void
-    }
 
     /// - Parameters:
     ///   - controller: on the committed image.
@@ -112,7 +107,7 @@ struct ActiveController {
     mutating func whenCommitted(_ answer: @escaping (KafkaError?) -> Void) {
         let end = controller.image.offset + 1
         guard end > committedEnd else { return answer(nil) }
-        parked.append(Parked(end: end, answer: answer))
+        parked.append((end, answer))
     }
 
     mutating func committed(below end: Offset) {
