@@ -12,6 +12,8 @@ export SWIFT_OPTIONS=${SWIFT_OPTIONS-$RELEASE_OPTIONS $(Scripts/debug-options.sh
 
 lint() {
     swift format lint --strict --recursive Package.swift Sources Tests Templates Examples
+    PYTHONPATH=Tests/Mutations python3 -Bc 'import bugs
+for what, path, text, *_ in bugs.BUGS: assert text in open(path).read(), f"Tests/Mutations/bugs.py is outdated: {what}"'
 }
 
 swift_test() {

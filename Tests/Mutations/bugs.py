@@ -56,7 +56,7 @@ BUGS = [
      "if let vote = unattached.votedFor { return isSame(vote, candidate) }",
      "if let vote = unattached.votedFor, !BUG || isSame(vote, candidate) { return isSame(vote, candidate) }", "quorum"),
     ("votes are forgotten in a restart", f"{RAFT}+Transitions.swift",
-     "guard election != persisted else { return }", "guard BUG ? election.epoch != persisted?.epoch : election != persisted else { return }", "quorum"),
+     "if election != persisted {", "if BUG ? election.epoch != persisted?.epoch : election != persisted {", "quorum"),
     ("a leader counts what is not on its disk", f"{RAFT}+Log.swift",
      "leader.majorityOffset(ownDurableOffset: flushes.durableEndOffset)", "leader.majorityOffset(ownDurableOffset: BUG ? log.endOffset : flushes.durableEndOffset)",
      "quorum"),
