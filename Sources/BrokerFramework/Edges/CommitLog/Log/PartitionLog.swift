@@ -318,8 +318,11 @@ package final class PartitionLog: Sendable {
         guard let known = state.withLock({ $0.producers[header.producerID] }), known.isFollowed(by: header) else {
             return false
         }
-        let left = other.state.withLock { $0.producers[header.producerID]?.lastTimestamp } ?? -1
-        return !known.hasLeft && known.unbrokenCount > 1 << 20 && known.lastTimestamp > left
+        // By the records' own times: the broker's are lost in a crash.
+        let former = other.state.withLock { $0.producers[header.producerID]?.duplicate(of: header) }
+        guard let former, let last = known.batches.last else { return false }
+        return !known.hasLeft && known.unbrokenCount > 1 << 20
+            && min(last.timestamp, header.maxTimestamp) - former.timestamp > 60_000
     }
 
     /// Whether a batch is here and committed, but no more among its producer's last ones. Not known of transactions.
