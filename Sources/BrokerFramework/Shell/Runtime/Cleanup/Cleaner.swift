@@ -28,7 +28,7 @@ package struct Cleaner: Sendable {
     func clean(_ partition: Partition, looksAtRecords: Bool = true) throws -> Void? {
         try partition.log.clean {
             // What lies below the log's start, after DeleteRecords for example, goes whatever the policy.
-            try delete(below: partition.log.logStartOffset, of: partition)
+            try partition.deleteSegments(below: partition.log.logStartOffset)
             for policy in partition.settings.plugins.cleanupPolicies where looksAtRecords || !policy.looksAtRecords {
                 try apply(policy, to: partition)
             }
@@ -59,7 +59,7 @@ package struct Cleaner: Sendable {
             // A follower has its leader's start. What it deleted by a wrong clock or an old config would go everywhere once it leads.
             let replica = partition.replica
             let decides = replica.partition.leader == replica.id || partition.logs.lacksRoom()
-            try delete(below: min(below, decides ? last.nextOffset : view.logStartOffset), of: partition)
+            try partition.deleteSegments(below: min(below, decides ? last.nextOffset : view.logStartOffset))
         }
         if let range = plan.rewrite { try rewrite(range, of: partition, view, policy) }
     }
@@ -110,16 +110,6 @@ package struct Cleaner: Sendable {
                 partition.settings.plugins.judges(by: policy)
                     ? partition.logs.firstUncleanedOffset(of: log, by: policy.checkpointName) : 0, log.logStartOffset),
             now: world.wallTime(), memoryByteCount: config.current.int("log.cleaner.dedupe.buffer.size"))
-    }
-
-    private func delete(below offset: Offset, of partition: Partition) throws {
-        let files = try partition.log.deleteSegments(below: offset, makesRoom: !partition.isIntake)
-        guard !files.isEmpty else { return }
-        logger.info(
-            "deleted old segments",
-            metadata: ["partition": "\(partition.topic)", "below": "\(offset)", "bytes": "\(files.byteCount)"])
-        partition.logs.unlinkLater(files, of: partition.log)
-        try partition.log.removeOldSnapshots()
     }
 
     /// A policy's pass over the segments of a range, which has seen them; nil if there is none.
@@ -231,4 +221,14 @@ extension Partition {
     }
 
     var mayBeCleaned: Bool { !standstill.mayBeDeposed(at: world.monotonicNanoseconds()) || logs.lacksRoom() }
+
+    func deleteSegments(below offset: Offset) throws {
+        let files = try log.deleteSegments(below: offset, makesRoom: !isIntake)
+        guard !files.isEmpty else { return }
+        logs.logger.info(
+            "deleted old segments",
+            metadata: ["partition": "\(topic)", "below": "\(offset)", "bytes": "\(files.byteCount)"])
+        logs.unlinkLater(files, of: log)
+        try log.removeOldSnapshots()
+    }
 }

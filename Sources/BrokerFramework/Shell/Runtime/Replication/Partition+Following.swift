@@ -188,6 +188,11 @@ extension Partition {
         logs.checkpoint(on: flusher.threads(of: self)) { [weak self] in
             _ = self?.state.withLock { $0.formerStarts.removeFirst() }
         }
+        // Until its own next check it would need room for twice as much as its leader.
+        guard !isIntake else { return }
+        flusher.threads(of: self).run(for: topic.topic) { [self] in
+            _ = try? log.clean { try deleteSegments(below: log.logStartOffset) }
+        }
     }
 
     /// Sets aside what was committed and is about to be cut: the leader may have been elected while this disk was missing. May block.
