@@ -24,7 +24,7 @@ struct ConfigSchemaTests {
         #expect(ConfigSchema.topic.definitions.count == 33)
         #expect(
             ConfigSchema.broker.definitions.count == 359 + 13,
-            "Two are Kafka's authorizer's, and ten this broker's own.")
+            "Two are Kafka's authorizer's, and eleven this broker's own.")
         #expect(ConfigSchema.group.definitions.count == 17)
         for schema in [ConfigSchema.broker, .topic, .group, .clientMetrics] {
             for definition in schema.definitions { #expect(definition.documentation.count > 15, "\(definition.name)") }

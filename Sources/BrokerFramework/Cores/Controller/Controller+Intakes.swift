@@ -64,14 +64,15 @@ extension Controller {
     /// A partition remembers for good how far each other one of its topic has brought it records.
     private func checkMemory(routing new: Set<TopicID>) throws(KafkaError) {
         let routed = new.union(image.topics.all.compactMap { TopicName.owner(ofIntake: $0.name) })
-        let pairs = routed.compactMap { image.topics[$0]?.partitions }.map {
-            $0.count * $0.reduce(0) { $0 + $1.replicas.count }
+        var pairs: [NodeID: Int] = [:]
+        for all in routed.compactMap({ image.topics[$0]?.partitions }) {
+            for broker in all.flatMap(\.replicas) { pairs[broker, default: 0] += all.count }
         }
-        let byteCount = pairs.reduce(0, +) * 400 / max(1, image.brokers.count)
+        let byteCount = 400 * (pairs.values.max() ?? 0)
         guard byteCount > settings.config.int("routing.memory.max.bytes") else { return }
         throw KafkaError(
             .policyViolation,
-            "Routed topics could take \(byteCount) bytes on each broker: use fewer partitions, or raise routing.memory.max.bytes."
+            "Routed topics could take \(byteCount) bytes on one broker: use fewer partitions, or raise routing.memory.max.bytes."
         )
     }
 

@@ -59,7 +59,7 @@ extension BrokerKeys {
             "How long a connection that failed to authenticate is kept before it is closed.", .notNegative),
         key(
             "routing.memory.max.bytes", .long, "1073741824",
-            "How much memory routed topics may come to take on the average broker: each replica keeps 400 bytes for each partition "
+            "How much memory routed topics may come to take on a broker: each replica keeps 400 bytes for each partition "
                 + "of its topic. Beyond it the controller refuses further routed partitions. Not Kafka's.", .positive),
         key(
             "queued.max.request.bytes", .long, "-1",
