@@ -1,8 +1,8 @@
-internal import BrokerReplication
 internal import BrokerCommitLog
 internal import BrokerMetadata
 internal import BrokerModel
 internal import BrokerPluginAPI
+internal import BrokerReplication
 internal import BrokerWorld
 internal import Logging
 

@@ -1,9 +1,9 @@
-internal import Logging
 internal import BrokerController
 internal import BrokerMetadata
 internal import BrokerModel
 internal import BrokerPrimitives
 internal import BrokerWire
+internal import Logging
 
 /// What a node has of the controller while it leads: the metadata as decided, which may be ahead of what is committed, and
 /// the replies that wait for that.

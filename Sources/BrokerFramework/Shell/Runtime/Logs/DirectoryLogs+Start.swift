@@ -1,4 +1,3 @@
-internal import Synchronization
 package import BrokerCommitLog
 package import BrokerMetadata
 package import BrokerModel
@@ -6,6 +5,7 @@ internal import BrokerPluginAPI
 internal import BrokerPrimitives
 internal import BrokerWorld
 internal import Logging
+internal import Synchronization
 
 /// What a log directory needs done when the broker starts.
 extension DirectoryLogs {

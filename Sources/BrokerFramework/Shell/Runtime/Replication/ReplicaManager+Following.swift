@@ -65,6 +65,7 @@ extension ReplicaManager {
             image.topics[$0.topic].flatMap(storages.threads) == nil
         }
         let offline = Set(failed.filter { $0.log.failure != nil }.map(\.key) + unopenable)
+        // All are looked at, so that one fencing counts as the offer of each.
         return (failed.map(\.key) + unopenable).count { key in
             guard let partition = image.topics.partition(key.partition, of: key.topic), partition.isr.contains(nodeID)
             else { return false }
