@@ -68,7 +68,7 @@ extension Controller {
         for all in routed.compactMap({ image.topics[$0]?.partitions }) {
             for broker in all.flatMap(\.replicas) { pairs[broker, default: 0] += all.count }
         }
-        let byteCount = 400 * (pairs.values.max() ?? 0)
+        let byteCount = producerStateByteCount * (pairs.values.max() ?? 0)
         guard byteCount > settings.config.int("routing.memory.max.bytes") else { return }
         throw KafkaError(
             .policyViolation,

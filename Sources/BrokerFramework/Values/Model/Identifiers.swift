@@ -40,3 +40,6 @@ extension Sequence<TopicPartition> {
         return topics.map { (topic: $0.key, partitions: $0.value.map(\.partition).sorted()) }
     }
 }
+
+/// About how much memory a replica takes to remember one producer; up to half as much again, since tables grow by doubling.
+package let producerStateByteCount = 400

@@ -67,9 +67,9 @@ package struct Transaction: Hashable, Sendable {
     /// Whether the epoch is the one that shut out the producer: nobody may write in it, since none is left to end that.
     var isSpent: Bool { epoch == .max }
 
-    /// About how much memory it takes under that name.
+    /// About how much memory it takes under that name, here and in its partitions, which cannot forget it while it is open.
     func byteCount(as id: String) -> Int {
-        partitions.reduce(Self.idleByteCount(as: id)) { $0 + 60 + $1.topic.utf8.count }
+        partitions.reduce(Self.idleByteCount(as: id)) { $0 + producerStateByteCount + 60 + $1.topic.utf8.count }
     }
 
     static func idleByteCount(as id: String) -> Int { 300 + id.utf8.count + id.listingByteCount }

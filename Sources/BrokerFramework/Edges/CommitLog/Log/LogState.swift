@@ -188,4 +188,16 @@ struct LogState: ~Copyable, Sendable {
     }
 
     func segment(at index: Int) -> Segment { index < sealed.count ? sealed[index] : active }
+
+    mutating func forgetIdleProducers(keeping count: Int) {
+        producers.forgetIdle(keeping: count)
+        for index in pendingSnapshots.indices {
+            if pendingSnapshots[index].offset == logEndOffset {
+                // As every log has after a crash: they go on sharing one table.
+                pendingSnapshots[index].producers = producers
+            } else {
+                pendingSnapshots[index].producers.forgetIdle(keeping: count)
+            }
+        }
+    }
 }

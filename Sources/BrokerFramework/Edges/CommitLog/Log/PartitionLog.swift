@@ -371,12 +371,7 @@ package final class PartitionLog: Sendable {
         guard counts.reduce(0, +) > limit, var share = counts.max() else { return nil }
         while share > 16, counts.reduce(0, { $0 + min($1, share) }) > limit / 4 * 3 { share -= share / 8 }
         for (log, count) in zip(logs, counts) where count > share {
-            log.state.withLock {
-                $0.producers.forgetIdle(keeping: share)
-                for index in $0.pendingSnapshots.indices {
-                    $0.pendingSnapshots[index].producers.forgetIdle(keeping: share)
-                }
-            }
+            log.state.withLock { $0.forgetIdleProducers(keeping: share) }
         }
         return counts.contains { $0 > share } ? share : nil
     }

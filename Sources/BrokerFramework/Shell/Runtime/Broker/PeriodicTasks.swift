@@ -61,7 +61,7 @@ final class PeriodicTasks: Sendable {
         every(1000, "removal") { tasks, logs in
             logs.removeDeleted { !tasks.isStopped.load(ordering: .relaxed) }
         }
-        every(5000, "producers") { $1.limitProducers() }
+        every(1000, "producers") { $1.limitProducers() }
         every(20_000, "memory") { tasks in
             Machine.returnFreedMemory(onEachThread: tasks.threads.runOnEach)
         }

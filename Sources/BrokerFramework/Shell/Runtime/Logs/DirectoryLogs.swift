@@ -312,8 +312,8 @@ package final class DirectoryLogs: Sendable {
 
     // MARK: Cleaning
 
-    /// A third of the memory, at 400 bytes for each.
-    static let producerLimit = Machine.usableByteCount / 1200
+    /// A sixth of the memory. What is forgotten leaves holes, and snapshots that wait have copies.
+    static let producerLimit = Machine.usableByteCount / 6 / producerStateByteCount
 
     /// May block.
     func limitProducers() {
