@@ -25,18 +25,19 @@ package struct MemoryShare: Sendable {
     /// The least that it has kept since it was loaded.
     private var leastByteCount = 0
     let limit: Int
-    private let total: @Sendable (_ byteCount: Int, _ isLoaded: Bool) -> Int
+    private let total: @Sendable (_ byteCount: Int, _ growth: Int?) -> Int
 
-    /// - Parameter total: is told how much this shard keeps; answers how much of what all keep counts.
-    package init(limit: Int = .max, total: @escaping @Sendable (Int, Bool) -> Int = { byteCount, _ in byteCount }) {
+    /// - Parameter total: is told how much this shard keeps, and once it is loaded how much beyond its least; answers how much of
+    /// what all keep counts.
+    package init(limit: Int = .max, total: @escaping @Sendable (Int, Int?) -> Int = { byteCount, _ in byteCount }) {
         (self.limit, self.total) = (limit, total)
     }
 
     /// How full the broker counts with more here. One step may take all that a shard has, while its other clients wait: so beyond
     /// what it has loaded, each gets a quarter of the bound, and 128 MiB at least.
     private func sum(with more: Int) -> Int {
-        let own = isLoaded ? byteCount - leastByteCount + more : 0
-        return max(total(byteCount, isLoaded) + more, own * Self.shareCount(of: limit))
+        let growth = isLoaded ? byteCount - leastByteCount : nil
+        return max(total(byteCount, growth) + more, growth.map { ($0 + more) * Self.shareCount(of: limit) } ?? 0)
     }
 
     /// Of how many equal parts of a bound one shard may take one.

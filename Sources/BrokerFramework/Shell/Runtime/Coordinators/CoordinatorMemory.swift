@@ -19,26 +19,23 @@ final class CoordinatorMemory: Sendable {
     private final class Part: Sendable {
         let memory: CoordinatorMemory
         let byteCount = Atomic(0)
-        /// The least that it has kept since it was loaded: its own share is for what is beyond.
-        let leastByteCount = Atomic(0)
         let isTold = Atomic(false)
 
         init(of memory: CoordinatorMemory) { self.memory = memory }
 
-        deinit { _ = set(0, isLoaded: true) }
+        deinit { _ = set(0, growth: 0) }
 
-        func set(_ new: Int, isLoaded: Bool) -> Int {
-            if !isLoaded || new < leastByteCount.load(ordering: .relaxed) {
-                leastByteCount.store(new, ordering: .relaxed)
+        func set(_ new: Int, growth: Int?) -> Int {
+            let more = new - byteCount.exchange(new, ordering: .relaxed)
+            if more != 0 {
+                memory.growths.withLock { [id = ObjectIdentifier(self)] in $0[id] = new > 0 ? growth : nil }
             }
-            let growth = new - leastByteCount.load(ordering: .relaxed)
-            memory.growths.withLock { [id = ObjectIdentifier(self)] in $0[id] = growth > 0 ? growth : nil }
-            if growth * MemoryShare.shareCount(of: memory.limit) > memory.limit / 3 * 2,
+            if let growth, growth * MemoryShare.shareCount(of: memory.limit) > memory.limit / 3 * 2,
                 !isTold.exchange(true, ordering: .relaxed)
             {
                 memory.warn(of: "one partition's share of ", byteCount: new)
             }
-            return memory.add(new - byteCount.exchange(new, ordering: .relaxed), isLoaded: isLoaded)
+            return memory.add(more, isLoaded: growth != nil)
         }
     }
 
@@ -50,7 +47,7 @@ final class CoordinatorMemory: Sendable {
     /// For one more shard.
     func makeShare() -> MemoryShare {
         let part = Part(of: self)
-        return MemoryShare(limit: limit) { part.set($0, isLoaded: $1) }
+        return MemoryShare(limit: limit) { part.set($0, growth: $1) }
     }
 
     /// How much of the bound all shards keep, or one of its own share if that is more.

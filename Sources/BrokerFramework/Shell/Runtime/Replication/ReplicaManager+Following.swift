@@ -65,6 +65,8 @@ extension ReplicaManager {
             image.topics[$0.topic].flatMap(storages.threads) == nil
         }
         let offline = Set(failed.filter { $0.log.failure != nil }.map(\.key) + unopenable)
+        let time = world.monotonicMilliseconds
+        state.withLock { $0.offers = $0.offers.filter { time - $0.value.time < 120_000 } }
         // All are looked at, so that one fencing counts as the offer of each.
         return (failed.map(\.key) + unopenable).count { key in
             guard let partition = image.topics.partition(key.partition, of: key.topic), partition.isr.contains(nodeID)
@@ -73,10 +75,8 @@ extension ReplicaManager {
             guard partition.eligibleLeaderReplicas.contains(where: image.isThere) else { return false }
             guard offline.contains(key) else { return true }
             // That one's log may have failed, too: they would have themselves fenced in turn.
-            return state.withLock { [time = world.monotonicMilliseconds] state in
-                if let last = state.offers[key], time - last.time < 120_000 {
-                    return last.epoch == partition.leaderEpoch
-                }
+            return state.withLock { state in
+                if let last = state.offers[key] { return last.epoch == partition.leaderEpoch }
                 state.offers[key] = (partition.leaderEpoch, time)
                 return true
             }
