@@ -147,7 +147,7 @@ struct BrokerAssembly {
         let periodicTasks = PeriodicTasks(basis, data, quorum.inSync)
         periodicTasks.start()
         shutdown.add { periodicTasks.stop() }
-        tell(operations, of: basis, data, quorum, clients)
+        tell(operations, of: basis, data, quorum, clients, life)
         if let exporter = try MetricsExporter(config, clusterID: directory.owner.clusterID, operations, logger: logger)
         {
             let exports = threads.timers.every(milliseconds: config.long("otlp.interval.ms")) {
@@ -231,7 +231,7 @@ struct BrokerAssembly {
     /// From now on operators see what goes on, and how the broker stands.
     private func tell(
         _ operations: Operations, of basis: BrokerBasis, _ data: BrokerData, _ quorum: BrokerQuorum,
-        _ clients: ClientNetwork
+        _ clients: ClientNetwork, _ life: BrokerLifecycle
     ) {
         let collectors = BrokerCollectors(
             cluster: basis.cluster, config: config, data: data, quorum: quorum, clients: clients,
@@ -244,11 +244,13 @@ struct BrokerAssembly {
         operations.requireReady { [partitions = data.partitions] in partitions.routingHealth }
         let isBroker = config.isBroker
         operations.follow { [progress = operations.progress, nodeID = config.nodeID, metadata = data.metadata] in
-            let registered = metadata.image.brokers[nodeID]
+            let isFenced = metadata.image.brokers[nodeID].map {
+                $0.isFenced || life.wantsFence.load(ordering: .relaxed)
+            }
             return HealthReport.Standing(
                 phase: progress.snapshot.phase,
                 // A controller alone has nothing to register.
-                registration: !isBroker ? .serving : registered.map { $0.isFenced ? .fenced : .serving } ?? .absent,
+                registration: !isBroker ? .serving : isFenced.map { $0 ? .fenced : .serving } ?? .absent,
                 controller: quorum.controller.standing, leader: quorum.controller.leader)
         }
     }

@@ -34,6 +34,8 @@ final class BrokerLifecycle: Sendable {
     private let hasLeft = Atomic(false)
     /// Whether others are to lead what this broker leads, because of its logs.
     private let hasGiven = Atomic(false)
+    /// Whether it last asked to be fenced. The metadata may not come to tell that it is: its disk can be what hangs.
+    let wantsFence = Atomic(false)
     /// Since when it is needed though its disk is full, and until when it stays for that; in the timers' nanoseconds.
     private let need = Mutex<ClosedRange<Int64>?>(nil)
     /// Whether other brokers had room when they last answered during that need.
@@ -244,6 +246,7 @@ final class BrokerLifecycle: Sendable {
         let hangs = stood > sessionMilliseconds && partitions.hasSuccessors
         if hangs { logger.error("a thread has stood for a whole session; others go on without this broker") }
         let gives = hangs || hasGiven.load(ordering: .relaxed)
+        wantsFence.store(gives, ordering: .relaxed)
         // A controller knows that its own node is there.
         guard gives || controller.standing != .active || !isServing else { return }
         guard !isBeating.exchange(true, ordering: .acquiring) else { return }
