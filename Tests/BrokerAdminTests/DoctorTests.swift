@@ -3,6 +3,7 @@ import BrokerClient
 import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel
+import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerHTTP
 import Testing
@@ -10,19 +11,18 @@ import Testing
 @testable import BrokerAdmin
 
 struct DoctorTests {
-    private func judged(_ values: [String: String]) throws -> [Finding] {
-        let config = try BrokerConfig(layers: [ConfigurationChecks.usable(values)])
-        return ConfigurationChecks.findings(JoinedConfig([values], schema: .broker), config)
+    private func judged(_ values: [String: String]) -> [Finding] {
+        ConfigurationChecks.findings(BrokerConfig(judging: [values], plugins: .none))
     }
 
     private func verdicts(_ findings: [Finding]) -> [String] { findings.map { "\($0.check) \($0.verdict)" } }
 
-    @Test func `a plain configuration has nothing to look at`() throws {
-        #expect(verdicts(try judged(["log.dirs": "/var/lib/broker"])) == ["config ok"])
+    @Test func `a plain configuration has nothing to look at`() {
+        #expect(verdicts(judged(["log.dirs": "/var/lib/broker"])) == ["config ok"])
     }
 
-    @Test func `every wrong value and every unknown key is found, with what was meant`() throws {
-        let findings = try judged([
+    @Test func `every wrong value and every unknown key is found, with what was meant`() {
+        let findings = judged([
             "log.dirs": "/d", "num.partitions": "many", "node.id": "-1", "log.retension.ms": "1",
         ])
         #expect(verdicts(findings) == ["config.unknown warn", "config.value fail", "config.value fail"])
@@ -34,23 +34,28 @@ struct DoctorTests {
         ["min.insync.replicas": "2"],
         ["log.flush.interval.messages": "1"],
     ])
-    func `values that are seldom meant are pointed out`(values: [String: String]) throws {
-        let findings = try judged(values.merging(["log.dirs": "/d"]) { own, _ in own })
+    func `values that are seldom meant are pointed out`(values: [String: String]) {
+        let findings = judged(values.merging(["log.dirs": "/d"]) { own, _ in own })
         #expect(verdicts(findings) == ["config ok", "config.risk warn"])
     }
 
-    @Test func `a key of Kafka's without effect here is pointed out`() throws {
-        let findings = try judged(["log.dirs": "/d", "metric.reporters": "com.example.Reporter"])
+    @Test func `a key of Kafka's without effect here is pointed out`() {
+        let findings = judged(["log.dirs": "/d", "metric.reporters": "com.example.Reporter"])
         #expect(verdicts(findings) == ["config.inert warn"])
     }
 
-    @Test func `a key for one listener is judged as the broker does`() throws {
-        func judge(_ key: String, _ value: String) throws -> [String] {
-            verdicts(try judged(["log.dirs": "/d", "listeners": "SSL://:9093", "listener.name.\(key)": value]))
+    @Test func `a key for one listener is judged as the broker does`() {
+        func judge(_ key: String, _ value: String) -> [String] {
+            verdicts(judged(["log.dirs": "/d", "listeners": "SSL://:9093", "listener.name.\(key)": value]))
         }
-        #expect(try judge("ssl.ssl.client.auth", "required") == ["config ok"])
-        #expect(try judge("ssl.ssl.client.auth", "always") == ["config.value fail"])
-        #expect(try judge("tls.ssl.client.auth", "required") == ["config.listener warn"])
+        #expect(judge("ssl.ssl.client.auth", "required") == ["config ok"])
+        #expect(judge("ssl.ssl.client.auth", "always") == ["config.value fail"])
+        #expect(judge("tls.ssl.client.auth", "required") == ["config.listener warn"])
+    }
+
+    @Test(arguments: [["log.retention.hours": "0"], ["metadata.log.dir": ""]])
+    func `what a start refuses beyond single values is a finding, too`(values: [String: String]) {
+        #expect(verdicts(judged(values.merging(["log.dirs": "/d"]) { own, _ in own })) == ["config.value fail"])
     }
 
     // MARK: Directories

@@ -1,43 +1,14 @@
 internal import BrokerMetadata
-internal import BrokerPluginAPI
 
 /// Judges a configuration: what it says wrongly, and what it says that is seldom meant.
 enum ConfigurationChecks {
-    /// What of `values` can be used; a value that is wrong counts as not set, so that the other checks can go on.
-    static func usable(_ values: [String: String]) -> [String: String] {
-        let schemas = AdminPlugins.schemas
-        return values.filter { name, value in
-            guard let definition = schemas.ofListener(name) ?? schemas.broker[name] else { return false }
-            return definition.problem(with: value) == nil
-        }
-    }
-
     /// - Parameter rehearsal: throws what a start would.
-    static func findings(_ joined: JoinedConfig, _ config: BrokerConfig, rehearsal: () throws -> Void = {}) -> [Finding]
-    {
-        let schemas = AdminPlugins.schemas
-        let schema = schemas.broker
+    static func findings(_ config: BrokerConfig, rehearsal: () throws -> Void = {}) -> [Finding] {
         let stops = "The broker does not start until it is mended."
-        var findings: [Finding] = joined.problems.map { .fail("config.name", $0, advice: stops) }
-        findings += joined.warnings.map { .warn("config.name", $0, advice: "Write today's name.") }
-        for (name, value) in joined.values.sorted(by: { $0.key < $1.key }) {
-            if let problem = schemas.problem(startingWith: name), schema[name] == nil {
-                findings.append(.fail("config.unknown", problem, advice: stops))
-                continue
-            }
-            guard let definition = schemas.ofListener(name) ?? schema[name] else {
-                findings.append(
-                    .warn(
-                        "config.unknown", schemas.unknownInFile(name),
-                        advice: "It has no effect; correct or remove it."))
-                continue
-            }
-            if let problem = definition.problem(with: value) {
-                findings.append(.fail("config.value", problem, advice: stops))
-            } else if let warning = BrokerConfig.warning(setting: name, to: value) {
-                findings.append(
-                    .warn("config.inert", warning, advice: "Remove it, or do not count on what it does in Kafka."))
-            }
+        var findings = config.remarks.map { remark -> Finding in
+            let check = "config.\(remark.subject.rawValue)"
+            if remark.isProblem { return .fail(check, remark.text, advice: stops) }
+            return .warn(check, remark.text, advice: advice(on: remark.subject))
         }
         for warning in config.warnings(exceptOf: config.listenerNames) {
             findings.append(
@@ -46,11 +17,16 @@ enum ConfigurationChecks {
         if !findings.contains(where: { $0.verdict == .fail }) {
             do { try rehearsal() } catch { findings.append(.fail("config.start", "\(error)", advice: stops)) }
         }
-        if findings.isEmpty {
-            let count = joined.values.count == 1 ? "1 key is" : "\(joined.values.count) keys are"
-            findings.append(.ok("config", "\(count) set, all of them known and valid."))
-        }
+        if findings.isEmpty { findings.append(.ok("config", "All keys that are set are known and valid.")) }
         return findings + risks(config)
+    }
+
+    private static func advice(on subject: BrokerConfig.Remark.Subject) -> String {
+        switch subject {
+        case .name: "Write today's name."
+        case .unknown, .value: "Correct or remove it."
+        case .inert: "Remove it, or do not count on it."
+        }
     }
 
     private static func risks(_ config: BrokerConfig) -> [Finding] {
@@ -58,9 +34,6 @@ enum ConfigurationChecks {
         func risk(_ isThere: Bool, _ summary: String, _ advice: String) {
             if isThere { findings.append(.warn("config.risk", summary, advice: advice)) }
         }
-        risk(
-            config.text("authorizer") == "allow-all" && config.values["super.users"]?.isEmpty == false,
-            "super.users is set, and everybody may do everything.", "ACLs count with authorizer=acl.")
         let topic = TopicConfig(topic: "", image: MetadataImage(), config: config)
         let largest = Int64(topic.maxMessageBytes)
         risk(

@@ -78,22 +78,16 @@ struct DoctorCommand: AsyncParsableCommand {
     }
 
     private func findings() async throws -> [Finding] {
-        let joined = JoinedConfig(
-            try ServerConfiguration.layers(
-                file: start.properties, data: start.data, port: start.port, http: start.http, overrides: start.overrides
-            ),
-            schema: AdminPlugins.schemas.broker)
-        let values = joined.values
-        let config = try BrokerConfig(layers: [ConfigurationChecks.usable(values)], plugins: AdminPlugins.current)
+        let layers = try ServerConfiguration.layers(
+            file: start.properties, data: start.data, port: start.port, http: start.http, overrides: start.overrides)
+        let config = BrokerConfig(judging: layers, plugins: AdminPlugins.current)
         var findings = [
             Finding.ok(
                 "version", "broker \(BrokerRelease.version), with the protocol of Kafka \(BrokerRelease.kafkaVersion).")
         ]
-        findings += ConfigurationChecks.findings(joined, config) {
-            try BrokerConfig(layers: [values], plugins: AdminPlugins.current).rehearseStart()
-        }
+        findings += ConfigurationChecks.findings(config) { try config.rehearseStart() }
         let directories =
-            start.ephemeral || values["storage", default: "file"] != "file"
+            start.ephemeral || config.values["storage", default: "file"] != "file"
             ? [] : config.logDirectories.map(DirectoryFacts.gather)
         findings += directories.flatMap { DirectoryChecks.findings($0, nodeID: config.nodeID) }
         findings += MachineChecks.findings(.gather())

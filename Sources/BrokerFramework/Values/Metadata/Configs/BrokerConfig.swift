@@ -5,46 +5,42 @@ public import BrokerPluginAPI
 public struct BrokerConfig: Sendable {
     /// The text set for each key, as it is read: see `ConfigDefinition.normalized(_:)`.
     public private(set) var values: [String: String]
-    /// Keys that have no effect here, in words for the log.
-    public private(set) var warnings: [String]
+    /// What is wrong with the sources, or has no effect.
+    package private(set) var remarks: [Remark] = []
     /// The keys there are.
     public let schemas: ConfigSchemas
+
+    package struct Remark: Sendable {
+        package enum Subject: String, Sendable { case name, unknown, value, inert }
+
+        package let subject: Subject
+        package let text: String
+        /// Whether a broker must not start so.
+        package let isProblem: Bool
+    }
+
+    /// Keys that have no effect here, in words for the log.
+    public var warnings: [String] { remarks.filter { !$0.isProblem }.map(\.text) }
+
+    private var problems: [String] { remarks.filter(\.isProblem).map(\.text) }
 
     /// Joins the sources, the later ones over the earlier ones, and judges every value.
     ///
     /// - Parameter plugins: what the broker is assembled of; their options are keys too.
     public init(layers: [[String: String]], plugins: PluginSet = .none) throws(BrokerConfigError) {
+        self.init(judging: layers, plugins: plugins)
+        guard problems.isEmpty else { throw BrokerConfigError(problems: problems) }
+    }
+
+    /// The same for who goes on in spite of problems: a value that is wrong by itself counts as not set.
+    package init(judging layers: [[String: String]], plugins: PluginSet) {
         let schemas = plugins.registrations.isEmpty ? .kafka : ConfigSchemas(plugins)
         let joined = JoinedConfig(layers, schema: schemas.broker)
-        var (values, problems, warnings) = (joined.values, joined.problems, joined.warnings)
-        for (name, value) in values.sorted(by: { $0.key < $1.key }) {
-            values[name] = schemas.broker.normalized(name, value)
-            if let definition = schemas.ofListener(name) {
-                values[name] = definition.normalized(value)
-                if let problem = definition.problem(with: value) { problems.append(problem) }
-                if let key = ListenerKey(name), let warning = Self.warning(setting: key.name, to: value) {
-                    warnings.append(warning)
-                }
-            } else if let key = ListenerKey(name), key.judgesTokens {
-                // To go on without it would let in whom it is meant to keep out.
-                let common: String? = joined.values[key.name] ?? schemas.broker[key.name]?.standard
-                if schemas.broker.normalized(key.name, value) != common.map({ schemas.broker.normalized(key.name, $0) })
-                {
-                    problems.append(
-                        "'\(name)' cannot be for one listener: set it for all, with nothing before 'sasl.'.")
-                }
-            } else if schemas.broker[name] == nil {
-                if let problem = schemas.problem(startingWith: name) {
-                    problems.append(problem)
-                } else {
-                    warnings.append(schemas.unknownInFile(name) + " It has no effect.")
-                }
-            } else if let problem = schemas.broker.problem(setting: name, to: value) {
-                problems.append(problem)
-            } else if let warning = Self.warning(setting: name, to: value) {
-                warnings.append(warning)
-            }
-        }
+        self.schemas = schemas
+        values = joined.values
+        for problem in joined.problems { refuse(.name, problem) }
+        for warning in joined.warnings { warn(.name, warning) }
+        for (name, value) in joined.values.sorted(by: { $0.key < $1.key }) { judge(name, value, among: joined) }
         // Plug-ins that are chosen in Kafka's way.
         for (kind, name, key, type): (PluginKind, String, String, String) in [
             (.authorizer, "acl", "authorizer.class.name", "metadata.authorizer.StandardAuthorizer"),
@@ -52,28 +48,59 @@ public struct BrokerConfig: Sendable {
         ] where values[kind.prefix] == nil && schemas.plugins[kind, name] != nil {
             if values[key] == "org.apache.kafka.\(type)" { values[kind.prefix] = name }
         }
-        if values[PluginKind.replicaSelector.prefix] == nil, values["replica.selector.class"]?.isEmpty == false {
-            warnings.append("This broker does not have the replica.selector.class; choose one with replica.selector.")
+        judgeTogether()
+    }
+
+    private mutating func judge(_ name: String, _ value: String, among joined: JoinedConfig) {
+        if let definition = schemas.ofListener(name) ?? schemas.broker[name] {
+            if let problem = definition.problem(with: value) {
+                values[name] = nil
+                return refuse(.value, problem)
+            }
+            values[name] = definition.normalized(value)
+            if let warning = Self.warning(setting: definition.name, to: value) { warn(.inert, warning) }
+        } else if let key = ListenerKey(name), key.judgesTokens {
+            // To go on without it would let in whom it is meant to keep out.
+            let common: String? = joined.values[key.name] ?? schemas.broker[key.name]?.standard
+            if schemas.broker.normalized(key.name, value) != common.map({ schemas.broker.normalized(key.name, $0) }) {
+                refuse(.name, "'\(name)' cannot be for one listener: set it for all, with nothing before 'sasl.'.")
+            }
+        } else if let problem = schemas.problem(startingWith: name) {
+            refuse(.unknown, problem)
+        } else {
+            warn(.unknown, schemas.unknownInFile(name) + " It has no effect.")
         }
-        self.values = values
-        self.warnings = warnings
-        self.schemas = schemas
-        let lookup: ConfigLookup = { [values] in values[$0] ?? schemas.broker[$0]?.standard }
-        self.warnings += values.keys.sorted().compactMap { schemas.warning(unused: $0, lookup) }
+    }
+
+    private mutating func judgeTogether() {
+        if values[PluginKind.replicaSelector.prefix] == nil, values["replica.selector.class"]?.isEmpty == false {
+            warn(.inert, "This broker does not have the replica.selector.class; choose one with replica.selector.")
+        }
+        let lookup: ConfigLookup = { [values, schemas] in values[$0] ?? schemas.broker[$0]?.standard }
+        for name in values.keys.sorted() {
+            if let warning = schemas.warning(unused: name, lookup) { warn(.inert, warning) }
+        }
         if lookup(PluginKind.authorizer.prefix) == "allow-all", values["super.users"]?.isEmpty == false {
-            self.warnings.append("super.users is set, and everybody may do everything: ACLs count with authorizer=acl.")
+            warn(.inert, "super.users is set, and everybody may do everything: ACLs count with authorizer=acl.")
         }
         // As from a variable that is not set: the node would begin a new cluster somewhere else.
         for name in ["log.dirs", "log.dir", "metadata.log.dir"] where values[name] != nil && list(name).isEmpty {
-            problems.append("'\(name)' is set, but empty. Name a directory, or leave it out.")
+            refuse(.value, "'\(name)' is set, but empty. Name a directory, or leave it out.")
         }
-        if problems.isEmpty, topicLookup([:], file)("retention.ms") == "0" {
-            problems.append("0 for 'log.retention.hours' or 'log.retention.minutes' keeps nothing; -1 is no limit.")
+        guard problems.isEmpty else { return }
+        if topicLookup([:], file)("retention.ms") == "0" {
+            refuse(.value, "0 for 'log.retention.hours' or 'log.retention.minutes' keeps nothing; -1 is no limit.")
+        } else if let problem = schemas.problems(topicLookup([:], file)).first {
+            refuse(.value, problem.message)
         }
-        if problems.isEmpty, let problem = schemas.problems(topicLookup([:], file)).first {
-            problems.append(problem.message)
-        }
-        guard problems.isEmpty else { throw BrokerConfigError(problems: problems) }
+    }
+
+    private mutating func refuse(_ subject: Remark.Subject, _ text: String) {
+        remarks.append(Remark(subject: subject, text: text, isProblem: true))
+    }
+
+    private mutating func warn(_ subject: Remark.Subject, _ text: String) {
+        remarks.append(Remark(subject: subject, text: text, isProblem: false))
     }
 
     /// What to tell who sets a key that has no effect here; nil for one that has, and for the default.
