@@ -254,6 +254,28 @@ def test_a_batch_that_is_still_judged_when_the_lead_moves_is_not_appended_by_the
     assert row.error != 0 or row.base_offset == 1, "unless it was faster than the election"
 
 
+def test_a_producer_that_waits_for_followers_when_the_lead_moves_is_told_where_to(executable):
+    nodes = {node.node: node for node in under_one_controller(executable, 2, 3, more="broker.session.timeout.ms=300000\n")}
+    try:
+        start_together(nodes.values())
+        topic = create(nodes, [1, 2, 3], {})
+        nodes[2].freeze()
+        os.waitpid(nodes[2].process.pid, os.WUNTRACED)
+        with nodes[1].connect(60) as wire, nodes[1].connect() as other:
+            sent = [{"name": topic, "partitions": [{"index": 0, "records": batch([Record(b"1")])}]}]
+            wire.send(PRODUCE, 10, timeout=60_000, topics=sent)
+            until(lambda: list_offset(other, topic, -1, replica_id=3).offset == 1, what="the record in the log")
+            lead(nodes, topic, [3, 1, 2])
+            waited = wire.receive(PRODUCE, 10)[1]
+            for answer in (wire.call(PRODUCE, 10, topics=sent), waited):
+                row = answer.topics[0].partitions[0]
+                assert row.error == 6, "NOT_LEADER_OR_FOLLOWER"
+                assert row.current_leader.id == 3 and [node.port for node in answer.nodes] == [nodes[3].port]
+    finally:
+        for node in nodes.values():
+            node.discard()
+
+
 def test_a_marker_does_not_keep_its_connection_waiting_for_replicas_that_are_no_longer_in_sync(cluster):
     topic = create(cluster, [1, 2], {"min.insync.replicas": 2})
     put(cluster[1], topic, b"1")

@@ -173,22 +173,15 @@ struct ProduceHandler: APIHandler {
             return answers.failure.map { call.close($0) } ?? call.respondNothing()
         }
         var response = answers.response
-        if !answers.moved.isEmpty, call.version >= 10 { tell(answers.moved, in: &response, to: call.peer) }
+        if answers.failure != nil {
+            for (topicIndex, topic) in request.topicData.enumerated() {
+                for index in topic.partitionData.indices {
+                    response.tellLeader(at: .init(topic: topicIndex, partition: index), partitions, endpoints, to: call)
+                }
+            }
+        }
         guard answers.unacknowledged.isEmpty else { return wait(response, answers.unacknowledged, request, call) }
         call.respond(response)
-    }
-
-    /// Who leads the partitions now is told since version 10 (KIP-951).
-    private func tell(_ moved: [Answers.Moved], in response: inout ProduceResponse, to peer: Peer) {
-        for (position, leader) in moved {
-            response.responses[position.topic].partitionResponses[position.partition].currentLeader = .init(
-                leaderID: leader.id, leaderEpoch: leader.epoch)
-            guard !response.nodeEndpoints.contains(where: { $0.nodeID == leader.id }),
-                let broker = metadata.image.brokers[leader.id], let address = endpoints.address(of: broker, for: peer)
-            else { continue }
-            response.nodeEndpoints.append(
-                .init(nodeID: leader.id, host: address.host, port: Int32(address.port), rack: broker.rack))
-        }
     }
 
     /// Where the partition is, if it may be written to.
@@ -225,10 +218,11 @@ struct ProduceHandler: APIHandler {
         let patience = min(Int64(request.timeoutMs), 120_000)
         for (position, appended) in unacknowledged {
             appended.whenAcknowledged(by: acks, within: patience) {
-                [partitions] error in
+                [partitions, endpoints] error in
                 let done = gathering.settle { response in
                     if let error {
                         response.responses[position.topic].partitionResponses[position.partition].note(error)
+                        response.tellLeader(at: position, partitions, endpoints, to: call)
                     }
                 }
                 guard let done else { return }
@@ -244,7 +238,6 @@ struct ProduceHandler: APIHandler {
     /// What is to be answered, as far as it is known.
     private struct Answers: PartitionAnswers {
         typealias Work = ProducedBatch
-        typealias Moved = (position: RequestPosition, leader: PartitionError.Leader)
         typealias Appended = (position: RequestPosition, batch: AppendedBatch)
 
         var response: ProduceResponse
@@ -254,8 +247,6 @@ struct ProduceHandler: APIHandler {
         /// Of how many more records it is told what is wrong with them, beyond the first of each batch: that takes thirty
         /// times the room of a compressed record.
         private var problemsLeft = 10_000
-        /// The partitions that another broker leads.
-        var moved: [Moved] = []
         /// What begins a transaction in its partition.
         var unverified: [(position: RequestPosition, batch: PartitionError.UnverifiedBatch)] = []
 
@@ -272,9 +263,31 @@ struct ProduceHandler: APIHandler {
                 response.responses[position.topic].partitionResponses[position.partition].note(
                     error, telling: max(1, problemsLeft))
                 problemsLeft -= error.records.count
-                if let leader = error.leader { moved.append((position, leader)) }
             }
         }
+    }
+}
+
+extension ProduceResponse {
+    /// Who leads a partition in this broker's place is told since version 10 (KIP-951).
+    fileprivate mutating func tellLeader(
+        at position: RequestPosition, _ partitions: ReplicaManager, _ endpoints: Endpoints,
+        to call: Call<ProduceRequest>
+    ) {
+        let answer = responses[position.topic].partitionResponses[position.partition]
+        guard answer.errorCode == .notLeaderOrFollower, call.version >= 10 else { return }
+        let image = partitions.metadata.image
+        let id: TopicID? =
+            call.version >= 13 ? responses[position.topic].topicID : image.topics[responses[position.topic].name]?.id
+        guard let id, let partition = image.topics.partition(answer.index, of: id),
+            partition.leader != partitions.nodeID
+        else { return }
+        responses[position.topic].partitionResponses[position.partition].currentLeader = .init(
+            leaderID: partition.leader, leaderEpoch: partition.leaderEpoch)
+        guard !nodeEndpoints.contains(where: { $0.nodeID == partition.leader }),
+            let broker = image.brokers[partition.leader], let address = endpoints.address(of: broker, for: call.peer)
+        else { return }
+        nodeEndpoints.append(.init(nodeID: broker.id, host: address.host, port: Int32(address.port), rack: broker.rack))
     }
 }
 

@@ -5,7 +5,7 @@ package import BrokerPrimitives
 import BrokerWorld
 
 /// Where clients are told to find the brokers.
-package struct Endpoints: Sendable {
+package final class Endpoints: Sendable {
     private let nodeID: NodeID
     /// What `advertised.listeners` says, by the listener's name.
     private let advertised: [String: Endpoint]
