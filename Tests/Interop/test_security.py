@@ -165,6 +165,15 @@ def test_the_commands_log_in_with_the_settings_of_kafkas_clients(secure, authori
     assert "right" in cli.fails("users", "list", "--command-config", file)
 
 
+def test_who_may_not_see_the_quorum_is_shown_the_brokers_but_not_that_all_is_in_sync(secure, tmp_path):
+    door = Door(secure, "SASL_PLAINTEXT", mechanism="PLAIN")
+    cli, command = CommandLine(secure.executable, door), ["cluster", "describe", "--command-config", door.file(tmp_path)]
+    assert cli.error(*command, "--until-in-sync")["code"] == "not_permitted"
+    (row,) = cli.rows(*command)
+    assert row["brokers"] and row["quorum"] is None and row["controller"] is None
+    assert b"not shown" in cli.ask(*command)
+
+
 def test_a_wrong_password_is_told_though_other_brokers_are_down(secure, tmp_path):
     door = Door(secure, "SASL_PLAINTEXT", mechanism="PLAIN", password="wrong")
     door.address += "".join(f",127.0.0.{number}:1" for number in range(1, 40))

@@ -33,7 +33,7 @@ struct DescribeClusterCommand: AsyncParsableCommand {
     func run() async throws {
         try await connection.withAdmin { admin in
             if untilInSync { try await waitUntilInSync(admin) }
-            let report = try await ClusterReport(admin, isVerbose: verbose)
+            let report = try await ClusterReport(admin, isVerbose: verbose, needsQuorum: untilInSync)
             output.write(json: [report.json], text: report.write)
         }
     }
@@ -79,24 +79,29 @@ struct DescribeClusterCommand: AsyncParsableCommand {
 
 /// What `cluster describe` tells.
 private struct ClusterReport {
+    private enum Silence { case leaderless, denied }
+
     private let cluster: ClusterDescription
     /// Nil where the cluster does not tell.
     private let quorum: QuorumDescription?
-    /// Whether no controller leads, so that nobody knows how the quorum stands.
-    private let isLeaderless: Bool
+    /// Why one that has a quorum does not: no controller leads, or the user may not know.
+    private let silence: Silence?
     private let replicas: ReplicaReport
     private let features: [ClusterFeature]?
     private let versions: [(broker: NodeID, versions: SupportedVersions)]
 
-    init(_ admin: AdminClient, isVerbose: Bool) async throws {
+    /// - Parameter needsQuorum: whether to fail without the right to see it.
+    init(_ admin: AdminClient, isVerbose: Bool, needsQuorum: Bool) async throws {
         cluster = try await admin.describeCluster()
         do throws(ClientError) {
             quorum = try await Self.ifServed { () async throws(ClientError) in try await admin.describeQuorum() }
-            isLeaderless = false
+            silence = nil
         } catch {
+            let isDenied = error.server == .clusterAuthorizationFailed && !needsQuorum
             // The one that is believed to lead may be gone.
-            guard error.server == .notLeaderOrFollower || error.server == nil else { throw error }
-            (quorum, isLeaderless) = (nil, true)
+            guard isDenied || error.server == .notLeaderOrFollower || error.server == nil else { throw error }
+            quorum = nil
+            silence = isDenied ? Silence.denied : Silence.leaderless
         }
         replicas = await ReplicaReport(try await admin.listTopics(includingInternal: true), asking: admin)
         features = try await Self.ifServed { () async throws(ClientError) in try await admin.describeFeatures() }
@@ -108,7 +113,7 @@ private struct ClusterReport {
     }
 
     /// The active one. Where there is a quorum, clients are told any broker, to send changes to.
-    private var controller: NodeID? { quorum.map(\.leader) ?? (isLeaderless ? nil : cluster.controller) }
+    private var controller: NodeID? { quorum.map(\.leader) ?? (silence != nil ? nil : cluster.controller) }
 
     private static func ifServed<Value>(
         _ ask: () async throws(ClientError) -> Value
@@ -121,7 +126,7 @@ private struct ClusterReport {
 
     func write(to out: inout Output) {
         out.line("Cluster     \(cluster.clusterID)")
-        out.line("Controller  \(controller.map { "node \($0)" } ?? "none")")
+        if silence != .denied { out.line("Controller  \(controller.map { "node \($0)" } ?? "none")") }
         out.line("Brokers     \(cluster.brokers.count)")
         out.table(cluster.brokers, ["ID", "ADDRESS", "RACK", "STATE"], indent: 2) { broker in
             [
@@ -130,7 +135,8 @@ private struct ClusterReport {
             ]
         }
         if let quorum { write(quorum, to: &out) }
-        if isLeaderless {
+        if silence == .denied { out.line("Quorum      not shown: that takes the right to describe the cluster") }
+        if silence == .leaderless {
             out.line("Quorum      no leader, so nothing can be changed: more than half of the controllers must be up")
         }
         replicas.write(to: &out)
