@@ -18,6 +18,7 @@ from talk import produce
 from test_cluster import cluster, leader, nodes_of, start_together  # noqa: F401 — a fixture
 from test_cluster_disks import apart  # noqa: F401 — a fixture
 from test_cluster_replicas import create, end, lead, put
+from test_operations import Door
 
 
 @contextlib.contextmanager
@@ -135,6 +136,18 @@ def test_a_mere_controller_with_threads_that_wait_gives_nobody_else_up(apart):
             time.sleep(3)
         create(nodes, [1], {"min.insync.replicas": 1})
     assert "counts as gone" not in controller.log(1000)
+
+
+def test_a_node_is_not_ready_while_the_disk_of_its_metadata_hangs(cluster):
+    active = json.loads((cluster[1].data / "__cluster_metadata-0/quorum-state").read_text())["leaderId"]
+    node = cluster[active % 3 + 1]
+    create(cluster, [node.node, active], {})
+    door, segment = Door.of(node), max(node.data.glob("__cluster_metadata-0/*.log"))
+    with traced([node], "-o", os.devnull, "-P", segment, "-e", "inject=fsync,fdatasync:delay_enter=60s"):
+        with cluster[active].connect() as wire:
+            wire.call(CREATE_TOPICS, 5, topics=[{"name": "unflushed"}])
+        until(lambda: "is fenced" in door.get("/readyz?verbose")[1], 40, what="a word of it")
+    until(lambda: door.status("/readyz") == 200, 60, what="readiness")
 
 
 def test_a_follower_copies_on_while_one_log_takes_long_to_flush(cluster):
