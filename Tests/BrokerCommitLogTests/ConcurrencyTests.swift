@@ -14,7 +14,33 @@ private final class Flag: Sendable {
     func raise() { value.store(true, ordering: .releasing) }
 }
 
+/// Does something whenever a directory is brought to the disk.
+private final class MeddlingStorage: StorageBackend {
+    let base = MemoryStorageBackend()
+    let meddle = Mutex<@Sendable () -> Void>({})
+
+    func synchronizeDirectory(_ directory: String) { meddle.withLock { $0() } }
+    func list(_ directory: String) throws(StorageError) -> [StorageEntry] { try base.list(directory) }
+    func file(_ path: String) -> any StorageFile { base.file(path) }
+    func rename(_ path: String, to newPath: String) throws(StorageError) { try base.rename(path, to: newPath) }
+    func remove(_ path: String) throws(StorageError) { try base.remove(path) }
+    func lock(_ path: String) throws(StorageError) -> any StorageLock { try base.lock(path) }
+    func space() throws(StorageError) -> StorageSpace { try base.space() }
+}
+
 struct ConcurrencyTests {
+    @Test func `a flush ends though segments go on being deleted`() throws {
+        let storage = MeddlingStorage()
+        let log = try open(storage)
+        for _ in 0..<50 {
+            try log.append(batch())
+            try log.roll(now: 0)
+        }
+        storage.meddle.withLock { $0 = { _ = try? log.deleteSegments(below: log.logStartOffset + 1) } }
+        #expect(try log.flush(now: 0) == 50)
+        #expect((1...5).contains(log.logStartOffset))
+    }
+
     @Test func `a segment that is deleted while it is flushed leaves no indexes`() async throws {
         let directory = TemporaryDirectory()
         let storage = FileStorageBackend(root: directory.path, maximumOpenFiles: 10)

@@ -46,6 +46,8 @@ extension PartitionLog {
     /// - Parameter durably: if not, everything is written as for a flush, and nothing is durable yet.
     private func flush(upTo offset: Offset, now: Timestamp, durably: Bool) throws(LogError) -> Offset {
         try flusher.withLock { _ throws(LogError) in
+            // Only the oldest segments can go meanwhile. That voids nothing, and must not keep a flush from ending.
+            let offset = min(offset, logEndOffset)
             while true {
                 let planned = try state.withLock { state throws(LogError) in
                     try state.checkUsable()
@@ -64,8 +66,6 @@ extension PartitionLog {
                     if !work.isComplete { state.epochsAreDirty = true }
                     // The system tells only one fsync of an error, and that may have been a roll's.
                     if case .offline? = state.failure { return nil }
-                    // Segments were deleted meanwhile: what was secured is looked at anew.
-                    guard state.generation == work.generation else { return nil }
                     Self.accept(work, now: now, in: &state)
                     return max(state.recoveryPoint, work.end)
                 }
