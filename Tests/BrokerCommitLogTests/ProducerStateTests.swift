@@ -6,6 +6,7 @@ import NIOCore
 import Testing
 
 @testable import BrokerCommitLog
+import BrokerPrimitives
 
 struct ProducerStateTests {
     private func idempotent(
@@ -364,6 +365,23 @@ struct ProducerStateTests {
         let kept: [ProducerID] = log.activeProducers.map(\.producerID)
         #expect(kept.count == 50_001)
         #expect(Array(kept.prefix(2)) == [0, 50_000])
+    }
+
+    @Test(arguments: ["nothing", "leaving", "following", "a crash"])
+    func `only who has led since a producer's last batch vouches that it has not been elsewhere`(since: String) throws {
+        let storage = MemoryStorageBackend()
+        var log = try open(storage)
+        var many = batch(producer: 5, producerEpoch: 0, sequence: 0)
+        // Its last offset delta, and its checksum.
+        many.setInteger(Int32(1 << 21) - 1, at: 23)
+        many.setInteger(
+            many.withUnsafeReadableBytes { CRC32C.checksum(UnsafeRawBufferPointer(rebasing: $0[21...])) }, at: 17)
+        try log.append(many)
+        if since == "leaving" { try open(MemoryStorageBackend()).takeOver(5, from: log) }
+        if since == "following" { _ = log.beginsFollowing(in: 1) }
+        if since == "a crash" { log = try open(storage) }
+        let next = try RecordBatch(batch(producer: 5, producerEpoch: 0, sequence: 1 << 21)).header
+        #expect(log.hasLongServed(next) == (since == "nothing"))
     }
 
     @Test func `where all logs together have too many producers, the fullest forgets its idlest`() throws {

@@ -30,11 +30,14 @@ package final class PartitionLog: Sendable {
     private let committed = Atomic<Offset>(0)
     private let gapOffset: Atomic<Offset>
     private let followedEpoch = Atomic<LeaderEpoch>(-1)
+    /// Where it ended when it was opened.
+    private let foundEnd: Offset
     private let isNotedOutdated: Atomic<Bool>
 
     init(partition: TopicPartition, state: consuming LogState, recovery: LogRecoveryReport, hasDirectory: Bool) {
         self.partition = partition
         files = state.files
+        foundEnd = state.logEndOffset
         self.recovery = recovery
         self.state = Mutex(state)
         self.hasDirectory = Atomic(hasDirectory)
@@ -313,16 +316,15 @@ package final class PartitionLog: Sendable {
         return !(known.hasLeft && other.hasPassed(known.producerID, epoch: known.epoch, sequence: header.baseSequence))
     }
 
-    /// Whether a batch is the next of a producer that has left `other` so long ago that only numbers which have wrapped fit there.
-    package func hasLongServed(_ header: RecordBatchHeader, after other: PartitionLog) -> Bool {
-        guard let known = state.withLock({ $0.producers[header.producerID] }), known.isFollowed(by: header) else {
-            return false
-        }
-        // By the records' own times: the broker's are lost in a crash.
-        let former = other.state.withLock { $0.producers[header.producerID]?.duplicate(of: header) }
-        guard let former, let last = known.batches.last else { return false }
-        return !known.hasLeft && known.unbrokenCount > 1 << 20
-            && min(last.timestamp, header.maxTimestamp) - former.timestamp > 60_000
+    /// Whether a batch is the next of a producer that has written here for long, and nowhere else since: what another log knows by
+    /// these numbers is from before they wrapped.
+    package func hasLongServed(_ header: RecordBatchHeader) -> Bool {
+        guard let known = state.withLock({ $0.producers[header.producerID] }), known.isFollowed(by: header),
+            known.unbrokenCount > 1 << 20
+        else { return false }
+        // Only who has led ever since would know that it has left.
+        return !known.hasLeft && known.lastOffset >= foundEnd
+            && epoch(for: known.lastOffset) ?? -1 > followedEpoch.load(ordering: .relaxed)
     }
 
     /// Whether a batch is here and committed, but no more among its producer's last ones. Not known of transactions.

@@ -87,7 +87,7 @@ extension Partition {
         _ header: RecordBatchHeader, in log: PartitionLog, after other: PartitionLog
     ) throws(PartitionError) -> AppendedBatch? {
         guard header.hasProducerID else { return nil }
-        if let answer = answer(toRepeated: header, in: other), !log.hasLongServed(header, after: other) {
+        if let answer = answer(toRepeated: header, in: other), !log.hasLongServed(header) {
             return answer
         }
         // Clients take the answer to a batch for one to all before it, which holds only within one log.
