@@ -180,6 +180,29 @@ def under_one_controller(executable, *ids, more=""):
     return [Node(executable, node, {node: controller}, template=both if node == 1 else only) for node in (1, *ids)]
 
 
+def test_an_empty_follower_does_not_keep_the_start_of_a_history_that_was_given_up(executable, request):
+    nodes = {node.node: node for node in under_one_controller(executable, 2, 3, 4)}
+    for node in nodes.values():
+        request.addfinalizer(node.discard)
+    start_together(nodes.values())
+    topic = create(nodes, [2, 3, 4], {"min.insync.replicas": 1, "unclean.leader.election.enable": "true"})
+    nodes[3].stop(), nodes[4].stop()
+    put(nodes[2], topic, b"old")
+    with nodes[2].connect() as wire:
+        wire.call(DELETE_RECORDS, 2, topics=[{"name": topic, "partitions": [{"index": 0, "offset": 1}]}])
+    nodes[3].start()
+    assert end(nodes, topic, {2, 3}) == 1
+    nodes[3].stop(), nodes[2].stop(), nodes[4].start()
+    assert end(nodes, topic, {4}) == 0
+    put(nodes[4], topic, b"new")
+    nodes[3].start()
+    end(nodes, topic, {3, 4})
+    nodes[4].stop()
+    assert end(nodes, topic, {3}) == 1
+    with nodes[3].connect() as wire:
+        assert list_offset(wire, topic, -2).offset == 0
+
+
 def test_a_broker_that_comes_back_after_it_was_replaced_does_not_bring_its_successor_in_sync(executable):
     first, old, new = under_one_controller(executable, 2, 2, more="follower.replication.throttled.rate=1000\nreplica.fetch.max.bytes=1000\n")
     try:

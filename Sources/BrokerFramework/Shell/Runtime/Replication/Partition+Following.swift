@@ -32,6 +32,10 @@ extension Partition {
             let isCopied = image.hasNewCopy(on: id) || isNew && !image.countedOn.contains(id)
             // Before it asks in that epoch: no leader may have counted on a log that gets a gap.
             if isLater, isCopied, isCompacted { log.openGap(at: log.logStartOffset) }
+            // No epoch would show that it begins where a history did that has been given up since, and all would delete up to there.
+            if isLater, log.latestEpoch == nil, log.logStartOffset == log.logEndOffset, !image.countedOn.contains(id) {
+                log.openGap(at: 0)
+            }
             tell { $0.assigned(image, at: world.monotonicMilliseconds) }
             let isEmpty = log.gap ?? log.logEndOffset <= log.logStartOffset
             state.withLock { state in
