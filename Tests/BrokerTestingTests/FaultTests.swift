@@ -95,6 +95,21 @@ struct FaultTests {
         }
     }
 
+    @Test func `a deposed coordinator's marker is not written, though the partition knows nothing of the producer`()
+        async throws
+    {
+        try await withTestBroker(topics: ["t"]) { broker in
+            _ = try await connect(broker).send(FindCoordinatorRequest(keyType: 1, coordinatorKeys: ["x"]))
+            for (epoch, code) in [(-1, .transactionCoordinatorFenced), (0, .none)] as [(Int32, ErrorCode)] {
+                let request = WriteTxnMarkersRequest(
+                    markers: [
+                        .init(producerID: 1, topics: [.init(name: "t", partitionIndexes: [0])], coordinatorEpoch: epoch)
+                    ], coordinatorPartition: 0)
+                #expect(try await connect(broker).send(request).markers[0].topics[0].partitions[0].errorCode == code)
+            }
+        }
+    }
+
     @Test func `a consumer lives through failures`() async throws {
         try await withTestBroker(topics: ["t"]) { broker in
             try broker.produce("1", "2", "3", to: "t")

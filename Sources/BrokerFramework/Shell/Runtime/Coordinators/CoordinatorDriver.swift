@@ -222,7 +222,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         if followUp.isTorn { reload(slot) }
         for answer in followUp.answers { answer() }
         for wanted in followUp.errands {
-            let errand = CoordinatorErrand<Shard>(wanted) { [weak self] body in
+            let errand = CoordinatorErrand<Shard>(wanted, of: slot.log.partition.topic.partition) { [weak self] body in
                 // In this order: a shard that has been replaced does not speak in its successor's epoch.
                 let epoch = slot.log.partition.leaderEpoch
                 guard let self, slot.isActive else { return nil }

@@ -1,4 +1,5 @@
 import BrokerCoordinators
+import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
 package import BrokerPrimitives
@@ -31,6 +32,13 @@ struct WriteTxnMarkersHandler: APIHandler {
         // One that the network has held up until it was sent again would end the next transaction of a producer that keeps its epoch.
         guard lostCounts.note(request.lostCount, of: request.senderID) else {
             return call.respond(request.response(with: .requestTimedOut))
+        }
+        // So would one of a coordinator that is deposed, where a partition has forgotten its successor's marker, or never had it.
+        let home = TopicPartition(topic: TopicName.transactionState, partition: request.coordinatorPartition)
+        if let epoch = ends.partitions.metadata.image.topics.partition(home)?.leaderEpoch,
+            request.markers.contains(where: { $0.coordinatorEpoch < epoch })
+        {
+            return call.respond(request.response(with: .transactionCoordinatorFenced))
         }
         let gathering = Gathering(response, left: count)
         // One timer for all: to cancel one takes a search among all others.

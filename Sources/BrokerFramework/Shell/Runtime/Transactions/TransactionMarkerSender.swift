@@ -113,6 +113,7 @@ package final class TransactionMarkerSender: Sendable {
                 topics: partitions.byTopic.map { .init(name: $0, partitionIndexes: $1) },
                 coordinatorEpoch: errand.epoch, transactionVersion: Int8(clamping: markers.version))
         ])
+        request.coordinatorPartition = errand.partition
         (request.senderID, request.lostCount) = (senderID, lostCounts.withLock { $0[broker] } ?? 0)
         channels.ask(request, of: broker, about: Set(partitions.map(\.topic)), for: markers.owner) { response in
             if response == nil { self.lostCounts.withLock { $0[broker, default: 0] += 1 } }

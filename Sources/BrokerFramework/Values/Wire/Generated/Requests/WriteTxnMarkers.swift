@@ -10,15 +10,19 @@ public struct WriteTxnMarkersRequest: WireRequest {
     public var senderID: Int64
     /// Tag 10001.
     public var lostCount: Int64
+    /// Tag 10002.
+    public var coordinatorPartition: Int32
 
     public init(
         markers: [WritableTxnMarker] = [],
         senderID: Int64 = 0,
-        lostCount: Int64 = 0
+        lostCount: Int64 = 0,
+        coordinatorPartition: Int32 = -1
     ) {
         self.markers = markers
         self.senderID = senderID
         self.lostCount = lostCount
+        self.coordinatorPartition = coordinatorPartition
     }
 
     /// Part of `WriteTxnMarkersRequest`.
@@ -73,6 +77,7 @@ extension WriteTxnMarkersRequest {
         self.markers = try reader.array("Markers", version: version, flexible: true)
         self.senderID = 0
         self.lostCount = 0
+        self.coordinatorPartition = -1
         var tags = try reader.beginTags()
         while let tag = try reader.nextTag(&tags) {
             switch tag {
@@ -80,6 +85,8 @@ extension WriteTxnMarkersRequest {
                 self.senderID = try reader.int64("SenderId")
             case 10001:
                 self.lostCount = try reader.int64("LostCount")
+            case 10002:
+                self.coordinatorPartition = try reader.int32("CoordinatorPartition")
             default:
                 reader.skipTag()
             }
@@ -98,6 +105,11 @@ extension WriteTxnMarkersRequest {
         if self.lostCount != 0 {
             let mark = writer.beginTag(10001, &tags)
             writer.int64(self.lostCount)
+            writer.endTag(mark)
+        }
+        if self.coordinatorPartition != -1 {
+            let mark = writer.beginTag(10002, &tags)
+            writer.int32(self.coordinatorPartition)
             writer.endTag(mark)
         }
         try writer.endTags(&tags)
