@@ -1,4 +1,4 @@
-import { KafkaError, assignment, checked } from "./protocol.js";
+import { KafkaError, assignment, checked, sliced } from "./protocol.js";
 import { judge, lagOf } from "./verdict.js";
 import { Table, chart, facts, h, link, note, number, place, propose } from "./view.js";
 
@@ -10,11 +10,7 @@ async function everyGroup(cluster) {
   const lists = await cluster.everywhere("ListGroups", { statesFilter: [], typesFilter: [] });
   const found = await Promise.all(lists.map(async ([node, { groups }]) => {
     const parts = new Map();
-    // A message has a megabyte at most, and a character up to three bytes.
-    let size = 0;
-    const slices = [];
-    for (const { groupId } of groups) (slices[Math.floor((size += groupId.length + 8) / 250_000)] ??= []).push(groupId);
-    for (const ids of slices) {
+    for (const ids of sliced(groups.map((group) => group.groupId))) {
       for (const [id, found] of await cluster.progress(ids, node, await members(cluster, ids, node))) parts.set(id, found);
     }
     return groups.map((group) => ({

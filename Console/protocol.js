@@ -345,3 +345,11 @@ export class Connection {
     }
   }
 }
+
+/** Names in lists that fit a message: it has a megabyte at most, and a character up to three bytes. */
+export function sliced(names) {
+  let size = 0;
+  const slices = [];
+  for (const name of names) (slices[Math.floor((size += name.length + 8) / 250_000)] ??= []).push(name);
+  return slices;
+}

@@ -120,7 +120,8 @@ export function recordsTab(cluster, name, partition = "", offset = "") {
   /** What comes before what is shown. */
   async function lookBack() {
     const [mine, places] = [view, [...view.places]];
-    const from = (place) => Math.min(place.first, Math.max(place.start, place.first - PAGE));
+    const share = Math.min(PAGE, Math.ceil(MOST / places.filter(([, place]) => place.first > place.start).length));
+    const from = (place) => Math.min(place.first, Math.max(place.start, place.first - share));
     older.disabled = true;
     const found = await Promise.all(places.map(([index, place]) => read(index, from(place), place.first))).finally(() => (older.disabled = false));
     if (mine !== view) return;

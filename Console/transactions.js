@@ -1,3 +1,4 @@
+import { sliced } from "./protocol.js";
 import { Table, h, note, number, propose, time } from "./view.js";
 
 /** Transactions that are open or known, on every coordinator. */
@@ -31,8 +32,8 @@ export function transactionsPage(cluster) {
     const open = rows.filter((row) => row.transactionState === "Ongoing").slice(0, 500);
     for (const node of new Set(open.map((row) => row.node))) {
       const ids = open.filter((row) => row.node === node).map((row) => row.transactionalId);
-      const { transactionStates } = await cluster.ask("DescribeTransactions", { transactionalIds: ids }, node);
-      for (const state of transactionStates) {
+      const described = await Promise.all(sliced(ids).map((transactionalIds) => cluster.ask("DescribeTransactions", { transactionalIds }, node)));
+      for (const state of described.flatMap((answer) => answer.transactionStates)) {
         const row = rows.find((row) => row.transactionalId === state.transactionalId);
         if (!row) continue;
         row.since = state.transactionStartTimeMs;
