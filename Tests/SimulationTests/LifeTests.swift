@@ -8,12 +8,9 @@ struct LifeTests {
         try await RandomLives.ofBrokers.run(0..<20)
     }
 
+    /// With the assertions of a debug build. `Simulation --accidents` lives all their numbers.
     @Test(arguments: LifeAccident.all) func `what went wrong once goes well`(accident: LifeAccident) async throws {
-        for number in accident.numbers {
-            do { try await Life.live(accident.steps(number), seed: UInt64(number)) } catch {
-                Issue.record("\(accident.name), number \(number): \(error)")
-            }
-        }
+        try await accident.live(accident.numbers.lowerBound + accident.numbers.count / 2)
     }
 }
 

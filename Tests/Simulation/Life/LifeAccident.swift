@@ -144,4 +144,13 @@ struct LifeAccident: Sendable {
         ]
         return .createTopic(0, partitions: 1, configs: standard.merging(configs) { $1 })
     }
+
+}
+
+extension LifeAccident {
+    func live(_ number: Int) async throws {
+        do { try await Life.live(steps(number), seed: UInt64(number)) } catch {
+            throw ClusterLife.Violation(description: "\(name), number \(number): \(error)")
+        }
+    }
 }
