@@ -138,12 +138,15 @@ def test_producers_and_partitions_do_not_disturb_each_other(connection, topic):
     assert produce(connection, name, numbered(second, 2), partition=1).error == OUT_OF_ORDER_SEQUENCE_NUMBER
 
 
-def test_a_batch_does_not_overtake_a_first_one_that_was_refused(broker, connection, ours):
+@pytest.mark.parametrize("earlier", [0, 1500], ids=["alone", "after many others"])
+def test_a_batch_does_not_overtake_a_first_one_that_was_refused(broker, connection, ours, earlier):
     """librdkafka would report the first as delivered, and never send it again."""
     if not ours:
         pytest.skip("Kafka takes the second")
     identity, _ = producer_id(connection)
     name = f"not-yet-{identity}"
+    for other in range(earlier):
+        produce(connection, name, numbered(identity, 0), partition=1 + other)
     assert produce(connection, name, numbered(identity, 0, 2)).error == UNKNOWN_TOPIC_OR_PARTITION
     create_topic(broker, name)
     assert [produce(connection, name, numbered(identity, number)).error for number in (2, 3)] == [NOT_ENOUGH_REPLICAS] * 2
@@ -180,6 +183,11 @@ def test_librdkafka_may_send_a_batch_again_that_has_overtaken_another(connection
         identity, _ = producer_id(connection)
         errors = [produce(connection, name, numbered(identity, number)).error for number in (7, 7, 8)]
         assert errors == [NOT_ENOUGH_REPLICAS, 0, 0], "one that was forgotten goes on"
+        identity, _ = producer_id(connection)
+        assert [produce(connection, name, numbered(identity, number)).error for number in (8, 7)] == [NOT_ENOUGH_REPLICAS] * 2
+        for _ in range(150):
+            produce(connection, name)
+        assert produce(connection, name, numbered(identity, 8)).error == NOT_ENOUGH_REPLICAS, "however late it overtakes anew"
 
 
 @pytest.mark.parametrize("modes", [("clients", "route"), ("route", "clients")])

@@ -18,8 +18,9 @@ extension Peer {
         do throws(PartitionError) {
             if refusalLifetime.load(ordering: .relaxed) > 0, let place = Self.place(of: batch, in: partition) {
                 let isBehind = refusals.withLock { refusals in
-                    refusals.remove(place.next)
-                    return refusals.remove(place.own) != nil
+                    refusals.new.remove(place.next)
+                    refusals.old.remove(place.next)
+                    return (refusals.new.remove(place.own) ?? refusals.old.remove(place.own)) != nil
                 }
                 // Every client tries again at this code.
                 guard !isBehind else {
@@ -48,7 +49,9 @@ extension Peer {
             {
                 throw PartitionError(.duplicateSequenceNumber)
             }
-            if !error.lacksRoom { noteRefusal(Self.place(of: batch, in: partition), with: error.code) }
+            if error.lacksRoom { throw error }
+            noteRefusal(Self.place(of: batch, in: partition), with: error.code)
+            if error.code.isRetriable, let header = batch.header { partition.sendBackAgain(behind: header) }
             throw error
         }
     }
@@ -88,7 +91,7 @@ extension Peer {
         let left = refusalLifetime.load(ordering: .relaxed)
         guard left > 0 else { return }
         refusalLifetime.store(left - 1, ordering: .relaxed)
-        if left == 1 { refusals.withLock { $0 = [] } }
+        if left == 1 { refusals.withLock { $0 = ([], []) } }
     }
 
     private static let maximumRefusalCount = 1_000
@@ -101,7 +104,10 @@ extension Peer {
 
     private func noteRefusal(_ place: Place?, with code: ErrorCode) {
         guard let place, code.isRetriable || code == .messageTooLarge && place.canBeSplit else { return }
-        refusals.withLock { if $0.count < Self.maximumRefusalCount { $0.insert(place.next) } }
+        refusals.withLock { refusals in
+            if refusals.new.count >= Self.maximumRefusalCount { refusals = ([], refusals.new) }
+            refusals.new.insert(place.next)
+        }
         refusalLifetime.store(Self.longestRefusal, ordering: .relaxed)
     }
 
