@@ -3,7 +3,9 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+[ $# -gt 0 ] || swift package resolve &
 Scripts/setup.sh tests
+wait $!
 [ "$(uname)" != Linux ] || PATH=$PWD/Scripts/toolchain:$PATH
 
 # For every build of the tests: nobody reads debug information there.
@@ -32,14 +34,15 @@ swift_test() {
     rm -f "$log"
 }
 
-simulations='^SimulationTests\.'
+# Tests that never wait for the machine's clock.
+simulations='^(Simulation|Broker(Consensus|Replication|Coordinators|Controller|CommitLog|Wire))Tests\.|\.(Quorum|ProducerFault|GroupSimulation)Tests/'
 
 # No more at a time than there are threads for them: tests that only compute would leave none to one that waits for an answer.
 units() {
     swift_test --parallel --experimental-maximum-parallelization-width "$(nproc)" --skip "$simulations"
 }
 
-# Lives of log directories and of clusters, with every fault there is.
+# Those, and lives of log directories and of clusters, with every fault there is.
 lives() {
     export SWIFT_DETERMINISTIC_HASHING=1
     swift_test --filter "$simulations"
@@ -78,7 +81,8 @@ packages() {
     PYTHONPATH=Tests/Interop .venv/bin/pytest -q Tests/Packages
 }
 
-# Fuzzing, briefly.
+# Fuzzing, briefly: to optimise the fuzzers would take ten times as long as they run.
+export FUZZ_CONFIGURATION=${FUZZ_CONFIGURATION-debug}
 fuzz() { Tests/Fuzz/run.sh "${FUZZ_SECONDS:-10}"; }
 
 run() {
@@ -96,7 +100,6 @@ if [ $# -gt 0 ]; then
     exit
 fi
 
-swift package resolve
 told=$(mktemp)
 # Builds have long stretches that keep one core busy, and clients mostly wait. What never waits gets the time that is left: the debug
 # build, the lives, the fuzzers' build. Not by nice, which SwiftPM takes back.
