@@ -81,8 +81,7 @@ packages() {
     PYTHONPATH=Tests/Interop .venv/bin/pytest -q Tests/Packages
 }
 
-# Fuzzing, briefly: to optimise the fuzzers would take ten times as long as they run.
-export FUZZ_CONFIGURATION=${FUZZ_CONFIGURATION-debug}
+# Fuzzing, briefly.
 fuzz() { Tests/Fuzz/run.sh "${FUZZ_SECONDS:-10}"; }
 
 run() {

@@ -9,13 +9,13 @@ set -eu
 cd "$(dirname "$0")"
 seconds=${1:-60}
 # SwiftPM leaves `main` to libFuzzer only when it is told of the sanitizer itself.
-options="-c ${FUZZ_CONFIGURATION:-release} --sanitize=fuzzer --sanitize=address --disable-index-store"
-swift build $options ${RELEASE_OPTIONS-}
+sanitize="--sanitize=fuzzer --sanitize=address"
+swift build -c release $sanitize ${RELEASE_OPTIONS-}
 [ "$seconds" -gt 0 ] || exit 0
 found=$(mktemp -d)
 trap 'rm -rf "$found"' EXIT
 mkdir -p crashes
-built=$(swift build $options --show-bin-path)
+built=$(swift build -c release $sanitize --show-bin-path)
 names='WireFuzz RecordBatchFuzz CodecFuzz LoginFuzz'
 (cd "$found" && mkdir $names)
 printf '%s\n' $names | xargs -P 2 -I{} env "$built/{}" -max_total_time="$seconds" -max_len=4096 -timeout=10 \
