@@ -29,6 +29,16 @@ private final class MeddlingStorage: StorageBackend {
 }
 
 struct ConcurrencyTests {
+    @Test func `what is read counts though older segments go meanwhile`() throws {
+        let log = try open(MemoryStorageBackend())
+        for _ in 0..<50 {
+            try log.append(batch())
+            try log.roll(now: 0)
+        }
+        _ = try log.undisturbed(from: 40) { try log.deleteSegments(below: log.logStartOffset + 1) }
+        #expect(log.logStartOffset == 1)
+    }
+
     @Test func `a flush ends though segments go on being deleted`() throws {
         let storage = MeddlingStorage()
         let log = try open(storage)

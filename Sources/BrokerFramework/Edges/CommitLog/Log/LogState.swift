@@ -21,6 +21,8 @@ struct LogState: ~Copyable, Sendable {
     var lastFlush: Timestamp
     /// Changes when the log is cut, so that what was prepared outside the lock can be told to be stale.
     var generation: UInt64 = 0
+    /// The last one in which more happened than that the oldest segments went.
+    var lastReshaped: UInt64 = 0
     /// Whether it was cut since the cleaning that is under way began; nil if none is.
     var isCleaningStale: Bool?
     /// The lookups by time since the indexes were last dropped. A reset to a date makes a few, and needs none kept.
@@ -199,5 +201,15 @@ struct LogState: ~Copyable, Sendable {
                 pendingSnapshots[index].producers.forgetIdle(keeping: count)
             }
         }
+    }
+
+    mutating func reshape() {
+        generation += 1
+        lastReshaped = generation
+    }
+
+    /// Whether the segments from `offset` on are still what they were. Clients can have older ones deleted faster than anybody reads.
+    func hasKept(_ offset: Offset, since then: UInt64) -> Bool {
+        generation == then || lastReshaped <= then && offset >= firstBase
     }
 }

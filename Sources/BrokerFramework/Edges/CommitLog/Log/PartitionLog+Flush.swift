@@ -253,7 +253,7 @@ extension PartitionLog {
     func closeFiles() {
         state.withLock { state in
             state.failure = .closed
-            state.generation += 1
+            state.reshape()
             for segment in state.segments { segment.file?.close() }
         }
     }

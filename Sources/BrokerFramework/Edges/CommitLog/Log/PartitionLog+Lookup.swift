@@ -71,13 +71,15 @@ extension PartitionLog {
         }
     }
 
-    /// Looks again if segments were joined or taken away meanwhile: their records would pass for gone, or for damaged.
-    package func undisturbed<Found, Failure>(_ look: () throws(Failure) -> Found) throws(Failure) -> Found {
+    /// Looks again if segments from `offset` on were joined or taken away meanwhile: their records would pass for gone, or for damaged.
+    package func undisturbed<Found, Failure>(from offset: Offset = .min, _ look: () throws(Failure) -> Found)
+        throws(Failure) -> Found
+    {
         while true {
             let generation = state.withLock { $0.generation }
             do {
                 let found = try look()
-                if state.withLock({ $0.generation == generation }) { return found }
+                if state.withLock({ $0.hasKept(offset, since: generation) }) { return found }
             } catch {
                 guard hasChanged(since: generation) else { throw error }
             }

@@ -79,7 +79,7 @@ extension PartitionLog {
                 if hasChanged(since: plan.generation) { continue }
                 throw error
             }
-            if state.withLock({ $0.generation != plan.generation }) { continue }
+            guard state.withLock({ $0.hasKept(plan.segment, since: plan.generation) }) else { continue }
             if var slice {
                 slice.generation = plan.generation
                 slice.hasMoreBehind = plan.nextSegment < upperBound
@@ -91,7 +91,7 @@ extension PartitionLog {
 
     /// Of the batch that holds `offset`, or of the next; nil if none can be read. May block.
     package func header(from offset: Offset) -> RecordBatchHeader? {
-        try? undisturbed { try read(from: offset, maxBytes: 1, upperBound: .max).header() }
+        try? undisturbed(from: offset) { try read(from: offset, maxBytes: 1, upperBound: .max).header() }
     }
 
     /// Whether a slice that cannot be read may only have met with the cleaner or retention: the log is to be read anew then.
@@ -221,7 +221,9 @@ extension PartitionLog {
                 configuration: configuration, snapshots: snapshots)
         } catch { throw readFailure(error, at: baseOffset) }
         state.withLock { state in
-            guard state.generation == generation, let index = state.sealedIndex(of: baseOffset) else { return }
+            guard state.hasKept(baseOffset, since: generation), let index = state.sealedIndex(of: baseOffset) else {
+                return
+            }
             state.sealed[index].size = loaded.size
             state.sealed[index].takeIndexes(of: loaded)
         }

@@ -91,7 +91,7 @@ extension PartitionLog {
             let first = state.segmentIndex(for: segment.baseOffset)
             for segment in state.sealed[first..<first + old.count] { segment.lease?.end() }
             state.sealed.replaceSubrange(first..<first + old.count, with: [segment])
-            state.generation += 1
+            state.reshape()
             state.isExchanging = true
         }
     }
@@ -113,7 +113,7 @@ extension PartitionLog {
                 state.sealed[index].file = storage.file(path)
             }
             state.isExchanging = false
-            state.generation += 1
+            state.reshape()
         }
         do throws(StorageError) {
             let areWritten = try files.writeIndexesIfThereIsRoom(of: segment)

@@ -107,7 +107,7 @@ extension PartitionLog {
         } catch { throw failHalfway(error) }
 
         state.withLock { state in
-            state.generation += 1
+            state.reshape()
             state.isCleaningStale? = true
             state.sealed.removeSubrange(index...)
             state.activate(segment)
@@ -220,7 +220,7 @@ extension PartitionLog {
             } catch { throw failHalfway(error) }
             let file = storage.file(path)
             state.withLock { state in
-                state.generation += 1
+                state.reshape()
                 state.isCleaningStale? = true
                 state.sealed = []
                 state.activate(Segment(baseOffset: offset, created: now))

@@ -9,7 +9,7 @@ internal import Synchronization
 extension Partition {
     /// The record at an offset; nil if there is none any more. May block.
     func record(at offset: Offset) throws -> Record? {
-        let batches = try log.undisturbed {
+        let batches = try log.undisturbed(from: offset) {
             try log.read(from: offset, maxBytes: 1, upperBound: highWatermark).batches()
         }
         guard let batch = batches.first, let payload = decompressed(batch) else { return nil }
