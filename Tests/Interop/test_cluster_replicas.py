@@ -192,6 +192,7 @@ def test_an_empty_follower_does_not_keep_the_start_of_a_history_that_was_given_u
         wire.call(DELETE_RECORDS, 2, topics=[{"name": topic, "partitions": [{"index": 0, "offset": 1}]}])
     nodes[3].start()
     assert end(nodes, topic, {2, 3}) == 1
+    assert (nodes[3].data / f"{topic}-0/leader-epoch-checkpoint").read_text().endswith(" 1\n"), "elections go by its epoch"
     nodes[3].stop(), nodes[2].stop(), nodes[4].start()
     assert end(nodes, topic, {4}) == 0
     put(nodes[4], topic, b"new")

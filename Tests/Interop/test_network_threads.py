@@ -141,6 +141,9 @@ def test_a_mere_controller_with_threads_that_wait_gives_nobody_else_up(apart):
 def test_a_node_is_not_ready_while_the_disk_of_its_metadata_hangs(cluster):
     active = json.loads((cluster[1].data / "__cluster_metadata-0/quorum-state").read_text())["leaderId"]
     node = cluster[active % 3 + 1]
+    node.stop()
+    node.overrides["http.listener"] = "127.0.0.1:0"
+    node.start()
     create(cluster, [node.node, active], {})
     door, segment = Door.of(node), max(node.data.glob("__cluster_metadata-0/*.log"))
     with traced([node], "-o", os.devnull, "-P", segment, "-e", "inject=fsync,fdatasync:delay_enter=60s"):

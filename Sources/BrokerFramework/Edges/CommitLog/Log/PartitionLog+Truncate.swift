@@ -37,8 +37,10 @@ extension PartitionLog {
 
     /// Removes everything; the log begins and ends at `offset`. May block. The rule about the recovery point is that
     /// of `truncate(to:now:)`.
-    package func truncateFullyAndStart(at offset: Offset, now: Timestamp) throws(LogError) {
-        try writer.withLock { _ throws(LogError) in try restart(at: offset, now: now) }
+    ///
+    /// - Parameter epoch: in which the partition has come that far, if known. Without it an election takes this log for one with nothing.
+    package func truncateFullyAndStart(at offset: Offset, in epoch: LeaderEpoch = -1, now: Timestamp) throws(LogError) {
+        try writer.withLock { _ throws(LogError) in try restart(at: offset, in: epoch, now: now) }
     }
 
     /// Raises the log's start, as DeleteRecords does. Whole segments below it can then be deleted. Does no I/O.
@@ -197,7 +199,7 @@ extension PartitionLog {
         } catch { throw readFailure(error, at: end) }
     }
 
-    private func restart(at offset: Offset, now: Timestamp) throws(LogError) {
+    private func restart(at offset: Offset, in epoch: LeaderEpoch = -1, now: Timestamp) throws(LogError) {
         try flusher.withLock { _ throws(LogError) in
             let bases = try knownSegments().map(\.baseOffset)
             try makeDirectory()
@@ -229,6 +231,7 @@ extension PartitionLog {
                 state.recoveryPoint = offset
                 state.producers = ProducerStateTable()
                 state.epochs = LeaderEpochs()
+                if epoch >= 0 { state.epochs.assign(epoch, startOffset: offset) }
                 state.epochsAreDirty = true
                 state.snapshots = []
                 state.pendingSnapshots = []

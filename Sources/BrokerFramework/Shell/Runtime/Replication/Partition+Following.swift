@@ -259,14 +259,15 @@ extension Partition {
     }
 
     /// Begins anew where the leader's log begins, if that lies behind the end of this one, or this one is empty. May block.
-    func restart(at offset: Offset, askedAt asked: FollowedEnd) throws(LogError) {
+    func restart(at offset: Offset, in epoch: LeaderEpoch, askedAt asked: FollowedEnd) throws(LogError) {
         _ = try whileFollowing(from: asked) { () throws(LogError) in
             guard offset > log.logEndOffset else {
                 // After an unclean election the leader's may end before this one begins.
                 if log.logStartOffset == log.logEndOffset { try truncate(to: offset) }
                 return
             }
-            try log.truncateFullyAndStart(at: offset, now: world.wallTime())
+            try log.truncateFullyAndStart(
+                at: offset, in: epoch <= asked.leaderEpoch ? epoch : -1, now: world.wallTime())
             tell { $0.appended(to: offset) }
             logs.needCheckpoint()
         }

@@ -470,7 +470,8 @@ final class ReplicaFetcher: Sendable {
                 for start in topic.partitions where start.errorCode == .none {
                     let name = TopicPartition(topic: topic.name, partition: start.partitionIndex)
                     guard let (partition, asked) = behind[name] else { continue }
-                    cutAside(partition) { () throws(LogError) in try partition.restart(at: start.offset, askedAt: asked)
+                    cutAside(partition) { () throws(LogError) in
+                        try partition.restart(at: start.offset, in: start.leaderEpoch, askedAt: asked)
                     }
                 }
             }
