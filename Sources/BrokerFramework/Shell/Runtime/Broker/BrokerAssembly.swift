@@ -142,12 +142,11 @@ struct BrokerAssembly {
         // Not before it serves: the quorum would count on a node that could not start.
         let joining = QuorumJoining(basis, port: controllerListener?.port, quorum.controller)
         joining.begin()
-        operations.requireReady { joining.health }
         shutdown.add { joining.stop() }
         let periodicTasks = PeriodicTasks(basis, data, quorum.inSync)
         periodicTasks.start()
         shutdown.add { periodicTasks.stop() }
-        tell(operations, of: basis, data, quorum, clients, life)
+        tell(operations, of: basis, data, quorum, clients, life, joining)
         if let exporter = try MetricsExporter(config, clusterID: directory.owner.clusterID, operations, logger: logger)
         {
             let exports = threads.timers.every(milliseconds: config.long("otlp.interval.ms")) {
@@ -231,18 +230,13 @@ struct BrokerAssembly {
     /// From now on operators see what goes on, and how the broker stands.
     private func tell(
         _ operations: Operations, of basis: BrokerBasis, _ data: BrokerData, _ quorum: BrokerQuorum,
-        _ clients: ClientNetwork, _ life: BrokerLifecycle
+        _ clients: ClientNetwork, _ life: BrokerLifecycle, _ joining: QuorumJoining
     ) {
         let collectors = BrokerCollectors(
             cluster: basis.cluster, config: config, data: data, quorum: quorum, clients: clients,
             containment: basis.directory.containment)
         operations.collect(by: collectors)
-        operations.requireReady { [groups = data.groups] in groups.health("groups") }
-        operations.requireReady { [transactions = data.transactions] in transactions.health("transactions") }
-        operations.requireReady { [containment = basis.directory.containment] in containment.health }
-        operations.requireReady { [partitions = data.partitions] in partitions.health }
-        operations.requireReady { [partitions = data.partitions] in partitions.routingHealth }
-        let isBroker = config.isBroker
+        let (isBroker, containment) = (config.isBroker, basis.directory.containment)
         operations.follow { [progress = operations.progress, nodeID = config.nodeID, metadata = data.metadata] in
             let isFenced = metadata.image.brokers[nodeID].map {
                 $0.isFenced || life.wantsFence.load(ordering: .relaxed)
@@ -251,7 +245,11 @@ struct BrokerAssembly {
                 phase: progress.snapshot.phase,
                 // A controller alone has nothing to register.
                 registration: !isBroker ? .serving : isFenced.map { $0 ? .fenced : .serving } ?? .absent,
-                controller: quorum.controller.standing, leader: quorum.controller.leader)
+                controller: quorum.controller.standing, leader: quorum.controller.leader,
+                others: [
+                    joining.health, data.groups.health("groups"), data.transactions.health("transactions"),
+                    containment.health, data.partitions.health, data.partitions.routingHealth,
+                ])
         }
     }
 }

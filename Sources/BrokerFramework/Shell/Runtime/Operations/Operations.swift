@@ -8,16 +8,12 @@ internal import Synchronization
 ///
 /// Safe on any thread; nothing here waits for the broker's own threads.
 package final class Operations: Sendable {
-    /// Says whether a part is ready to serve. Called when somebody asks; must not block.
-    package typealias ReadinessCheck = @Sendable () -> HealthCheck
-
     package let progress = StartProgress()
     let world: World
 
     private struct State: Sendable {
         var pulses: [ThreadPulse] = []
         var standing: (@Sendable () -> HealthReport.Standing)?
-        var checks: [ReadinessCheck] = []
         var collectors: BrokerCollectors?
         var console: ConsoleDoor?
     }
@@ -35,15 +31,12 @@ package final class Operations: Sendable {
     /// Watches nobody any more: the threads are about to end.
     package func unwatch() { state.withLock { $0.pulses = [] } }
 
-    /// From now on `/readyz` also asks `check`.
-    package func requireReady(_ check: @escaping ReadinessCheck) { state.withLock { $0.checks.append(check) } }
-
     /// Serves people from now on.
     func open(_ console: ConsoleDoor?) { state.withLock { $0.console = console } }
 
     var console: ConsoleDoor? { state.withLock { $0.console } }
 
-    /// From now on `/readyz` knows how the broker stands.
+    /// From now on `/readyz` knows how the broker stands. `standing` is called when somebody asks, and must not block.
     func follow(_ standing: @escaping @Sendable () -> HealthReport.Standing) {
         state.withLock { $0.standing = standing }
     }
@@ -60,12 +53,8 @@ package final class Operations: Sendable {
     }
 
     package var readiness: HealthReport {
-        let (standing, checks) = state.withLock { ($0.standing, $0.checks) }
-        var now =
-            standing?()
-            ?? HealthReport.Standing(phase: progress.snapshot.phase, registration: .absent, controller: .inactive)
-        now.others += checks.map { $0() }
-        return .readiness(now)
+        if let standing = state.withLock({ $0.standing }) { return .readiness(standing()) }
+        return .readiness(.init(phase: progress.snapshot.phase, registration: .absent, controller: .inactive))
     }
 
     package var startup: HealthReport { .startup(progress.snapshot) }
