@@ -51,15 +51,11 @@ package enum LocalCluster {
         let others = (2...NodeID(count)).map { node in
             settings(of: node, among: count, clients: clients(node), joining: first.controllerListener)
         }
-        let started = await withTaskGroup(of: Result<Broker, any Error>.self) { group in
-            for settings in others {
-                group.addTask {
-                    do { return .success(try await start(settings, clusterID: first.clusterID)) } catch {
-                        return .failure(error)
-                    }
-                }
-            }
-            return await group.reduce(into: [Result<Broker, any Error>.success(first)]) { $0.append($1) }
+        let started = await withThrowingTaskGroup(of: Broker.self) { group in
+            for settings in others { group.addTask { try await start(settings, clusterID: first.clusterID) } }
+            var results: [Result<Broker, any Error>] = [.success(first)]
+            while let result = await group.nextResult() { results.append(result) }
+            return results
         }
         let brokers = started.compactMap { try? $0.get() }.sorted { $0.nodeID < $1.nodeID }
         for case .failure(let error) in started {

@@ -266,12 +266,9 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
 
     package func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         guard state.withLock({ $0.isStarted }) else { return }
-        if let id = image.topics[topic]?.id {
-            if delta.changedTopics.contains(id) { follow() }
-        } else if delta.removedTopics.contains(where: { $0.name == topic }) {
-            follow()
-        }
         let removed = delta.removedTopics.map(\.name)
+        let hasChanged = image.topics[topic].map { delta.changedTopics.contains($0.id) } ?? removed.contains(topic)
+        if hasChanged { follow() }
         guard !removed.isEmpty else { return }
         for slot in slots {
             let isFirst = slot.removedTopics.withLock { all in

@@ -22,13 +22,14 @@ struct CleanupRequestHandler<Request: CleanupRequest>: APIHandler {
     func handle(_ request: Request, _ call: Call<Request>) {
         // What plug-ins say of one record, or under configs of one's own choice, tells what is in records.
         let reads = request is ExplainCleanupRequest || !request.tried.isEmpty
+        @Sendable func refuse(_ error: PartitionError) { call.respond(Request.Response(KafkaError(error))) }
         do throws(PartitionError) {
             try call.rights.checkTopic(request.operation, request.topicName)
             if reads { try call.rights.checkTopic(.read, request.topicName) }
             try partitions.place(of: request.topicName, request.partitionIndex).run(for: .asTheyAre) { result in
-                do throws(PartitionError) { try wait(with: request, result.get(), call) } catch { refuse(error, call) }
+                do throws(PartitionError) { try wait(with: request, result.get(), call) } catch { refuse(error) }
             }
-        } catch { refuse(error, call) }
+        } catch { refuse(error) }
     }
 
     private func wait(with request: Request, _ partition: Partition, _ call: Call<Request>) throws(PartitionError) {
@@ -58,10 +59,6 @@ struct CleanupRequestHandler<Request: CleanupRequest>: APIHandler {
         } catch let error as PartitionError { return Request.Response(KafkaError(error)) } catch {
             return Request.Response(KafkaError(.kafkaStorageError, "\(error)"))
         }
-    }
-
-    private func refuse(_ error: PartitionError, _ call: Call<Request>) {
-        call.respond(Request.Response(KafkaError(error)))
     }
 }
 

@@ -317,8 +317,7 @@ package final class DirectoryLogs: Sendable {
 
     /// May block.
     func limitProducers() {
-        let logs = state.withLock { $0.entries.values.compactMap(\.log) }
-        guard let share = PartitionLog.limitProducers(of: logs, to: Self.producerLimit) else { return }
+        guard let share = PartitionLog.limitProducers(of: all, to: Self.producerLimit) else { return }
         logger.warning(
             "too many producers for the memory: the idlest are forgotten, and their repeats stored again; lower producer.id.expiration.ms",
             metadata: ["keptInEachPartition": "\(share)"])

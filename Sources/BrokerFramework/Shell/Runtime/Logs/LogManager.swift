@@ -30,13 +30,9 @@ package final class LogManager: Sendable {
         /// Why a topic cannot be created in a storage, in words that say what to do; nil if it can.
         package func problem(choosing name: String) -> String? {
             guard name != standard else { return nil }
-            let outlives: Bool
             do throws(PluginError) {
-                outlives = try providers.provider(named: name).isPersistent && !isPersistent
-            } catch {
-                return "storage=\(name) cannot be used: \(error)"
-            }
-            guard outlives else { return nil }
+                guard try providers.provider(named: name).isPersistent, !isPersistent else { return nil }
+            } catch { return "storage=\(name) cannot be used: \(error)" }
             return "storage=\(name) would outlive the broker's own data, which is in memory: leave 'storage' out, or "
                 + "start the broker with a data directory."
         }
@@ -158,9 +154,7 @@ package final class LogManager: Sendable {
 
     /// The partitions whose logs are nowhere, because their storage cannot be opened.
     package var lostPartitionCount: Int {
-        let failed = places.withLock { places in
-            Set(places.filter { if case .failure = $0.value { true } else { false } }.keys)
-        }
+        let failed = Set(places.withLock { $0 }.filter { (try? $0.value.get()) == nil }.keys)
         guard !failed.isEmpty else { return 0 }
         return metadata.image.topics.all.reduce(0) { count, topic in
             guard chosen(by: topic).map(failed.contains) == true else { return count }
