@@ -32,7 +32,8 @@ struct DirectoryFacts: Hashable, Sendable {
         if stat(path, &information) == 0 {
             facts.kind = information.st_mode & S_IFMT == S_IFDIR ? .directory : .other
         }
-        let existing = facts.kind == .missing ? nearest(above: path) : path
+        let nearest = Paths.folders(above: path).first { access($0, F_OK) == 0 } ?? "."
+        let existing = facts.kind == .missing ? nearest : path
         facts.isWritable = access(existing, W_OK | X_OK) == 0
         var room = statvfs()
         if statvfs(existing, &room) == 0, let space = try? FileStorageBackend(root: existing).space() {
@@ -47,11 +48,6 @@ struct DirectoryFacts: Hashable, Sendable {
         let text = TextFile.read(path + "/" + MetaProperties.fileName)
         facts.meta = text.flatMap { MetaProperties(ByteBuffer(string: $0)) }
         return facts
-    }
-
-    /// The nearest directory above a path that exists.
-    private static func nearest(above path: String) -> String {
-        Paths.folders(above: path).first { access($0, F_OK) == 0 } ?? "."
     }
 
     /// Who holds a record lock; asks without taking it.

@@ -105,11 +105,9 @@ struct ConnectionOptions: ParsableArguments {
     }
 
     private func contact(_ cluster: Cluster) async throws(ClientError) {
-        guard wait else {
+        try await cluster.retrying(timeoutMilliseconds: wait ? nil : 0) { () async throws(ClientError) in
             _ = try await cluster.anyConnection()
-            return
         }
-        try await cluster.retrying { () async throws(ClientError) in _ = try await cluster.anyConnection() }
     }
 
     /// Names the topics that may have been meant, where one is not there.

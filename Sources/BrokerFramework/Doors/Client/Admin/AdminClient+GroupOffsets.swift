@@ -64,15 +64,13 @@ extension AdminClient {
             try response.errorCode.check("group '\(group)'")
             return response
         }
-        var results: [TopicPartition: Result<Void, ClientError>] = [:]
+        var results: PartitionAnswers<Void> = [:]
+        for partition in partitions { results[partition] = .failure(Self.unanswered("\(partition)")) }
         for topic in response.topics {
             for answer in topic.partitions {
                 let partition = TopicPartition(topic: topic.name, partition: answer.partitionIndex)
                 results[partition] = answer.errorCode.result((), "offset of \(partition) in group '\(group)'")
             }
-        }
-        for partition in partitions where results[partition] == nil {
-            results[partition] = .failure(Self.unanswered("\(partition)"))
         }
         return results
     }
@@ -99,12 +97,10 @@ extension AdminClient {
         let specs = { (spec: OffsetSpec) in Dictionary(uniqueKeysWithValues: reachable.map { ($0, spec) }) }
         let starts = try await listOffsets(specs(.earliest))
         let ends = try await listOffsets(specs(.latest))
-        var lags: [TopicPartition: PartitionLag] = [:]
-        for partition in wanted {
+        return wanted.reduce(into: [TopicPartition: PartitionLag]()) { lags, partition in
             lags[partition] = PartitionLag(
                 committed: committed[partition], startOffset: starts[partition]?.offset,
                 endOffset: ends[partition]?.offset)
         }
-        return lags
     }
 }

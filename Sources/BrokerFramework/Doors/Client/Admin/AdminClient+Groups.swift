@@ -79,11 +79,9 @@ extension AdminClient {
                 groups[index].state = try description.get().state
             }
         }
-        if !states.isEmpty {
-            groups.removeAll { group in !states.contains { $0.lowercased() == group.state.lowercased() } }
-        }
-        if !types.isEmpty { groups.removeAll { group in !types.contains { $0.lowercased() == group.type } } }
-        return groups
+        let (wantedStates, wantedTypes) = (states.map { $0.lowercased() }, types.map { $0.lowercased() })
+        return groups.filter { states.isEmpty || wantedStates.contains($0.state.lowercased()) }
+            .filter { types.isEmpty || wantedTypes.contains($0.type) }
     }
 
     /// Describes groups; one result for each, in order. A group that is not there is an error `groupIdNotFound`.

@@ -180,9 +180,8 @@ public actor Cluster {
             } catch { return .failure(error) }
         }
         refreshing[key] = task
-        let result = await task.value
-        refreshing[key] = nil
-        try result.get()
+        defer { refreshing[key] = nil }
+        try await task.value.get()
     }
 
     /// Asks for every topic of the cluster.

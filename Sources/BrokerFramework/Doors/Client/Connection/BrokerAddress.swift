@@ -33,13 +33,9 @@ public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
 
     /// Reads addresses separated by commas; at least one.
     public static func list(_ text: String) throws(ClientError) -> [BrokerAddress] {
-        var addresses: [BrokerAddress] = []
-        for item in text.split(separator: ",") {
-            let trimmed = item.filter { !$0.isWhitespace }
-            if !trimmed.isEmpty { addresses.append(try BrokerAddress(trimmed)) }
-        }
-        guard !addresses.isEmpty else { throw ClientError(.invalidArgument, "no bootstrap server is given") }
-        return addresses
+        let items: [Substring] = text.filter { !$0.isWhitespace }.split(separator: ",")
+        guard !items.isEmpty else { throw ClientError(.invalidArgument, "no bootstrap server is given") }
+        return try items.map { item throws(ClientError) in try BrokerAddress(item) }
     }
 
     public var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }

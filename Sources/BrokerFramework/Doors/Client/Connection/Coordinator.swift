@@ -48,9 +48,8 @@ actor Coordinator {
         if let open = connections[purpose], open.isOpen, let node, node.address == open.address { return open }
         let task = Task { await self.open(purpose) }
         opening[purpose] = task
-        let result = await task.value
-        opening[purpose] = nil
-        let connection = try result.get()
+        defer { opening[purpose] = nil }
+        let connection = try await task.value.get()
         guard !isClosed else {
             connection.close()
             throw .closed

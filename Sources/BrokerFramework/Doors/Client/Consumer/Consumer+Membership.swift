@@ -15,15 +15,11 @@ extension Consumer {
     }
 
     private func scheduleTick() {
-        guard let time = group?.member.wakeAt else {
-            group?.timer?.timer.cancel()
-            group?.timer = nil
-            return
-        }
-        if let timer = group?.timer {
-            if timer.at <= time { return }
-            timer.timer.cancel()
-        }
+        let time = group?.member.wakeAt
+        if let time, let timer = group?.timer, timer.at <= time { return }
+        group?.timer?.timer.cancel()
+        group?.timer = nil
+        guard let time else { return }
         let wait = max(1, max(time, now) - now)
         let timer = cluster.configuration.timers.schedule(afterMilliseconds: wait) { [weak self] in
             guard let self else { return }

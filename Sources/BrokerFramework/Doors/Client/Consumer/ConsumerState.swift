@@ -59,11 +59,8 @@ struct PartitionReading: Sendable {
     }
 
     mutating func seek(_ new: SeekPosition, generation: Int) {
-        if case .offset(let offset) = new {
-            go(to: .offset(offset), generation: generation)
-        } else {
-            go(to: .unresolved(new), generation: generation)
-        }
+        let position: Position = if case .offset(let offset) = new { .offset(offset) } else { .unresolved(new) }
+        go(to: position, generation: generation)
     }
 
     mutating func go(to new: Position, generation: Int) {

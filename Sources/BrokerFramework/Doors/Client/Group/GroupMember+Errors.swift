@@ -39,10 +39,7 @@ extension GroupMember {
 
     /// A join or sync came to nothing, and is begun again after a while.
     mutating func stumble(_ error: ClientError) {
-        switch error.code {
-        case .connectionFailed, .connectionClosed, .timedOut: forgetCoordinator()
-        default: break
-        }
+        if [.connectionFailed, .connectionClosed, .timedOut].contains(error.code) { forgetCoordinator() }
         if !error.isRetriable { effects.append(.fail(error)) }
         failures += 1
         phase = .wantsJoin

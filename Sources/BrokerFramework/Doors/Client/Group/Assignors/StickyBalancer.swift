@@ -32,11 +32,9 @@ struct StickyBalancer {
         var youngest: [TopicPartition: (owner: Int?, generation: Int32)] = [:]
         for (place, claim) in claims.enumerated() {
             for partition in Set(claim.partitions) {
-                guard let other = youngest[partition], other.generation >= claim.generation else {
-                    youngest[partition] = (place, claim.generation)
-                    continue
-                }
-                if other.generation == claim.generation { youngest[partition] = (nil, claim.generation) }
+                let other = youngest[partition]?.generation
+                guard claim.generation >= other ?? .min else { continue }
+                youngest[partition] = (claim.generation == other ? nil : place, claim.generation)
             }
         }
         owner = youngest.compactMapValues(\.owner)
