@@ -56,10 +56,8 @@ public struct TopicPolicyExam {
     }
 
     private func answer(_ policy: any TopicPolicy, _ change: TopicChange) -> PluginError? {
-        do throws(PluginError) {
-            try policy.check(change, for: asker)
-            return nil
-        } catch { return error }
+        do throws(PluginError) { try policy.check(change, for: asker) } catch { return error }
+        return nil
     }
 
     private func describe(_ change: TopicChange) -> String {

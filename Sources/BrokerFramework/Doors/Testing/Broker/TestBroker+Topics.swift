@@ -50,9 +50,7 @@ extension TestBroker {
     /// The running node with the newest metadata.
     func bestInformed() throws(TestBrokerError) -> Broker {
         let all = nodes.compactMap { try? $0.running() }
-        guard let best = all.max(by: { $0.metadata.image.offset < $1.metadata.image.offset }) else {
-            return try running()
-        }
-        return best
+        if let best = all.max(by: { $0.metadata.image.offset < $1.metadata.image.offset }) { return best }
+        return try running()
     }
 }

@@ -21,11 +21,8 @@ extension FetchResponse: FailableAnswer {
             }
         }
         // A session's answer that has nothing to tell has a place at the top.
-        if !failed, matching == nil {
-            errorCode = error
-            return true
-        }
-        return failed
+        if !failed, matching == nil { errorCode = error }
+        return failed || matching == nil
     }
 }
 
