@@ -51,18 +51,16 @@ package protocol CoordinatorShard: Sendable {
 
 extension CoordinatorShard {
     package static func growth(after record: Record) -> Int { 0 }
+
+    /// Clients have no transactions in a log that only its coordinator writes.
+    package mutating func replay(_ record: Record, ofTransactionBy producer: ProducerID) {}
+    package mutating func replayEnd(ofTransactionBy producer: ProducerID, commits: Bool) {}
 }
 
 extension Dictionary where Key == String {
     func hasOtherSpelling(of key: String) -> Bool {
         index(forKey: key).map { !keys[$0].utf8.elementsEqual(key.utf8) } ?? false
     }
-}
-
-/// Clients have no transactions in a log that only its coordinator writes.
-extension CoordinatorShard {
-    package mutating func replay(_ record: Record, ofTransactionBy producer: ProducerID) {}
-    package mutating func replayEnd(ofTransactionBy producer: ProducerID, commits: Bool) {}
 }
 
 /// The time of a step, on both clocks.

@@ -94,8 +94,7 @@ package struct NameMatcher: Sendable {
 
     /// The steps that are reached without a character, sorted; what depends on the next one is still to be passed.
     private mutating func closure(_ begin: [Int32], _ before: Before) -> Place {
-        let all = follow(begin) { _ in false }
-        return Place(steps: all, before: before)
+        Place(steps: follow(begin) { _ in false }, before: before)
     }
 
     /// The steps at a place when it is known what comes next; nil for the end of the name.

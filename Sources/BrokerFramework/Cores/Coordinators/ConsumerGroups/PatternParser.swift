@@ -289,9 +289,7 @@ struct PatternParser {
             return CharacterClass(only: character.value)
         }
     }
-}
 
-extension PatternParser {
     private mutating func number(digits: ClosedRange<Int>, radix: Int) -> UInt32? {
         let text = pattern[position...].prefix(digits.upperBound).map(Character.init).prefix {
             ($0.hexDigitValue ?? radix) < radix

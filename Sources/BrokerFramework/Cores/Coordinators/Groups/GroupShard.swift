@@ -398,12 +398,9 @@ extension GroupReply {
         case .deleteGroup: return .deleteGroup(code.ofCoordinator())
         case .ended: return .ended(code)
         case .heartbeat: return .heartbeat(.init(KafkaError(code.ofCoordinator())))
-        case .left(let answers):
-            return .left(
-                answers.map {
-                    .init(
-                        memberID: $0.memberID, groupInstanceID: $0.groupInstanceID, errorCode: code.ofCoordinator())
-                })
+        case .left(var answers):
+            for index in answers.indices { answers[index].errorCode = code.ofCoordinator() }
+            return .left(answers)
         // In version 0 nothing may be null, which suits every other.
         case .join(let response):
             return .join(.failure(code.ofCoordinator(), memberID: response.memberID, version: 0))
