@@ -231,7 +231,7 @@ extension PartitionLog {
                 state.recoveryPoint = offset
                 state.producers = ProducerStateTable()
                 state.epochs = LeaderEpochs()
-                if epoch >= 0 { state.epochs.assign(epoch, startOffset: offset) }
+                state.epochs.assign(epoch, startOffset: offset)
                 state.epochsAreDirty = true
                 state.snapshots = []
                 state.pendingSnapshots = []

@@ -239,7 +239,7 @@ struct BrokerAssembly {
         let (isBroker, containment) = (config.isBroker, basis.directory.containment)
         operations.follow { [progress = operations.progress, nodeID = config.nodeID, metadata = data.metadata] in
             let isFenced = metadata.image.brokers[nodeID].map {
-                $0.isFenced || life.wantsFence.load(ordering: .relaxed)
+                $0.isFenced || life.isFenced.load(ordering: .relaxed)
             }
             return HealthReport.Standing(
                 phase: progress.snapshot.phase,

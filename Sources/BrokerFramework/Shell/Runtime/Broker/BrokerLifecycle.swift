@@ -34,8 +34,8 @@ final class BrokerLifecycle: Sendable {
     private let hasLeft = Atomic(false)
     /// Whether others are to lead what this broker leads, because of its logs.
     private let hasGiven = Atomic(false)
-    /// Whether it last asked to be fenced. The metadata may not come to tell that it is: its disk can be what hangs.
-    let wantsFence = Atomic(false)
+    /// Whether it has asked to be fenced, or was answered that it is. The metadata may not come to tell: its disk can be what hangs.
+    let isFenced = Atomic(false)
     /// Since when it is needed though its disk is full, and until when it stays for that; in the timers' nanoseconds.
     private let need = Mutex<ClosedRange<Int64>?>(nil)
     /// Whether other brokers had room when they last answered during that need.
@@ -246,11 +246,16 @@ final class BrokerLifecycle: Sendable {
         let hangs = stood > sessionMilliseconds && partitions.hasSuccessors
         if hangs { logger.error("a thread has stood for a whole session; others go on without this broker") }
         let gives = hangs || hasGiven.load(ordering: .relaxed)
-        wantsFence.store(gives, ordering: .relaxed)
+        if gives { isFenced.store(true, ordering: .relaxed) }
         // A controller knows that its own node is there.
-        guard gives || controller.standing != .active || !isServing else { return }
+        guard gives || controller.standing != .active || !isServing else {
+            return isFenced.store(false, ordering: .relaxed)
+        }
         guard !isBeating.exchange(true, ordering: .acquiring) else { return }
         controller.submit(heartbeat(gives: gives)) { [self] result in
+            if let answer = try? result.get(), answer.errorCode == .none {
+                isFenced.store(answer.isFenced, ordering: .relaxed)
+            }
             // So it is answered, too, when another process has its id: only the metadata tells which.
             let isUnknown = metadata.image.brokers[nodeID] == nil
             if isUnknown, (try? result.get())?.errorCode == .staleBrokerEpoch { return registerAnew() }
