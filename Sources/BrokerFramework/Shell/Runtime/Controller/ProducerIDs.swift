@@ -42,10 +42,7 @@ package final class ProducerIDs: Sendable {
             return (nil, state.waitingCount)
         }
         guard let place else { return then(id) }
-        if place == 1 { ask() }
-    }
-
-    private func ask() {
+        guard place == 1 else { return }
         let epoch = metadata.image.brokers[broker]?.epoch ?? -1
         controller.submit(AllocateProducerIdsRequest(brokerID: broker, brokerEpoch: epoch)) { [self] result in
             arrived(result.granted)

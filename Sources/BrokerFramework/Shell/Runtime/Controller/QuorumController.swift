@@ -361,12 +361,10 @@ final class QuorumController {
         {
             return find(voter, at: endpoint, channel) { controller, isThere in
                 guard isThere else {
-                    return then(
-                        .failure(
-                            KafkaError(
-                                .requestTimedOut,
-                                "The controller of node \(voter.id) with directory \(voter.directoryID) does not "
-                                    + "answer at \(endpoint.address); it has not become a voter.")))
+                    let message =
+                        "The controller of node \(voter.id) with directory \(voter.directoryID) does not "
+                        + "answer at \(endpoint.address); it has not become a voter."
+                    return then(.failure(KafkaError(.requestTimedOut, message)))
                 }
                 var context = context
                 context.isVoterThere = true

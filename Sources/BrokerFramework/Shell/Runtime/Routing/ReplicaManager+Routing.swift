@@ -25,9 +25,7 @@ extension ReplicaManager {
         let lane = lanes[Int(partition.topic.partition) % lanes.count]
         let router = intake.state.withLock { state -> Router? in
             guard !state.isGone else { return nil }
-            let router =
-                state.reader
-                ?? Router(from: partition, by: intake, partitions: self, lane: lane)
+            let router = state.reader ?? Router(from: partition, by: intake, partitions: self, lane: lane)
             state.reader = router
             return router
         }
@@ -77,8 +75,7 @@ extension ReplicaManager {
                 let name = TopicPartition(topic: intake.name, partition: PartitionIndex(number))
                 // As a rule nothing is left, and a partition that nobody uses costs nothing.
                 guard try logs?.size(of: name) != 0 else { continue }
-                let source = try leading(topic.id, PartitionIndex(number))
-                try source.router().advance()
+                try leading(topic.id, name.partition).router().advance()
             } catch let error as PartitionError where error.code == .notLeaderOrFollower {
                 // Another broker leads by now, and goes on with it.
             } catch {

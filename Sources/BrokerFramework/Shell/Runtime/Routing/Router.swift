@@ -110,7 +110,7 @@ final class Router: Sendable {
             }
             return !exchange(&state.isRunning, with: true)
         }
-        if begins { inTurn { self.run() } }
+        if begins { runSoon() }
     }
 
     /// Calls `then` once everything below `end` of the intake is as safe there as `acks` says, as
@@ -352,7 +352,7 @@ final class Router: Sendable {
             letGo()
             if let problem { return pause(because: problem) }
             carriedOut()
-            inTurn { self.run() }
+            runSoon()
         }
         for var batch in batches {
             (batch.intakeEpoch, batch.owner) = (intake.leaderEpoch, state.withLock { $0.owner })
@@ -406,11 +406,10 @@ final class Router: Sendable {
         runLater()
     }
 
+    private func runSoon() { inTurn { self.run() } }
+
     private func runLater() {
-        _ = timers.schedule(afterMilliseconds: Self.pauseMilliseconds) { [weak self] in
-            guard let self else { return }
-            inTurn { self.run() }
-        }
+        _ = timers.schedule(afterMilliseconds: Self.pauseMilliseconds) { [weak self] in self?.runSoon() }
     }
 
     // MARK: Reading the intake

@@ -196,8 +196,7 @@ struct ServerLogins: LoginHandler {
     }
 
     private static func bare(_ message: [UInt8]) -> ByteBuffer {
-        var buffer = ByteBuffer()
-        buffer.writeInteger(Int32(message.count))
+        var buffer = ByteBuffer(integer: Int32(message.count))
         buffer.writeBytes(message)
         return buffer
     }

@@ -32,11 +32,9 @@ package final class BorrowedThreads: WorkThreads {
     /// Returns once nothing is under way.
     package func idle() async {
         await withCheckedContinuation { continuation in
-            let isIdle = state.withLock { state in
-                if state.underWayCount > 0 { state.waiters.append(continuation) }
-                return state.underWayCount == 0
+            state.withLock { state in
+                if state.underWayCount > 0 { state.waiters.append(continuation) } else { continuation.resume() }
             }
-            if isIdle { continuation.resume() }
         }
     }
 

@@ -165,11 +165,7 @@ package final class SideThreads: WorkThreads {
     /// Returns once nothing is under way.
     package func idle() async {
         await withCheckedContinuation { continuation in
-            let isIdle = state.withLock { state in
-                if state.runnerCount > 0 { state.waiters.append(continuation) }
-                return state.runnerCount == 0
-            }
-            if isIdle { continuation.resume() }
+            state.withLock { if $0.runnerCount > 0 { $0.waiters.append(continuation) } else { continuation.resume() } }
         }
     }
 
