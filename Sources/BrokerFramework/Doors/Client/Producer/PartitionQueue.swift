@@ -266,11 +266,8 @@ struct PartitionQueue<Waiter: Sendable>: Sendable {
         unacknowledged.removeAll(where: isOver)
         for batch in expired { leaveGap(after: batch) }
         if sparesUntried { return expired }
+        if let open, now &- open.createdAt >= timeout { close() }
         while let first = waiting.first, now &- first.createdAt >= timeout { expired.append(waiting.removeFirst()) }
-        if let batch = open, now &- batch.createdAt >= timeout {
-            open = nil
-            expired.append(batch)
-        }
         return expired
     }
 
@@ -278,9 +275,6 @@ struct PartitionQueue<Waiter: Sendable>: Sendable {
     func expiresAt(timeout: Int64, sparesUntried: Bool) -> Int64? {
         let failed = unacknowledged.lazy.filter { $0.attempt == .failed }.map(\.batch.createdAt).min()
         let untried = sparesUntried ? [] : [waiting.first?.createdAt, open?.createdAt]
-        guard let oldest = ([failed] + untried).compactMap({ $0 }).min() else {
-            return nil
-        }
-        return oldest.later(by: timeout)
+        return ([failed] + untried).compactMap { $0 }.min()?.later(by: timeout)
     }
 }

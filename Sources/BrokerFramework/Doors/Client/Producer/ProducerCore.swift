@@ -252,8 +252,7 @@ struct ProducerCore<Waiter: Sendable>: Sendable {
         inFlight[request.node, default: 1] -= 1
         var deliveries: [BatchDelivery<Waiter>] = []
         for place in request.queues {
-            let partition = queues[place].partition
-            let outcome = outcome(partition)
+            let outcome = outcome(queues[place].partition)
             if case .failed(let error) = outcome, error.isRetriable || error.code != .server {
                 // Most passing errors mean that the leader is, or was, elsewhere.
                 queues[place].leader = nil

@@ -94,10 +94,7 @@ final class ProducerDriver: Sendable {
     private var timers: Timers { cluster.configuration.timers }
     var now: Int64 { cluster.configuration.world.monotonicMilliseconds }
 
-    func start() {
-        let wakeUps = wakeUps
-        Task { for await _ in wakeUps { self.step() } }
-    }
+    func start() { Task { for await _ in self.wakeUps { self.step() } } }
 
     func wake() { wakeUp.yield() }
 
@@ -149,16 +146,15 @@ final class ProducerDriver: Sendable {
     }
 
     private func partitioner(of topic: String) async throws(ClientError) -> any Partitioner {
-        let plugins: PluginSet
         switch partitioning {
         case .one(let partitioner): return partitioner
-        case .configured(let all): plugins = all
+        case .configured(let plugins):
+            if let known = state.withLock({ $0.partitioners[topic]?.instance }) { return known }
+            let configured = try await cluster.retrying(timeoutMilliseconds: configuration.maximumBlockMilliseconds) {
+                [cluster] () async throws(ClientError) in try await ConfiguredPartitioner(of: topic, cluster)
+            }
+            return try adopt(configured, of: topic, plugins)
         }
-        if let known = state.withLock({ $0.partitioners[topic]?.instance }) { return known }
-        let configured = try await cluster.retrying(timeoutMilliseconds: configuration.maximumBlockMilliseconds) {
-            [cluster] () async throws(ClientError) in try await ConfiguredPartitioner(of: topic, cluster)
-        }
-        return try adopt(configured, of: topic, plugins)
     }
 
     /// Keeps the instance there is, with what it remembers, if the topic's configuration is still the same.
@@ -236,14 +232,12 @@ final class ProducerDriver: Sendable {
             }
             wake()
             let timeout = timers.schedule(afterMilliseconds: deadline - now) { self.wakeMemoryWaiters() }
-            await withCheckedContinuation { continuation in
-                let isOver = state.withLock { state in
+            await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
+                state.withLock { state in
                     // Memory may have come back in the meantime, or the timer.
-                    if state.refusal != nil || state.core.hasRoom(for: byteCount) || now >= deadline { return true }
-                    state.memoryWaiters.append(continuation)
-                    return false
+                    let isOver = state.refusal != nil || state.core.hasRoom(for: byteCount) || now >= deadline
+                    if isOver { continuation.resume() } else { state.memoryWaiters.append(continuation) }
                 }
-                if isOver { continuation.resume() }
             }
             timeout.cancel()
         }
@@ -281,34 +275,29 @@ final class ProducerDriver: Sendable {
                 record.waiter?(delivery.metadata(at: index))
             }
         }
-        let (memory, flushed) = state.withLock { state in
+        let woken = state.withLock { state in
             for delivery in deliveries { state.unsettled.remove(delivery.batch.id) }
             let oldest = state.unsettled.min() ?? Int.max
-            let memory = exchange(&state.memoryWaiters, with: [])
-            var flushed: [CheckedContinuation<Void, Never>] = []
+            var woken = exchange(&state.memoryWaiters, with: [])
             state.flushWaiters.removeAll { waiter in
                 guard oldest >= waiter.mark, state.core.isFlushed(waiter.mark) else { return false }
-                flushed.append(waiter.continuation)
+                woken.append(waiter.continuation)
                 return true
             }
-            return (memory, flushed)
+            return woken
         }
-        for waiter in memory { waiter.resume() }
-        for waiter in flushed { waiter.resume() }
+        for waiter in woken { waiter.resume() }
     }
 
     // MARK: Flushing and ending
 
     func flush() async {
-        await withCheckedContinuation { continuation in
-            let isDone = state.withLock { state in
+        await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
+            state.withLock { state in
                 let mark = state.core.flush()
-                if state.isStopped { return true }
-                if state.unsettled.isEmpty, state.core.isFlushed(mark) { return true }
-                state.flushWaiters.append((mark, continuation))
-                return false
+                let isDone = state.isStopped || state.unsettled.isEmpty && state.core.isFlushed(mark)
+                if isDone { continuation.resume() } else { state.flushWaiters.append((mark, continuation)) }
             }
-            if isDone { continuation.resume() }
             wake()
         }
     }

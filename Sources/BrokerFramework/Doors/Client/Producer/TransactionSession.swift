@@ -104,10 +104,7 @@ final class TransactionSession: Sendable {
 
     private func adopt(_ id: ProducerID, _ epoch: ProducerEpoch) -> ProducerIdentity {
         let identity = ProducerIdentity(id: id, epoch: epoch)
-        state.withLock { state in
-            state.identity = identity
-            state.isReady = true
-        }
+        state.withLock { ($0.identity, $0.isReady) = (identity, true) }
         return identity
     }
 
