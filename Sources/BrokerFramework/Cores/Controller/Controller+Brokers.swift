@@ -24,11 +24,7 @@ extension Controller {
                 return nil
             }
             // Or what it may turn out to have alone, when the others have told.
-            if partition.countedOn.isEmpty,
-                partition.cameBackWithLog(broker.id)
-            {
-                return nil
-            }
+            if partition.countedOn.isEmpty, partition.cameBackWithLog(broker.id) { return nil }
             // Otherwise nobody waits for it any more.
             if partition.eligibleLeaderReplicas.contains(broker.id)
                 || partition.isr.isEmpty && partition.replicas.contains(broker.id)

@@ -25,9 +25,8 @@ extension Controller {
                         wanted, of: topic.name, planner, allowsFactorChange: request.allowReplicationFactorChange)
                     if let change {
                         // Each change is one of the partition as it is now; a second one would not fit.
-                        guard
-                            changed.insert(TopicPartition(topic: topic.name, partition: wanted.partitionIndex)).inserted
-                        else {
+                        let name = TopicPartition(topic: topic.name, partition: wanted.partitionIndex)
+                        guard changed.insert(name).inserted else {
                             throw KafkaError(.invalidRequest, "The partition is named more than once.")
                         }
                         decision.records.append(.partitionChange(change))

@@ -55,10 +55,7 @@ extension Controller {
                 .removeUserScramCredential(
                     RemoveUserScramCredentialRecord(name: user, mechanism: deletion.mechanism)))
         }
-        for upsertion in upsertions {
-            let credential = try credential(upsertion, try Self.hash(upsertion.mechanism))
-            records.append(.userScramCredential(credential))
-        }
+        for upsertion in upsertions { records.append(.userScramCredential(try credential(upsertion))) }
         return records
     }
 
@@ -70,8 +67,9 @@ extension Controller {
     }
 
     private func credential(
-        _ wanted: AlterUserScramCredentialsRequest.ScramCredentialUpsertion, _ hash: ScramHash
+        _ wanted: AlterUserScramCredentialsRequest.ScramCredentialUpsertion
     ) throws(KafkaError) -> UserScramCredentialRecord {
+        let hash = try Self.hash(wanted.mechanism)
         let bounds = ScramHash.iterations
         guard bounds.contains(Int(wanted.iterations)) else {
             let problem = wanted.iterations < bounds.lowerBound ? "Too few iterations" : "Too many iterations"
