@@ -38,9 +38,7 @@ struct Material {
         let bytes = try FileBytes.read(path, for: "ssl.keystore.location")
         switch try StoreFormat(bytes, at: path) {
         case .pem:
-            return (
-                try certificates(bytes, path), try key(bytes, store.keyPassword ?? store.password, path)
-            )
+            return (try certificates(bytes, path), try key(bytes, store.keyPassword ?? store.password, path))
         case .pkcs12:
             let file = try pkcs12(bytes, store, path, "ssl.keystore.password")
             guard let key = file.key, !file.certificates.isEmpty else {

@@ -66,12 +66,11 @@ final class DescriptorCache: Sendable {
     /// Takes `slot`'s descriptor away.
     func forget(_ slot: Slot) {
         // Who is in the clock has a descriptor.
-        guard let descriptor = slot.held.withLock({ $0.take() }) else { return }
+        guard slot.held.withLock({ $0.take() }) != nil else { return }
         clock.withLockedValue { clock in
             // Another thread may have opened the file again.
             if slot.held.withLock({ $0 == nil }) { Self.remove(slot, from: &clock) }
         }
-        _ = descriptor
     }
 
     private func evict(downTo target: Int, sparing spared: Slot?, in clock: inout Clock) -> [StorageDescriptor] {

@@ -29,8 +29,7 @@ extension MemoryNode.Content {
         while position < end {
             let start = position % MemoryNode.chunkSize
             let length = min(end - position, MemoryNode.chunkSize - start)
-            let chunk = chunks[position / MemoryNode.chunkSize]
-            chunk.withUnsafeReadableBytes { raw in
+            chunks[position / MemoryNode.chunkSize].withUnsafeReadableBytes { raw in
                 _ = result.writeBytes(UnsafeRawBufferPointer(rebasing: raw[start..<start + length]))
             }
             position += length
