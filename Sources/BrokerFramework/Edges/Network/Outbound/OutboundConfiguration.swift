@@ -48,7 +48,7 @@ package struct OutboundSecurity: Sendable {
     }
 
     /// Asked for each new connection, since certificates change; nil to encrypt nothing.
-    package var encryption: (@Sendable () -> (any TLSEndpoint)?)?
+    package var encryption: (@Sendable () -> any TLSEndpoint)?
     package var login: Login?
     /// Told of each connection whose other side is not who it should be, or does not let this side in.
     package var turnedAway: @Sendable (OutboundError) -> Void = { _ in }

@@ -65,12 +65,7 @@ final class OutboundLink: Sendable {
                         try? channel.syncOptions?.setOption(
                             .tcpOption(.init(rawValue: TCP_USER_TIMEOUT)), value: .init(configuration.userTimeout))
                     #endif
-                    if let encryption = configuration.security.encryption {
-                        guard let endpoint = encryption() else {
-                            throw OutboundError(.notAuthenticated, "there is nothing to encrypt the connection with")
-                        }
-                        try endpoint.protect(channel, host: host)
-                    }
+                    try configuration.security.encryption?().protect(channel, host: host)
                     channel.dropUnsentAtClose(true)
                     try channel.pipeline.syncOperations.addHandler(
                         OutboundHandler(
