@@ -238,9 +238,7 @@ struct BrokerAssembly {
         operations.collect(by: collectors)
         let (isBroker, containment) = (config.isBroker, basis.directory.containment)
         operations.follow { [progress = operations.progress, nodeID = config.nodeID, metadata = data.metadata] in
-            let isFenced = metadata.image.brokers[nodeID].map {
-                $0.isFenced || life.isFenced.load(ordering: .relaxed)
-            }
+            let isFenced = metadata.image.brokers[nodeID].map { $0.isFenced || life.hasLapsed }
             return HealthReport.Standing(
                 phase: progress.snapshot.phase,
                 // A controller alone has nothing to register.

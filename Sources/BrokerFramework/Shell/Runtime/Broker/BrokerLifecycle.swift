@@ -34,8 +34,8 @@ final class BrokerLifecycle: Sendable {
     private let hasLeft = Atomic(false)
     /// Whether others are to lead what this broker leads, because of its logs.
     private let hasGiven = Atomic(false)
-    /// Whether it has asked to be fenced, or was answered that it is. The metadata may not come to tell: its disk can be what hangs.
-    let isFenced = Atomic(false)
+    /// Until when the last heartbeat that was welcome vouches for it, in the timers' nanoseconds.
+    private let vouchedUntil = Atomic(Int64.max)
     /// Since when it is needed though its disk is full, and until when it stays for that; in the timers' nanoseconds.
     private let need = Mutex<ClosedRange<Int64>?>(nil)
     /// Whether other brokers had room when they last answered during that need.
@@ -100,6 +100,7 @@ final class BrokerLifecycle: Sendable {
             timers.every(milliseconds: intervalMilliseconds) { [weak self] in self?.beginBeat() }
         }.get()
         repetitions.withLock { $0 = [look, beat] }
+        vouch()
         tellOfLogs()
     }
 
@@ -123,6 +124,13 @@ final class BrokerLifecycle: Sendable {
     private var isServing: Bool {
         guard let own = metadata.image.brokers[nodeID] else { return false }
         return own.epoch == brokerEpoch && !own.isFenced
+    }
+
+    /// Whether its session is long over. The metadata may not come to tell: its disk can be what hangs.
+    var hasLapsed: Bool { timers.now() > vouchedUntil.load(ordering: .relaxed) }
+
+    private func vouch() {
+        vouchedUntil.store(timers.deadline(afterMilliseconds: sessionMilliseconds.later(by: 5000)), ordering: .relaxed)
     }
 
     /// Of this process's registration; −1 before it.
@@ -246,16 +254,13 @@ final class BrokerLifecycle: Sendable {
         let hangs = stood > sessionMilliseconds && partitions.hasSuccessors
         if hangs { logger.error("a thread has stood for a whole session; others go on without this broker") }
         let gives = hangs || hasGiven.load(ordering: .relaxed)
-        if gives { isFenced.store(true, ordering: .relaxed) }
         // A controller knows that its own node is there.
         guard gives || controller.standing != .active || !isServing else {
-            return isFenced.store(false, ordering: .relaxed)
+            return vouch()
         }
         guard !isBeating.exchange(true, ordering: .acquiring) else { return }
         controller.submit(heartbeat(gives: gives)) { [self] result in
-            if let answer = try? result.get(), answer.errorCode == .none {
-                isFenced.store(answer.isFenced, ordering: .relaxed)
-            }
+            if let answer = try? result.get(), answer.errorCode == .none, !answer.isFenced { vouch() }
             // So it is answered, too, when another process has its id: only the metadata tells which.
             let isUnknown = metadata.image.brokers[nodeID] == nil
             if isUnknown, (try? result.get())?.errorCode == .staleBrokerEpoch { return registerAnew() }

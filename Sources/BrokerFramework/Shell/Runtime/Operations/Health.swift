@@ -122,7 +122,7 @@ extension HealthReport {
             switch standing.registration {
             case .absent: HealthCheck("registration", isOK: false, "The broker is not registered with the controller.")
             case .fenced:
-                HealthCheck("registration", isOK: false, "The broker is fenced: it leads nothing and is not told.")
+                HealthCheck("registration", isOK: false, "The broker is fenced, or no controller hears of it.")
             case .serving: HealthCheck("registration", isOK: true, "Registered, not fenced.")
             }
         let controller =
