@@ -45,7 +45,7 @@ extension PartitionLog {
 
     /// The one that holds `offset`, or the next; none behind the last.
     private func batch(at offset: Offset, below end: Offset) throws(LogError) -> [RecordBatch] {
-        try undisturbed { () throws(LogError) -> [RecordBatch] in
+        try undisturbed(from: offset) { () throws(LogError) -> [RecordBatch] in
             let slice = try read(from: offset, maxBytes: 1, upperBound: end)
             guard slice.segmentBaseOffset < end else { return [] }
             if let batch = try slice.batches().first, (offset..<end).contains(batch.header.lastOffset) {

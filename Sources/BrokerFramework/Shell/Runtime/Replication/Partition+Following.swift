@@ -109,7 +109,7 @@ extension Partition {
         try whileFollowing(from: asked) { () throws(LogError) in
             var mustFlush = false
             if isUnproven(leaderStart: logStartOffset, asked) {
-                try log.truncateFullyAndStart(at: logStartOffset, now: world.wallTime())
+                try log.truncateFullyAndStart(at: logStartOffset, in: asked.log.epoch, now: world.wallTime())
             }
             guard !doubts(records, askedAt: asked) else { return false }
             // Also if there is no room for the records: to delete is how a full disk gets some.
@@ -225,10 +225,12 @@ extension Partition {
             guard let cut else { return }
             // The leader may have let go of the tombstones and markers among those, and they end records that would stay.
             let beginsAgain = cut < committed && !isCountedOn && settings.plugins.rewritesRecords
-            try truncate(to: beginsAgain ? min(cut, log.logStartOffset) : cut)
+            try truncate(to: beginsAgain ? 0 : cut)
             if beginsAgain { state.withLock { $0.isNewCopy = true } }
             // Where there was nothing to cut, the same question would get the same answer for ever.
             if log.logEndOffset == asked.log.offset { log.replaceEpochIfEmpty(with: epoch) }
+            // Elections go by it.
+            if log.logEndOffset == end, end > 0, log.latestEpoch == nil { log.replaceEpochIfEmpty(with: epoch) }
         }
     }
 
@@ -236,7 +238,8 @@ extension Partition {
     func mendGap(askedAt asked: FollowedEnd) throws(LogError) {
         _ = try whileFollowing(from: asked) { () throws(LogError) in
             guard let gap = log.gap else { return }
-            try truncate(to: gap)
+            // Where nothing stays, nor does its start, which may be of a history that was given up.
+            try truncate(to: gap > log.logStartOffset ? gap : 0)
             log.settleGap()
         }
     }
@@ -261,13 +264,15 @@ extension Partition {
     /// Begins anew where the leader's log begins, if that lies behind the end of this one, or this one is empty. May block.
     func restart(at offset: Offset, in epoch: LeaderEpoch, askedAt asked: FollowedEnd) throws(LogError) {
         _ = try whileFollowing(from: asked) { () throws(LogError) in
+            let epoch = epoch <= asked.leaderEpoch ? epoch : -1
             guard offset > log.logEndOffset else {
                 // After an unclean election the leader's may end before this one begins.
                 if log.logStartOffset == log.logEndOffset { try truncate(to: offset) }
+                if offset > 0, log.latestEpoch == nil { log.replaceEpochIfEmpty(with: epoch) }
                 return
             }
             try log.truncateFullyAndStart(
-                at: offset, in: epoch <= asked.leaderEpoch ? epoch : -1, now: world.wallTime())
+                at: offset, in: epoch, now: world.wallTime())
             tell { $0.appended(to: offset) }
             logs.needCheckpoint()
         }
