@@ -51,6 +51,8 @@ package struct Transaction: Hashable, Sendable {
     package var version: Int16 = 0
     /// The newest of this broker's connections over which its producer has added to a transaction. Not written down.
     var connection: UInt64 = 0
+    /// Whose producer has last begun with this id, or ended a transaction; empty if unknown. Not written down.
+    var owner = ""
 
     /// A transactional id that nobody has used before.
     init(producerID: ProducerID, timeout: Int32, at now: Timestamp) {
@@ -67,9 +69,9 @@ package struct Transaction: Hashable, Sendable {
     /// Whether the epoch is the one that shut out the producer: nobody may write in it, since none is left to end that.
     var isSpent: Bool { epoch == .max }
 
-    /// About how much memory it takes under that name, here and in its partitions, which cannot forget it while it is open.
+    /// About how much memory it takes under that name.
     func byteCount(as id: String) -> Int {
-        partitions.reduce(Self.idleByteCount(as: id)) { $0 + producerStateByteCount + 60 + $1.topic.utf8.count }
+        partitions.reduce(Self.idleByteCount(as: id)) { $0 + 60 + $1.topic.utf8.count }
     }
 
     static func idleByteCount(as id: String) -> Int { 300 + id.utf8.count + id.listingByteCount }

@@ -113,6 +113,8 @@ extension TransactionShard {
         }
         var next = transaction.adding(change.partitions, version: change.version, at: now.wall)
         next.connection = max(next.connection, change.connection)
+        // Another broker asks in its own name for all of its clients.
+        if change.connection == 0, !transaction.owner.isEmpty { memory.owner = transaction.owner }
         let byteCount = next.byteCount(as: id)
         let more = byteCount - transaction.byteCount(as: id)
         // Idle ids must not stop a few large ones. Of 50 shards together these leave room for new ids.

@@ -178,6 +178,8 @@ package struct TransactionShard: CoordinatorShard {
     }
 
     private mutating func apply(_ next: Transaction, to id: String) {
+        var next = next
+        if next.state != .ongoing, !memory.owner.isEmpty { next.owner = memory.owner }
         store(next, as: id)
         if next.state == .ongoing { setTimeout(of: id, next) } else { timers.cancel(.timeout(id)) }
         guard next.isDecided else { return }
