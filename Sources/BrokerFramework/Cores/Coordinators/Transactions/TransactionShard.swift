@@ -64,6 +64,8 @@ package struct TransactionShard: CoordinatorShard {
     /// Those that a write is under way for.
     private var changing: Set<String> = []
     private var waiting: [String: [Waiting]] = [:]
+    /// While it loads. Each partition that is added writes all of them again, and only the last record is worth making a set of.
+    private var wideValues: [String: TransactionLogValue] = [:]
 
     package init(settings: Settings, memory: MemoryShare = MemoryShare()) {
         (self.settings, self.memory) = (settings, memory)
@@ -89,7 +91,9 @@ package struct TransactionShard: CoordinatorShard {
 
     package mutating func replay(_ record: TransactionCoordinatorRecord) {
         guard case .transactionLog(let key, let value) = record else { return }
-        store(value.flatMap(Transaction.init), as: key.transactionalID)
+        let isWide = (value?.transactionPartitions ?? []).reduce(0) { $0 + $1.partitionIDs.count } > 64
+        wideValues[key.transactionalID] = isWide ? value : nil
+        if !isWide { store(value.flatMap(Transaction.init), as: key.transactionalID) }
     }
 
     private mutating func store(_ next: Transaction?, as id: String) {
@@ -101,6 +105,7 @@ package struct TransactionShard: CoordinatorShard {
 
     package mutating func loaded(at now: CoordinatorTime) {
         self.now = now
+        for (id, value) in exchange(&wideValues, with: [:]) { store(Transaction(value), as: id) }
         memory.loaded()
         for (id, transaction) in transactions.sorted(by: { $0.key < $1.key }) {
             if transaction.isDecided { effects.append(.perform(transaction.markers(for: id))) }

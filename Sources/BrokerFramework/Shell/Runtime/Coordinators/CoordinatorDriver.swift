@@ -320,7 +320,8 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
             slot.close(with: .notCoordinator)
             step(slot) { slot.end(with: .notCoordinator, at: $0) }
         }
-        for slot in begun { load(slot) }
+        let sizes = begun.map { $0.log.partition.log.byteCount }
+        for (slot, size) in zip(begun, sizes).sorted(by: { $0.1 < $1.1 }) { load(slot, isLong: size > 256 << 10) }
         if state.withLock({ !$0.unopenable.isEmpty }) { followLater() }
     }
 
@@ -354,14 +355,14 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     }
 
     /// Nothing was ever written to a new partition: it can answer at once.
-    private func load(_ slot: Slot) {
+    private func load(_ slot: Slot, isLong: Bool) {
         let partition = slot.log.partition
         let end = partition.log.logEndOffset
         if end == 0 { return replay(slot) }
         // A decision that this replica alone has must not be carried out elsewhere: the next leader may decide otherwise.
         let decided = Shard.Errand.self == Never.self ? 0 : end
         partition.whenAcknowledged(below: decided, by: .all, within: .max) { [self] error in
-            threads.runLong { [self] in error == nil ? replay(slot) : giveUp(slot) }
+            (isLong ? threads.runLong : threads.run) { [self] in error == nil ? replay(slot) : giveUp(slot) }
         }
     }
 
