@@ -289,17 +289,18 @@ final class Router: Sendable {
     /// Finds what was decided before this broker began.
     private func look() throws(PartitionError) {
         let (start, byteCount) = (intake.log.logStartOffset, intake.log.byteCount)
+        let isAlone = partitions?.hasCompany != true
         var decisions: Deque<Written> = []
         try visit(from: start, to: intake.log.logEndOffset) { batch in
-            if let decision = RoutingDecision(batch), decision.offsets.upperBound > start {
-                decisions.append(Written(decision: decision, end: batch.header.nextOffset))
-            }
+            guard let decision = RoutingDecision(batch), decision.offsets.upperBound > start else { return true }
+            // Each is written when those before it are carried out. Their records may be gone again, and a replica that was made since does not
+            // know that it had them. One broker alone may have lost them with its power, and knows which; a rest is from before it was alone.
+            if !isAlone || decision.offsets.isEmpty { decisions.removeAll() }
+            // All of them together can take gigabytes.
+            if let last = decisions.last, hasArrived(last.decision) { decisions.removeLast() }
+            decisions.append(Written(decision: decision, end: batch.header.nextOffset))
             return true
         }
-        // Each is written when those before it are carried out. Their records may be gone again, and a replica that was made since does not
-        // know that it had them. One broker alone may have lost them with its power, and knows which; a rest is from before it was alone.
-        let isAlone = partitions?.hasCompany != true
-        decisions.removeFirst(decisions.lastIndex { !isAlone || $0.decision.offsets.isEmpty } ?? 0)
         state.withLock { ($0.position, $0.decisions, $0.backlog.byteCount) = (start, decisions, byteCount) }
     }
 
