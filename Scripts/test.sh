@@ -34,8 +34,8 @@ swift_test() {
     rm -f "$log"
 }
 
-# Tests that never wait for the machine's clock.
-simulations='^(Simulation|Broker(Consensus|Replication|Coordinators|Controller|CommitLog|Wire))Tests\.|\.(Quorum|ProducerFault|GroupSimulation)Tests/'
+# Tests that neither wait for the machine's clock nor look at it.
+simulations='^(Simulation|Broker(Consensus|Replication|Coordinators|Controller|CommitLog|Wire))Tests\.(?!NamePattern)|\.(Quorum|ProducerFault|GroupSimulation)Tests/'
 
 # No more at a time than there are threads for them: tests that only compute would leave none to one that waits for an answer.
 units() {
