@@ -35,7 +35,8 @@ swift_test() {
 }
 
 # Tests that neither wait for the machine's clock nor look at it.
-simulations='^(Simulation|Broker(Consensus|Replication|Coordinators|Controller|CommitLog|Wire))Tests\.(?!NamePattern)|\.(Quorum|ProducerFault|GroupSimulation)Tests/'
+simulations='^(Simulation|Broker(Consensus|Replication|Coordinators|Controller|CommitLog|Wire))Tests'
+simulations+='\.(?!NamePattern|ProducerState|UniformAssignment)|\.(Quorum|ProducerFault|GroupSimulation)Tests/'
 
 # No more at a time than there are threads for them: tests that only compute would leave none to one that waits for an answer.
 units() {
