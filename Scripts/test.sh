@@ -43,7 +43,7 @@ units() {
     swift_test --parallel --experimental-maximum-parallelization-width "$(nproc)" --skip "$simulations"
 }
 
-# Those, and lives of log directories and of clusters, with every fault there is.
+# The tests that need no clock, and lives of log directories and of clusters, with every fault there is.
 lives() {
     export SWIFT_DETERMINISTIC_HASHING=1
     swift_test --filter "$simulations"

@@ -19,7 +19,7 @@ struct LogState: ~Copyable, Sendable {
     var recoveryPoint: Offset
     /// When something was last made durable.
     var lastFlush: Timestamp
-    /// Changes when the log is cut, so that what was prepared outside the lock can be told to be stale.
+    /// Changes when segments are cut, exchanged or deleted: what was prepared outside the lock may be stale.
     var generation: UInt64 = 0
     /// The last one in which more happened than that the oldest segments went.
     var lastReshaped: UInt64 = 0

@@ -255,9 +255,7 @@ final class BrokerLifecycle: Sendable {
         if hangs { logger.error("a thread has stood for a whole session; others go on without this broker") }
         let gives = hangs || hasGiven.load(ordering: .relaxed)
         // A controller knows that its own node is there.
-        guard gives || controller.standing != .active || !isServing else {
-            return vouch()
-        }
+        guard gives || controller.standing != .active || !isServing else { return vouch() }
         guard !isBeating.exchange(true, ordering: .acquiring) else { return }
         controller.submit(heartbeat(gives: gives)) { [self] result in
             if let answer = try? result.get(), answer.errorCode == .none, !answer.isFenced { vouch() }

@@ -271,8 +271,7 @@ extension Partition {
                 if offset > 0, log.latestEpoch == nil { log.replaceEpochIfEmpty(with: epoch) }
                 return
             }
-            try log.truncateFullyAndStart(
-                at: offset, in: epoch, now: world.wallTime())
+            try log.truncateFullyAndStart(at: offset, in: epoch, now: world.wallTime())
             tell { $0.appended(to: offset) }
             logs.needCheckpoint()
         }
