@@ -46,7 +46,27 @@ extension ClusterLife {
         }
     }
 
-    static let settings = [
+    func settings(of node: Node) -> [String: String] {
+        let voters = shape.controllers.map { "\($0)@127.0.0.1:\(self.node($0).ports.controller)" }
+        var roles: [(name: String, listener: String)] = []
+        if shape.brokers.contains(node.id) { roles.append(("broker", "PLAINTEXT://127.0.0.1:\(node.ports.clients)")) }
+        if shape.controllers.contains(node.id) {
+            roles.append(("controller", "CONTROLLER://127.0.0.1:\(node.ports.controller)"))
+        }
+        return Self.settings.merging([
+            "node.id": "\(node.id)", "controller.quorum.voters": voters.joined(separator: ","),
+            "process.roles": roles.map(\.name).joined(separator: ","),
+            "listeners": roles.map(\.listener).joined(separator: ","),
+            "offsets.topic.replication.factor": "\(shape.replicaCount)",
+            "transaction.state.log.replication.factor": "\(shape.replicaCount)",
+            "log.flush.interval.messages": "\(shape.flushes ? 1 : Int64.max)",
+            "log.cleaner.backoff.ms": shape.compacts ? "1000" : "15000",
+            "log.retention.check.interval.ms": shape.deletes ? "3000" : "300000",
+            "controller.quorum.retry.backoff.ms": "\(shape.retryMilliseconds)",
+        ]) { $1 }
+    }
+
+    private static let settings = [
         "log.dirs": "memory", "http.listener": "off", "offsets.topic.num.partitions": "1",
         "transaction.state.log.num.partitions": "1",
         "log.flush.offset.checkpoint.interval.ms": "10000", "metadata.log.segment.ms": "6000",

@@ -42,9 +42,19 @@ extension ClusterLife {
                 for id in image.replicas { try await verifyKeys(of: keyedWriter, on: id) }
                 continue
             }
+            if let deleter, partition.topic == ClusterDeleter.cleanTopic {
+                for id in image.replicas { try await verifyRest(of: deleter, on: id) }
+                continue
+            }
             do {
                 try await wait("have equal replicas of \(partition)") {
-                    Set(try image.replicas.map { try bytes(of: partition, on: $0) }).count == 1
+                    let logs = try image.replicas.map { try log(of: partition, on: $0) }
+                    // Who is elected uncleanly may have what the others have deleted.
+                    let start =
+                        partition.topic == ClusterDeleter.uncleanTopic
+                        ? logs.compactMap { $0?.logStartOffset }.max() : nil
+                    return try Set(image.replicas.map { try bytes(of: partition, on: $0, from: start) }).count == 1
+                        && Set(logs.map { $0?.logEndOffset }).count == 1
                 }
             } catch {
                 let replicas = try image.replicas.map { "\($0): \(try offsets(of: partition, on: $0))" }
@@ -75,6 +85,18 @@ extension ClusterLife {
         }
         let count = try contents(of: partition, on: id).count
         view.note("\(id) keeps \(count) of \(writer.acknowledged.count) records")
+    }
+
+    /// Each replica has all that was not deleted, and nothing that was.
+    private func verifyRest(of deleter: ClusterDeleter, on id: NodeID) async throws {
+        let partition = TopicPartition(topic: deleter.writer.topic, partition: 0)
+        let end = Offset(deleter.writer.acknowledged.count)
+        try await wait("find \(partition) from \(deleter.deleted) to \(end) on \(id)") {
+            guard let log = try log(of: partition, on: id), log.logEndOffset == end else { return false }
+            let start = log.logStartOffset
+            return try (deleter.deleted.acknowledged...deleter.deleted.asked).contains(start)
+                && values(of: partition, on: id).drop { $0 < start }.elementsEqual(start..<end)
+        }
     }
 
     /// What was sent to a topic that places records itself is in one partition, once, and in the order in which it was sent.
@@ -122,11 +144,15 @@ extension ClusterLife {
 
     // MARK: Logs
 
-    private func bytes(of partition: TopicPartition, on id: NodeID) throws -> ByteBuffer {
-        guard let broker = node(id).broker else { return ByteBuffer() }
+    private func log(of partition: TopicPartition, on id: NodeID) throws -> PartitionLog? {
+        guard let broker = node(id).broker else { return nil }
         let known = broker.partitions.all.first { $0.topic == partition }
-        let log = try (known ?? broker.partitions.leading(partition.topic, partition.partition)).log
-        var (all, offset) = (ByteBuffer(), log.logStartOffset)
+        return try (known ?? broker.partitions.leading(partition.topic, partition.partition)).log
+    }
+
+    private func bytes(of partition: TopicPartition, on id: NodeID, from start: Offset? = nil) throws -> ByteBuffer {
+        guard let log = try log(of: partition, on: id) else { return ByteBuffer() }
+        var (all, offset) = (ByteBuffer(), start ?? log.logStartOffset)
         while offset < log.logEndOffset {
             let slice = try log.read(from: offset, maxBytes: 1 << 20, upperBound: log.logEndOffset)
             guard let last = try slice.batches().last else { break }

@@ -43,6 +43,7 @@ final class ClusterLife {
     private(set) var writers: [ClusterWriter] = []
     private(set) var routedWriters: [ClusterWriter] = []
     private(set) var keyedWriter: ClusterWriter?
+    private(set) var deleter: ClusterDeleter?
     private var allWriters: [ClusterWriter] = []
     private let flaws: Flaws
     private var workers: [ClusterWorker] = []
@@ -147,6 +148,7 @@ final class ClusterLife {
         for node in nodes { node.delays.value = (0, 0) }
         try? await wait("let clients end") {
             (workers + formerWorkers).allSatisfy(\.hasEnded) && readers.allSatisfy(\.hasEnded)
+                && deleter?.hasEnded != false
         }
         for node in nodes { await end(node, .kill) }
         try? await wait("end") { dying.value == 0 }
@@ -195,6 +197,14 @@ final class ClusterLife {
             allWriters.append(ClusterWriter(Compaction.topic, 0, self))
             keyedWriter = allWriters.last
         }
+        if shape.deletes {
+            let own = OnLoop(ClusterDeleter(self))
+            ask(CreateTopicsRequest(topics: [own.value.creation(on: assignments[0])]))
+            try await wait("create topics") { nodes.allSatisfy { $0.image?.topics[own.value.writer.topic] != nil } }
+            deleter = own.value
+            allWriters.append(own.value.writer)
+            Task(executorPreference: executor) { await own.value.run() }
+        }
         workers = (0..<ClusterStep.workerCount).map { hire($0) }
         readers = [hireReader(0, flaw: flaws.reader)]
     }
@@ -205,6 +215,7 @@ final class ClusterLife {
             writers[Int(partition)].write(count)
             routedWriters[Int(partition)].write(count)
             keyedWriter?.write(count)
+            deleter?.writer.write(count)
         case .end(let id, let ending):
             // The only copy has to be heard of: the others do not wait for a broker that was fenced before them.
             if id != spared || node(id).broker != nil { await end(node(id), ending) }
@@ -250,7 +261,7 @@ final class ClusterLife {
             let target: [NodeID]? = replicas.isEmpty ? nil : replicas
             ask(
                 AlterPartitionReassignmentsRequest(
-                    topics: [Self.topic, Self.routedTopic, Compaction.topic].map {
+                    topics: [Self.topic, Self.routedTopic, deleter?.writer.topic ?? Compaction.topic].map {
                         .init(name: $0, partitions: [.init(partitionIndex: partition, replicas: target)])
                     }))
         case .lowerMinInSync:
@@ -409,22 +420,7 @@ final class ClusterLife {
             try hook(channel)
             try channel.pipeline.syncOperations.addHandler(Delay(timers) { upTo(delays.value.network) })
         }
-        let voters = shape.controllers.map { "\($0)@127.0.0.1:\(self.node($0).ports.controller)" }
-        var roles: [(name: String, listener: String)] = []
-        if shape.brokers.contains(node.id) { roles.append(("broker", "PLAINTEXT://127.0.0.1:\(node.ports.clients)")) }
-        if shape.controllers.contains(node.id) {
-            roles.append(("controller", "CONTROLLER://127.0.0.1:\(node.ports.controller)"))
-        }
-        let settings = Self.settings.merging([
-            "node.id": "\(node.id)", "controller.quorum.voters": voters.joined(separator: ","),
-            "process.roles": roles.map(\.name).joined(separator: ","),
-            "listeners": roles.map(\.listener).joined(separator: ","),
-            "offsets.topic.replication.factor": "\(shape.replicaCount)",
-            "transaction.state.log.replication.factor": "\(shape.replicaCount)",
-            "log.flush.interval.messages": "\(shape.flushes ? 1 : Int64.max)",
-            "log.cleaner.backoff.ms": shape.compacts ? "1000" : "15000",
-            "controller.quorum.retry.backoff.ms": "\(shape.retryMilliseconds)",
-        ]) { $1 }
+        let settings = settings(of: node)
         var world = fate.world
         world.wallTime = { [time = world.wallTime, skew = node.skew] in time() + skew.value }
         let storage = node.storage

@@ -36,6 +36,9 @@ extension ClusterScenario {
         guard lines[1].numbers.count > 4 else { return }
         shape.retryMilliseconds = try lines[1].number(4)
         shape.compacts = try lines[1].flag(5)
+        if lines[1].numbers.count > 6 {
+            (shape.deletes, shape.electsUncleanly) = try (lines[1].flag(6), lines[1].flag(7))
+        }
     }
 
     private struct Line {

@@ -13,6 +13,10 @@ struct ClusterShape: Hashable, Sendable {
     var retryMilliseconds = 20
     /// Whether there is a compacted topic.
     var compacts = false
+    /// Whether there is a topic whose records are deleted.
+    var deletes = false
+    /// Whether that topic goes on with any replica. It may lose records then, but its copies must come to agree.
+    var electsUncleanly = false
 
     var brokers: [NodeID] { Array(1...NodeID(brokerCount)) }
     var controllers: [NodeID] { (1...controllerCount).map { NodeID($0 + (isCombined ? 0 : brokerCount)) } }
@@ -29,7 +33,10 @@ struct ClusterShape: Hashable, Sendable {
                 controllerCount: random.number(1...5), brokerCount: random.number(1...6),
                 isCombined: random.number(0...2) > 0, flushes: flushes)
         if random.number(0...3) > 0 { shape.retryMilliseconds = 100 }
-        shape.compacts = random.number(0...2) == 0
+        let third = random.number(0...2)
+        (shape.compacts, shape.deletes, shape.electsUncleanly) = (third == 0, third > 0, third == 2)
+        // The quorum is to stand when one broker is left.
+        if shape.electsUncleanly, shape.brokerCount == 3 { (shape.isCombined, shape.controllerCount) = (false, 1) }
         return shape
     }
 }

@@ -95,6 +95,31 @@ enum ClusterStep: Hashable, Sendable {
                 .verify, .reassign(0, [a, b, c]), many, soon, .end(a, .stop), few, later, .end(b, .kill),
                 .end(c, .kill), .start(a), .start(b),
             ]
+        case 4...9 where shape.electsUncleanly:
+            // Each writes a history of its own, and deletes of it.
+            let turns = (0..<3).flatMap { turn -> [ClusterStep] in
+                let (id, count) = (ids[turn], [0, 2, 3, 5, 30][random.number(0...4)])
+                return [
+                    .start(id), later, .produce(0, count: count), random.number(0...1) == 0 ? soon : later,
+                    .end(id, random.number(0...1) == 0 ? .stop : .kill),
+                ]
+            }
+            return [.verify, .reassign(0, [a, b, c]), few, soon, .end(b, .stop), .end(c, .stop)] + turns + [
+                .start(ids[random.number(0...2)]), later, few, soon,
+            ]
+        case 4...5 where shape.deletes:
+            // A leader comes back with a tail of its own, and all that could show the difference has been deleted.
+            return [
+                .verify, .reassign(0, [a]), later, .reassign(0, [a, b, c]), few, later,
+                .silence(a, sends: false, hears: false), few, soon, .end(a, .kill), .heal, .pass(milliseconds: 12_000),
+            ]
+        case 2...3 where shape.deletes:
+            // A copy that has begun where all records were deleted stands for election against one that is behind.
+            return [
+                .verify, .reassign(0, [a, b, c]), few, soon, .end(a, .stop), few, later, .end(c, .stop), .start(a),
+                soon, few, later,
+                .end(a, .stop), .start(c), later, .end(b, .kill), .end(c, .kill), .start(a), .start(c), later,
+            ]
         default: return []
         }
     }

@@ -18,6 +18,7 @@ final class ClusterWriter {
         var batch: [Int64] = []
         var sequence: Int32 = 0
         var acknowledged: [Int64] = []
+        var end: Offset = 0
         var failureCount = 0
         var lastError = ErrorCode.none
         var problem: String?
@@ -38,6 +39,8 @@ final class ClusterWriter {
     }
 
     var acknowledged: [Int64] { own.value.acknowledged }
+    /// The offset behind the batch that was acknowledged last.
+    var end: Offset { own.value.end }
     var isIdle: Bool { unsentCount == 0 && own.value.batch.isEmpty }
     var problem: String? { own.value.problem }
     var state: String {
@@ -91,6 +94,8 @@ final class ClusterWriter {
     private func send(over connection: OutboundConnection) {
         var builder = RecordBatchBuilder(
             producerID: 1000 + Int64(partition), producerEpoch: 0, baseSequence: own.value.sequence)
+        // Its sequence would not survive a loss.
+        if topic == ClusterDeleter.uncleanTopic { builder = RecordBatchBuilder() }
         for number in own.value.batch {
             var record: (key: Int64?, value: Int64?) = (nil, number)
             if topic == Compaction.topic { record = Compaction.record(number) }
@@ -116,6 +121,7 @@ final class ClusterWriter {
             switch error {
             case .none, .duplicateSequenceNumber:
                 own.value.acknowledged += sent
+                own.value.end = (answer?.baseOffset ?? 0) + Offset(sent.count)
                 own.value.sequence += Int32(sent.count)
                 own.value.batch = []
             case .outOfOrderSequenceNumber, .unknownProducerId, .invalidRecord, .corruptMessage:

@@ -82,7 +82,7 @@ struct ClusterView {
     }
 
     private mutating func check(_ name: TopicPartition, _ view: PartitionView) throws {
-        var all = invariants[name] ?? allInvariants
+        var all = invariants[name] ?? (name.topic == ClusterDeleter.uncleanTopic ? uncleanInvariants : allInvariants)
         defer { invariants[name] = all }
         for index in all.indices {
             guard let flaw = all[index].flaw(in: view) else { continue }

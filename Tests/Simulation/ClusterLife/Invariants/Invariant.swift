@@ -13,9 +13,12 @@ protocol Invariant {
 var allInvariants: [any Invariant] {
     [
         OneLeaderPerEpoch(), CommittedStays(), CandidatesHaveAll(), ReplicasAgree(), OffsetsNeverGoBack(),
-        OnlyDecidedIsStable(), CopiesComeFirst(), LogsClaimNoMore(),
+        OnlyDecidedIsStable(), CopiesComeFirst(), LogsClaimNoMore(), CandidatesHaveAnEpoch(),
     ]
 }
+
+/// What is left of them where any replica may be elected.
+var uncleanInvariants: [any Invariant] { [OneLeaderPerEpoch(), FollowersAreLikeLeader(), LogsClaimNoMore()] }
 
 struct OneLeaderPerEpoch: Invariant {
     private var leaders: [LeaderEpoch: NodeID] = [:]
@@ -49,6 +52,18 @@ struct CandidatesHaveAll: Invariant {
     }
 }
 
+/// Where all have crashed, logs are compared by their last epochs: one without would lose against any that is behind.
+struct CandidatesHaveAnEpoch: Invariant {
+    func flaw(in view: PartitionView) -> String? {
+        guard let last = view.batches.values.first(where: { $0.nextOffset == view.committed.end }) else { return nil }
+        return view.replicas.first {
+            view.image.isr.contains($0.core.id) && $0.log.failure == nil
+                && $0.log.latestEpoch ?? -1 < last.partitionLeaderEpoch
+        }
+        .map { "\($0.core.id) is in sync, and its log ends in an epoch before \(last.partitionLeaderEpoch)" }
+    }
+}
+
 /// Below their high watermarks all replicas in sync have the same batches, now and ever.
 struct ReplicasAgree: Invariant {
     func flaw(in view: PartitionView) -> String? {
@@ -59,6 +74,23 @@ struct ReplicasAgree: Invariant {
             }
         }
         return nil
+    }
+}
+
+/// A replica in sync has what its leader has committed, as far as neither has deleted it.
+struct FollowersAreLikeLeader: Invariant {
+    func flaw(in view: PartitionView) -> String? {
+        guard let leader = view.leaders.first(where: { $0.core.partition == view.image }) else { return nil }
+        return view.replicas.first { replica in
+            guard view.image.isr.contains(replica.core.id) else { return false }
+            let (start, end) = (max(replica.log.logStartOffset, leader.log.logStartOffset), leader.core.highWatermark)
+            guard start < end else { return false }
+            let firsts = [replica, leader].compactMap {
+                try? $0.log.read(from: start, maxBytes: 1 << 20, upperBound: end).batches().first?.header
+            }
+            return replica.core.logEnd < end || firsts.first != firsts.last
+        }
+        .map { "\($0.core.id) is in sync, and has other batches than its leader" }
     }
 }
 
