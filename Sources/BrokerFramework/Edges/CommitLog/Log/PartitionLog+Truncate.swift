@@ -43,6 +43,23 @@ extension PartitionLog {
         try writer.withLock { _ throws(LogError) in try restart(at: offset, in: epoch, now: now) }
     }
 
+    /// Whether an election would take it for a log that never had anything.
+    package var lacksEpoch: Bool { logEndOffset > 0 && latestEpoch == nil }
+
+    /// A log without records has come to its end in that epoch, whichever it had. Waits for the disk if it lacked one.
+    package func replaceEpochIfEmpty(with epoch: LeaderEpoch) throws(LogError) {
+        let lacked = lacksEpoch
+        state.withLock { state in
+            guard state.logStartOffset == state.logEndOffset else { return }
+            if state.epochs.assign(epoch, startOffset: state.logEndOffset) { state.epochsAreDirty = true }
+        }
+        guard lacked else { return }
+        try flusher.withLock { _ throws(LogError) in
+            try checkUsable()
+            try writeEpochs(removing: [])
+        }
+    }
+
     /// Raises the log's start, as DeleteRecords does. Whole segments below it can then be deleted. Does no I/O.
     ///
     /// - Returns: the log start offset; it never goes down.

@@ -247,14 +247,6 @@ package final class PartitionLog: Sendable {
         }
     }
 
-    /// A log without records has come to its end in that epoch, whichever it had.
-    package func replaceEpochIfEmpty(with epoch: LeaderEpoch) {
-        state.withLock { state in
-            guard state.logStartOffset == state.logEndOffset else { return }
-            if state.epochs.assign(epoch, startOffset: state.logEndOffset) { state.epochsAreDirty = true }
-        }
-    }
-
     /// Makes the directory with its `partition.metadata`, the first time.
     ///
     /// It becomes durable with the first flush, before the recovery point moves: no fsync on the append path.

@@ -138,14 +138,15 @@ extension Partition {
         .Proposal?
     {
         guard !follower.isSuperseded else { throw PartitionError(.notLeaderOrFollower) }
-        guard offset >= log.logStartOffset, offset <= log.logEndOffset else {
-            throw PartitionError(.offsetOutOfRange)
-        }
+        let start = log.logStartOffset
+        guard offset >= start, offset <= log.logEndOffset else { throw PartitionError(.offsetOutOfRange) }
+        // No epoch vouches for what it has below: that goes before it can be in sync.
+        let isEligible = follower.isEligible && (offset > start || max(0, follower.logStart) >= start)
         let (isReplica, proposal) = tell { replica in
             (
                 replica.partition.replicas.contains(follower.id),
                 replica.fetched(
-                    by: follower.id, from: offset, logStart: follower.logStart, isEligible: follower.isEligible,
+                    by: follower.id, from: offset, logStart: follower.logStart, isEligible: isEligible,
                     at: world.monotonicMilliseconds)
             )
         }

@@ -108,9 +108,6 @@ extension Partition {
     ) throws(LogError) -> Bool {
         try whileFollowing(from: asked) { () throws(LogError) in
             var mustFlush = false
-            if isUnproven(leaderStart: logStartOffset, asked) {
-                try log.truncateFullyAndStart(at: logStartOffset, in: asked.log.epoch, now: world.wallTime())
-            }
             guard !doubts(records, askedAt: asked) else { return false }
             // Also if there is no room for the records: to delete is how a full disk gets some.
             defer {
@@ -140,7 +137,7 @@ extension Partition {
 
     /// Whether to take this answer begins the log anew, which waits for the disk.
     func restarts(taking records: ByteBuffer, leaderStart: Offset, askedAt asked: FollowedEnd) -> Bool {
-        isUnproven(leaderStart: leaderStart, asked) || earlierStart(of: records, leaderStart: leaderStart, asked) != nil
+        earlierStart(of: records, leaderStart: leaderStart, asked) != nil
     }
 
     /// Whether these records begin the log, or a segment.
@@ -151,7 +148,7 @@ extension Partition {
 
     /// Where the leader's log begins, no epoch shows whether this one was like it before. What it knows of producers may
     /// be false: a transaction would stay open for good, or a batch pass for a repeat.
-    private func isUnproven(leaderStart: Offset, _ asked: FollowedEnd) -> Bool {
+    func isUnproven(leaderStart: Offset, _ asked: FollowedEnd) -> Bool {
         leaderStart == asked.log.offset && asked.log.epoch < asked.leaderEpoch
             && max(log.highWatermark, log.logStartOffset) < leaderStart
     }
@@ -228,9 +225,8 @@ extension Partition {
             try truncate(to: beginsAgain ? 0 : cut)
             if beginsAgain { state.withLock { $0.isNewCopy = true } }
             // Where there was nothing to cut, the same question would get the same answer for ever.
-            if log.logEndOffset == asked.log.offset { log.replaceEpochIfEmpty(with: epoch) }
-            // Elections go by it.
-            if log.logEndOffset == end, end > 0, log.latestEpoch == nil { log.replaceEpochIfEmpty(with: epoch) }
+            let isStuck = log.logEndOffset == asked.log.offset
+            if isStuck || log.logEndOffset == end && log.lacksEpoch { try log.replaceEpochIfEmpty(with: epoch) }
         }
     }
 
@@ -261,14 +257,14 @@ extension Partition {
         do { try logs.checkpointIfNeeded() } catch { state.withLock { $0.trustedEnd = max($0.trustedEnd, trusted) } }
     }
 
-    /// Begins anew where the leader's log begins, if that lies behind the end of this one, or this one is empty. May block.
+    /// Begins anew where the leader's log begins, if that lies behind the end of this one, or this one is empty or unproven. May block.
     func restart(at offset: Offset, in epoch: LeaderEpoch, askedAt asked: FollowedEnd) throws(LogError) {
         _ = try whileFollowing(from: asked) { () throws(LogError) in
             let epoch = epoch <= asked.leaderEpoch ? epoch : -1
-            guard offset > log.logEndOffset else {
+            guard offset > log.logEndOffset || isUnproven(leaderStart: offset, asked) else {
                 // After an unclean election the leader's may end before this one begins.
                 if log.logStartOffset == log.logEndOffset { try truncate(to: offset) }
-                if offset > 0, log.latestEpoch == nil { log.replaceEpochIfEmpty(with: epoch) }
+                if log.lacksEpoch { try log.replaceEpochIfEmpty(with: epoch) }
                 return
             }
             try log.truncateFullyAndStart(at: offset, in: epoch, now: world.wallTime())

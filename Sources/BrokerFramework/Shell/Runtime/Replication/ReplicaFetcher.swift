@@ -266,6 +266,13 @@ final class ReplicaFetcher: Sendable {
         let asked: Partition.FollowedEnd
 
         var records: ByteBuffer { data.records?.buffer ?? ByteBuffer() }
+
+        /// Whether the log has to begin anew where the leader's does.
+        var needsStart: Bool {
+            if data.errorCode == .offsetOutOfRange { return !asked.hasGap }
+            return data.errorCode == .none && partition.isUnproven(leaderStart: data.logStartOffset, asked)
+                && data.divergingEpoch == .init()
+        }
     }
 
     private func take(_ response: FetchResponse) {
@@ -292,18 +299,18 @@ final class ReplicaFetcher: Sendable {
         guard response.errorCode == .none else { return rest() }
         answeredAt.store(surroundings.timers.now(), ordering: .relaxed)
         // What takes its time is not done on the connection's thread.
-        if response.isQuickToCopy, answers.allSatisfy({ $0.partition.logs.threads == nil }) {
+        if response.isQuickToCopy, answers.allSatisfy({ $0.partition.logs.threads == nil && !$0.needsStart }) {
             for answer in answers { take(answer) }
             return next()
         }
         surroundings.threads.run { [self] in
             var fileMakerCount = 0
             for answer in answers {
-                let makesFiles = answer.partition.makesFiles(for: answer.records)
+                let makesFiles = !answer.needsStart && answer.partition.makesFiles(for: answer.records)
                 if makesFiles { fileMakerCount += 1 }
                 if makesFiles, fileMakerCount > Self.awaitedFileMakerCount { appendAside(answer) } else { take(answer) }
             }
-            findStarts(answers.filter { $0.data.errorCode == .offsetOutOfRange && !$0.asked.hasGap })
+            findStarts(answers.filter(\.needsStart))
             next()
         }
     }
@@ -314,6 +321,7 @@ final class ReplicaFetcher: Sendable {
     private func take(_ answer: Answer) {
         let (partition, asked) = (answer.partition, answer.asked)
         switch answer.data.errorCode {
+        case _ where answer.needsStart: backOff(partition.key, mayLast: true)
         case .none where answer.data.divergingEpoch != .init():
             cutAside(partition) { [self, diverging = answer.data.divergingEpoch] () throws(LogError) in
                 let committed = partition.highWatermark
@@ -336,9 +344,8 @@ final class ReplicaFetcher: Sendable {
         where partition.restarts(taking: answer.records, leaderStart: answer.data.logStartOffset, askedAt: asked):
             appendAside(answer)
         case .none: do throws(LogError) { try append(answer) } catch { failed(partition, error) }
-        case .offsetOutOfRange where asked.hasGap:
+        case .offsetOutOfRange:
             cutAside(partition) { () throws(LogError) in try partition.mendGap(askedAt: asked) }
-        case .offsetOutOfRange: backOff(partition.key, mayLast: true)
         default: backOff(partition.key)
         }
     }
@@ -454,7 +461,7 @@ final class ReplicaFetcher: Sendable {
         letRest(awake.filter { isThrottled($0.value) }.keys, for: wait)
     }
 
-    /// These logs end before the leader's begin: what is between was deleted.
+    /// These logs end before the leader's begin, or just there: it is asked where that is, and in which epoch.
     private func findStarts(_ answers: [Answer]) {
         guard !answers.isEmpty else { return }
         let behind = Dictionary(answers.map { ($0.partition.topic, ($0.partition, $0.asked)) }) { $1 }
