@@ -134,9 +134,8 @@ extension PartitionLog {
         guard let first = located else { return nil }
         var end = plan.end ?? plan.endHint
         if plan.end == nil && first.position + max(maxBytes, first.end - first.position) > plan.endHint {
-            let from = max(plan.endHint, first.position)
             end =
-                try locate(upperBound, in: file, from: from, limit: plan.size, damage: plan.damage)?.position
+                try locate(upperBound, in: file, from: plan.endHint, limit: plan.size, damage: plan.damage)?.position
                 ?? plan.size
         }
         for damage in plan.damage where damage.positions.lowerBound >= first.position {
@@ -162,10 +161,14 @@ extension PartitionLog {
 
     /// The place of the first batch that reaches to `offset` or beyond; nil if there is none up to `limit`.
     func locate(
-        _ offset: Offset, in file: any StorageFile, from position: Int, limit: Int, damage: [DamagedRange]
+        _ offset: Offset, in file: any StorageFile, from hint: Int, limit: Int, damage: [DamagedRange]
     ) throws(LogError) -> (position: Int, end: Int)? {
-        var scanner = BatchScanner(file, from: position, limit: limit)
+        var scanner = BatchScanner(file, from: hint, limit: limit)
         while let (header, position) = try nextBatch(&scanner, past: damage, for: offset) {
+            // An index has no checksum, and a wrong entry would hide the records in between.
+            if position == hint, hint > 0, header.baseOffset > offset {
+                return try locate(offset, in: file, from: 0, limit: limit, damage: damage)
+            }
             if header.lastOffset >= offset { return (position, position + header.totalByteCount) }
         }
         return nil
