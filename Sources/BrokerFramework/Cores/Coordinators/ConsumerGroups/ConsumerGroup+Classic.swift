@@ -86,16 +86,14 @@ extension ConsumerGroup {
     // MARK: And back
 
     /// Whether there are members, and none of them speaks the newer protocol.
-    var isAllClassic: Bool { !members.isEmpty && members.values.allSatisfy { $0.classic != nil } }
+    var isAllClassic: Bool { !members.isEmpty && classicCount == members.count }
 
     /// The group as one of the older protocol. It has no leader: whoever takes it over lets it rebalance.
     ///
     /// - Parameter generation: the members that are in it are led on without losing what they have.
     func downgraded(in generation: Int32, _ topics: SubscribableTopics) -> GroupMetadataValue {
         let members = members.values.sorted { $0.id < $1.id }
-        let common = members.first?.classic?.supportedProtocols.first { candidate in
-            members.allSatisfy { $0.knows(candidate.name) }
-        }
+        let common = members.first?.classic?.supportedProtocols.first { supporters[$0.name] == members.count }
         var value = GroupMetadataValue(
             protocolType: ConsumerProtocol.protocolType, generation: generation, protocol: common?.name,
             leader: nil)
@@ -121,13 +119,14 @@ extension ConsumerGroup {
     /// - Throws: if the member cannot be in one group with the others.
     func heartbeat(for join: GroupJoin) throws(KafkaError) -> ConsumerHeartbeat {
         let request = join.request
+        let known = members[request.memberID]
+        let (own, otherCount) = (known?.protocolNames ?? [], classicCount - (known?.classic == nil ? 0 : 1))
         guard request.protocolType == ConsumerProtocol.protocolType, let first = request.protocols.first,
             let subscription = try? ConsumerProtocol.decodeSubscription(first.metadata),
-            request.protocols.contains(where: { candidate in
-                members.values.allSatisfy { $0.classic == nil || $0.id == request.memberID || $0.knows(candidate.name) }
+            request.protocols.contains(where: {
+                supporters[$0.name, default: 0] - (own.contains($0.name) ? 1 : 0) == otherCount
             })
         else { throw KafkaError(.inconsistentGroupProtocol) }
-        let known = members[request.memberID]
         if let known, known.classic == nil { throw KafkaError(.unknownMemberId) }
         if let instance = request.groupInstanceID, !request.memberID.isEmpty,
             let current = member(of: instance), current.id != request.memberID
@@ -194,9 +193,7 @@ extension ConsumerMember {
         return ((try? ConsumerProtocol.encode(assignment, version: version)) ?? ByteBuffer(), count)
     }
 
-    fileprivate func knows(_ name: String) -> Bool {
-        classic?.supportedProtocols.contains { $0.name == name } ?? false
-    }
+    var protocolNames: Set<String> { Set(classic?.supportedProtocols.map(\.name) ?? []) }
 }
 
 extension SubscribableTopics {

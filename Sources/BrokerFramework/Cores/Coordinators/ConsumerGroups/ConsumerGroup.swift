@@ -38,6 +38,9 @@ package struct ConsumerGroup: Sendable {
     var patterns: [String: TopicMatcher] = [:]
     /// How many members subscribe to each pattern.
     private(set) var subscriberCounts: [String: Int] = [:]
+    /// How many members speak the older protocol, and how many of them know each of its assignors.
+    private(set) var classicCount = 0
+    private(set) var supporters: [String: Int] = [:]
     /// How often members name each topic, and the memory of all those names: they may be a million.
     private(set) var topicCounts: [String: Int] = [:]
     private(set) var nameByteCount = 0
@@ -118,6 +121,7 @@ package struct ConsumerGroup: Sendable {
             members.trim()
             targets.trim()
             topicCounts.trim()
+            supporters.trim()
         }
         switch record {
         case .consumerGroupMetadata(_, let value?):
@@ -168,6 +172,8 @@ package struct ConsumerGroup: Sendable {
     private mutating func count(_ more: Int, subscriber id: String) {
         guard let member = members[id] else { return }
         if let pattern = member.pattern { subscriberCounts.add(more, to: pattern) }
+        if member.classic != nil { classicCount += more }
+        for name in member.protocolNames { supporters.add(more, to: name) }
         for name in member.topics {
             topicCounts.add(more, to: name)
             nameByteCount += more * (50 + name.utf8.count)
