@@ -157,6 +157,18 @@ private final class LogBroker: Sendable {
         }
     }
 
+    @Test func `the failure of a fetch from before a seek does not count`() async throws {
+        try await with(LogBroker()) { consumer, _ in
+            await consumer.assign([partition(0)])
+            let begun = await consumer.partitions.mapValues { $0.generation }
+            try await consumer.seek(partition(0), to: .offset(27))
+            await consumer.failed(begun, ClientError(.malformedResponse, "an old fetch"))
+            let trouble = await consumer.trouble
+            #expect(trouble == nil)
+            try await expect(consumer, gives: [[27, 28, 29], []])
+        }
+    }
+
     @Test func `what has taken the place of records that were read is read, too`() async throws {
         let model = LogBroker()
         try await with(model) { consumer, _ in

@@ -201,7 +201,7 @@ extension Consumer {
                 partitions[partition]?.failures = nil
             }
         } catch {
-            failed(left.keys.sorted(), error)
+            failed(left, error)
         }
         end(left)
         wake()

@@ -101,12 +101,13 @@ extension Consumer {
                     young.flatMap { $0.offset == nil ? end : young }
                 }
             }
-            for (partition, answer) in answers where partitions[partition]?.generation == lost[partition] {
+            for (partition, generation) in lost where partitions[partition]?.generation == generation {
+                guard let answer = answers[partition] else { continue }
                 switch answer {
                 case .success(let found):
                     partitions[partition]?.position = .offset(found.offset ?? 0)
                     partitions[partition]?.failures = nil
-                case .failure(let error): failed([partition], error)
+                case .failure(let error): failed([partition: generation], error)
                 }
             }
             end(lost)
@@ -136,7 +137,7 @@ extension Consumer {
                 }
             }
         } catch {
-            failed(wanted.keys.sorted(), error)
+            failed(wanted, error)
             return end(wanted)
         }
         let metadata = await cluster.metadata
@@ -149,7 +150,7 @@ extension Consumer {
                 let leader = known.leader
             else {
                 failed(
-                    [partition],
+                    [partition: generation],
                     refusals[partition.topic] ?? ClientError.server(.leaderNotAvailable, "\(partition)"))
                 continue
             }
@@ -177,6 +178,7 @@ extension Consumer {
     }
 
     private func fetch(_ asked: [Asked], from source: NodeID) async {
+        let begun = Dictionary(uniqueKeysWithValues: asked.map { ($0.partition, $0.generation) })
         do throws(ClientError) {
             let connection = try await cluster.connection(to: source, on: lane)
             // From version 13 on topics are named by id only.
@@ -194,10 +196,10 @@ extension Consumer {
         } catch {
             // Other connections to a machine that has fallen silent still look open, and all partitions wait for metadata.
             if error.server == nil, error.code != .closed { await cluster.suspect(source) }
-            failed(asked.map(\.partition), error)
+            failed(begun, error)
         }
         fetching.remove(source)
-        end(Dictionary(uniqueKeysWithValues: asked.map { ($0.partition, $0.generation) }))
+        end(begun)
         // Nobody is served by fetching on for a consumer that is not used any more.
         if isAwaited { startFetches() }
         wake()
@@ -303,14 +305,16 @@ extension Consumer {
             }
             partitions[partition]?.go(to: resetPosition, generation: nextGeneration())
         case let error:
-            failed([partition], .server(error, "fetch of \(partition)"))
+            failed([partition: item.generation], .server(error, "fetch of \(partition)"))
         }
     }
 
     /// Notes a failure: partitions wait a little and learn their leaders anew, or the one who polls gets to know.
-    func failed(_ failed: [TopicPartition], _ error: ClientError) {
-        for partition in failed {
-            guard var reading = partitions[partition] else { continue }
+    ///
+    /// - Parameter begun: with their generations then. One that was sought or given up since has not failed.
+    func failed(_ begun: [TopicPartition: Int], _ error: ClientError) {
+        for (partition, generation) in begun {
+            guard var reading = partitions[partition], reading.generation == generation else { continue }
             reading.nearest = nil
             reading.failures.add(error, begun: reading.fetchBegan)
             let wait = cluster.configuration.retryBackoff.wait(
@@ -318,8 +322,8 @@ extension Consumer {
             reading.notBefore = now.later(by: wait)
             partitions[partition] = reading
             topicsToRefresh.insert(partition.topic)
+            if !error.isRetriable { failure = error }
         }
-        if !error.isRetriable { failure = error }
         wake()
     }
 }
