@@ -84,6 +84,14 @@ def test_a_drain_names_what_it_cannot_copy_and_a_second_one_adds_no_replica(clus
               what="the end of the move, without any client")
 
 
+def test_nodes_that_are_drained_together_have_one_plan(cluster):
+    topics = {create(cluster, [node], {"min.insync.replicas": 1}) for node in (2, 3)}
+    commands = CommandLine(cluster[1].executable, cluster[1])
+    [plan] = commands.rows("cluster", "drain", 2, 3, "--dry-run")
+    assert {change["topic"] for change in plan["changes"]} == topics
+    assert "no node 9" in commands.fails("cluster", "drain", 2, 9, "--dry-run")
+
+
 def test_a_drain_does_not_wait_for_a_node_that_has_ended_meanwhile(cluster):
     topic = create(cluster, [1, 2], {"follower.replication.throttled.replicas": "0:3"})
     commands = CommandLine(cluster[1].executable, cluster[1])

@@ -25,51 +25,55 @@ struct DrainCommand: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        for node in nodes { try await drain(node) }
-    }
-
-    private func drain(_ node: NodeID) async throws {
         try await connection.withAdmin(isStream: true) { admin in
             let desk = ReassignmentDesk(admin: admin)
             let known = try await admin.describeCluster()
             let others = known.liveBrokers.map(\.id).filter { !nodes.contains($0) }
             guard !others.isEmpty else {
                 throw CommandFailure(
-                    "Nobody could take what broker \(node) has.", advice: "Start another broker first.")
+                    "Nobody could take what broker \(nodes.text) has.", advice: "Start another broker first.")
             }
-            var held = Set(try await admin.findPartitions { $1.replicas.contains(node) })
-            var plan = try await desk.plan(of: node, brokers: others, balances: false)
-            let voter = try await admin.describeQuorum().voters.first { $0.id == node }
-            guard voter != nil || !plan.changes.isEmpty || known.brokers.contains(where: { $0.id == node }) else {
-                throw CommandFailure("The cluster knows no node \(node).", kind: .notFound)
+            let voters = try await admin.describeQuorum().voters
+            var held: Set<TopicPartition> = []
+            for node in nodes {
+                let own = try await admin.findPartitions { $1.replicas.contains(node) }
+                guard !own.isEmpty || voters.map(\.id).contains(node) || known.brokers.map(\.id).contains(node) else {
+                    throw CommandFailure("The cluster knows no node \(node).", kind: .notFound)
+                }
+                held.formUnion(own)
             }
+            var plan = try await desk.plan(draining: nodes, brokers: others)
             if dryRun || !plan.changes.isEmpty { ReassignmentDesk.show(plan, output) }
             if dryRun { return }
             while true {
                 try await desk.apply(plan.changes.map { ($0.partition, $0.after) })
                 // What is left then, it was given meanwhile.
                 held = try await desk.waitForTheEnd(of: held.union(plan.changes.map(\.partition))) {
-                    $1.replicas.contains(node)
+                    !Set(nodes).isDisjoint(with: $1.replicas)
                 }
                 if held.isEmpty { break }
-                plan = try await desk.plan(of: node, brokers: others, balances: false)
+                plan = try await desk.plan(draining: nodes, brokers: others)
                 ReassignmentDesk.show(plan, output)
             }
-            try await checkHidden(on: node, admin)
-            // With fewer voters fewer make a majority, also when it has stopped.
-            if let voter {
-                guard voter.directoryID != .zero else {
-                    throw CommandFailure(
-                        "Node \(node) has no partition any more, but keeps its vote: controller.quorum.voters names it.",
-                        advice:
-                            "Let it run on: without it the quorum bears one loss less.")
-                }
-                try await admin.removeVoter(node, directoryID: voter.directoryID)
-            }
-            Output.note(
-                "Node \(node) has no partition and no vote any more: it can be stopped. Until then it may be given new ones."
-            )
+            for node in Set(nodes).sorted() { try await release(node, voters.first { $0.id == node }, admin) }
         }
+    }
+
+    private func release(_ node: NodeID, _ voter: QuorumDescription.Replica?, _ admin: AdminClient) async throws {
+        try await checkHidden(on: node, admin)
+        // With fewer voters fewer make a majority, also when it has stopped.
+        if let voter {
+            guard voter.directoryID != .zero else {
+                throw CommandFailure(
+                    "Node \(node) has no partition any more, but keeps its vote: controller.quorum.voters names it.",
+                    advice:
+                        "Let it run on: without it the quorum bears one loss less.")
+            }
+            try await admin.removeVoter(node, directoryID: voter.directoryID)
+        }
+        Output.note(
+            "Node \(node) has no partition and no vote any more: it can be stopped. Until then it may be given new ones."
+        )
     }
 
     /// Metadata leaves out the topics that one may not describe; the node itself names all that it has, if it still runs.

@@ -52,8 +52,7 @@ struct PlanReassignmentCommand: AsyncParsableCommand {
             let desk = ReassignmentDesk(admin: admin)
             let plan = try await desk.plan(
                 topics: Set(topics).sorted(), brokers: broker.isEmpty ? nil : broker,
-                replicationFactor: replicationFactor,
-                balances: true)
+                replicationFactor: replicationFactor)
             if let out { try TextFile.write(ReassignmentFile.text(plan.changes), to: out) }
             ReassignmentDesk.show(plan, output)
             if output == .text, let out, !plan.changes.isEmpty {

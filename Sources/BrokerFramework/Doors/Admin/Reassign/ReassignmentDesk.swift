@@ -7,11 +7,11 @@ struct ReassignmentDesk {
     let admin: AdminClient
 
     /// - Parameter brokers: nil for all that are there.
-    /// - Parameter holder: the broker that it is about: what others have that are away stays with them.
+    /// - Parameter leaving: the brokers that it is about: what others have that are away stays with them. None to even out the load.
     func plan(
-        topics: [String] = [], of holder: NodeID? = nil, brokers: [NodeID]?, replicationFactor: Int? = nil,
-        balances: Bool
+        topics: [String] = [], draining leaving: [NodeID] = [], brokers: [NodeID]?, replicationFactor: Int? = nil
     ) async throws -> ReassignmentPlan {
+        let balances = leaving.isEmpty
         // A partition on its way has its old replicas and its new ones; those count that it will keep.
         var targets: [TopicPartition: [NodeID]] = [:]
         for move in try await admin.listReassignments() {
@@ -25,9 +25,11 @@ struct ReassignmentDesk {
         let live = try await admin.describeCluster().liveBrokers
         try CommandFailure.check(brokers ?? [], among: live.map(\.id))
         let sizes = try await sizes()
+        func mayMove(_ partition: PartitionMetadata) -> Bool {
+            balances || partition.offlineReplicas.isEmpty || !Set(leaving).isDisjoint(with: partition.replicas)
+        }
         let partitions = chosen.flatMap { topic in
-            topic.partitions.filter { holder.map($0.replicas.contains) ?? true || $0.offlineReplicas.isEmpty }.map {
-                partition in
+            topic.partitions.filter(mayMove).map { partition in
                 let name = TopicPartition(topic: topic.name, partition: partition.index)
                 return ReassignmentPlan.Partition(
                     partition: name, replicas: targets[name] ?? partition.replicas,
