@@ -187,6 +187,8 @@ import Testing
         _ = try await ConsumeCommand.asyncParse(["t", "-o", "@-2h", "--until", "now"])
         _ = try await ProduceCommand.asyncParse(["t", "-K", ":", "-H", "a=b", "-z", "none", "-Z"])
         _ = try await CreateTopicCommand.asyncParse(["t", "-p", "3", "--config", "a=b=c"])
+        _ = try await FindHangingCommand.asyncParse(["--older-than", "PT5M"])
+        await #expect(throws: (any Error).self) { try await FindHangingCommand.asyncParse(["--older-than", "5"]) }
         for wrong in [
             ["t", "-f", "%y"], ["t", "-p", "-1"], ["t", "--output", "json", "-f", "%s"], [],
             ["t", "-o", "stored"], ["t", "-o", "1", "-o", "2"], ["t", "-o", "e@1", "--until", "2"],

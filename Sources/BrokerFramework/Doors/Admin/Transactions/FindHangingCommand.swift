@@ -24,16 +24,10 @@ struct FindHangingCommand: AsyncParsableCommand {
             "Only in this topic, or some of its partitions; may be repeated.", valueName: "topic[:partition,…]"),
         completion: .custom(Candidates.topics))
     var topic: [TopicSelection] = []
-    @Option(help: "How long a transaction has written nothing.")
-    var olderThan = "15m"
+    @Option(help: "How long a transaction has written nothing, such as 5m or 1h.")
+    var olderThan = TimeSpan(milliseconds: 15 * 60_000)
     @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
-
-    func validate() throws {
-        guard HumanUnits.milliseconds(olderThan) != nil else {
-            throw ValidationError("--older-than is a time such as 15m or 1h.")
-        }
-    }
 
     func run() async throws {
         try await connection.withAdmin { admin in
@@ -41,7 +35,7 @@ struct FindHangingCommand: AsyncParsableCommand {
                 topic.isEmpty
                 ? try await admin.findPartitions(where: { _, _ in true })
                 : try await TopicSelection.resolve(topic, admin)
-            let newest = World.system.wallTime() - (HumanUnits.milliseconds(olderThan) ?? 0)
+            let newest = World.system.wallTime() - olderThan.milliseconds
             var suspects: [(partition: TopicPartition, producer: ProducerDescription)] = []
             for partition in partitions {
                 do throws {

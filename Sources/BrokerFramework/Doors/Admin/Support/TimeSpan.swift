@@ -3,6 +3,9 @@ internal import ArgumentParser
 /// A span of time as people write it: `90s`, `15m`, `1h30m`, `7d`, or ISO 8601 as in `P1DT2H30M`.
 struct TimeSpan: ExpressibleByArgument, Hashable, Sendable {
     var milliseconds: Int64
+    var defaultValueDescription: String { HumanUnits.duration(milliseconds) }
+
+    init(milliseconds: Int64) { self.milliseconds = milliseconds }
 
     init?(argument: String) {
         guard let milliseconds = argument.first == "P" ? Self.iso(argument) : HumanUnits.milliseconds(argument) else {
