@@ -120,21 +120,13 @@ extension Consumer {
     /// Sends one fetch to each broker that some of the partitions are read from and that has none to answer yet.
     private func fetch(_ wanted: [TopicPartition: Int]) async {
         var rest = wanted
-        var refusals: [String: ClientError] = [:]
         do throws(ClientError) {
             if !topicsToRefresh.isEmpty {
                 let names = exchange(&topicsToRefresh, with: []).sorted()
                 try await cluster.fetchMetadata(names, mayCreate: mayCreate)
             }
             for topic in Set(wanted.keys.map(\.topic)).sorted() where await cluster.cached(topic) == nil {
-                do throws(ClientError) {
-                    try await cluster.fetchMetadata([topic], mayCreate: mayCreate)
-                    _ = try await cluster.fetched(topic)
-                } catch {
-                    // What a broker says of one topic does not hold up the others.
-                    guard error.server != nil else { throw error }
-                    refusals[topic] = error
-                }
+                try await cluster.fetchMetadata([topic], mayCreate: mayCreate)
             }
         } catch {
             failed(wanted, error)
@@ -145,13 +137,11 @@ extension Consumer {
         // An answer may have room for the first ones alone.
         let turns = wanted.map { (turn: partitions[$0]?.turn ?? 0, partition: $0, generation: $1) }
         for (_, partition, generation) in turns.sorted(by: <) {
-            guard refusals[partition.topic] == nil, let topic = metadata.topics[partition.topic],
-                let known = topic[partition.partition],
-                let leader = known.leader
-            else {
-                failed(
-                    [partition: generation],
-                    refusals[partition.topic] ?? ClientError.server(.leaderNotAvailable, "\(partition)"))
+            let name = partition.topic
+            guard let topic = metadata.topics[name], let leader = topic[partition.partition]?.leader else {
+                // What a broker says of one topic does not hold up the others.
+                let refusal: ClientError? = metadata.errors[name].map { ClientError.server($0, "topic '\(name)'") }
+                failed([partition: generation], refusal ?? ClientError.server(.leaderNotAvailable, "\(partition)"))
                 continue
             }
             guard let reading = partitions[partition], reading.generation == generation,
