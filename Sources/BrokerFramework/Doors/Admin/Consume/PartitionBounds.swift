@@ -12,40 +12,37 @@ struct PartitionBounds {
     func find(
         start: StartPosition, endsAtEnd: Bool
     ) async throws(ClientError) -> (starts: [TopicPartition: SeekPosition], ends: [TopicPartition: Offset]) {
-        let ends = endsAtEnd || start.dependsOnEnd ? try await offsets(.latest) : [:]
-        if case .offset(let offset) = start { try await check(offset, ends) }
-        var starts: [TopicPartition: SeekPosition] = [:]
-        for partition in partitions {
-            starts[partition] =
-                switch start {
-                case .beginning: .beginning
-                case .end: .offset(ends[partition] ?? 0)
-                case .offset(let offset): .offset(offset)
-                case .last(let count): .offset(max(0, (ends[partition] ?? 0) &- count))
-                case .timestamp(let time): .timestamp(time)
-                }
+        let ends: [TopicPartition: Offset] = endsAtEnd ? try await offsets(.latest) : [:]
+        switch start {
+        case .beginning: return (forAll(SeekPosition.beginning), ends)
+        case .timestamp(let time): return (forAll(SeekPosition.timestamp(time)), ends)
+        case .end, .offset, .last:
+            return (try await offsets(of: start, ends: ends).mapValues(SeekPosition.offset), ends)
         }
-        return (starts, endsAtEnd ? ends : [:])
     }
 
-    /// The offset that a place is at in each partition; for a time to come the end.
-    func offsets(of place: StartPosition) async throws(ClientError) -> [TopicPartition: Offset] {
-        let starts = try await offsets(.earliest)
+    /// The offset that a place is at in each partition; for a time to come the end. The ends are asked for unless they are given.
+    func offsets(
+        of place: StartPosition, ends known: [TopicPartition: Offset] = [:]
+    ) async throws(ClientError) -> [TopicPartition: Offset] {
+        let ends = known.isEmpty && place != .beginning ? try await offsets(.latest) : known
         switch place {
-        case .beginning: return starts
-        case .timestamp(let time):
-            let ends = try await offsets(.latest)
-            return try await offsets(.timestamp(time)).merging(ends) { found, _ in found }
-        case .end, .offset, .last:
-            return try await find(start: place, endsAtEnd: false).starts.reduce(into: starts) { offsets, found in
-                if case .offset(let offset) = found.value { offsets[found.key] = max(offset, starts[found.key] ?? 0) }
-            }
+        case .beginning: return try await offsets(.earliest)
+        case .end: return ends
+        case .timestamp(let time): return try await offsets(.timestamp(time)).merging(ends) { found, _ in found }
+        case .last(let count): return try await offsets(.earliest).merging(ends) { max($0, $1 &- count) }
+        case .offset(let offset):
+            try await check(offset, ends)
+            return forAll(offset)
         }
     }
 
     func offsets(_ spec: OffsetSpec) async throws(ClientError) -> [TopicPartition: Offset] {
-        let specs = Dictionary(uniqueKeysWithValues: partitions.map { ($0, spec) })
-        return try await admin.listOffsets(specs, isolation: isolation).compactMapValues(\.offset)
+        try await admin.listOffsets(forAll(spec), isolation: isolation).compactMapValues(\.offset)
+    }
+
+    private func forAll<Value>(_ value: Value) -> [TopicPartition: Value] {
+        Dictionary(uniqueKeysWithValues: partitions.map { ($0, value) })
     }
 
     /// An offset that is named is meant; one outside of the log is a mistake, which silence would hide.

@@ -9,14 +9,6 @@ enum StartPosition: Hashable, Sendable {
     /// So many before the end.
     case last(Offset)
     case timestamp(Timestamp)
-
-    /// Whether the log's end has to be known.
-    var dependsOnEnd: Bool {
-        switch self {
-        case .end, .last, .offset: true
-        case .beginning, .timestamp: false
-        }
-    }
 }
 
 /// A place as `--from` takes it: where to begin or, in kcat's way, where to end.
