@@ -107,10 +107,7 @@ extension Consumer {
             if case .rule? = group?.choice { followRule(in: try await cluster.refreshAll()) }
             if !topics.isEmpty { try await cluster.fetchMetadata(topics, mayCreate: mayCreate) }
             let metadata = await cluster.metadata
-            var counts: [String: PartitionIndex] = [:]
-            for topic in topics {
-                counts[topic] = (metadata.topics[topic]?.partitions.count).map { .init(clamping: $0) }
-            }
+            let counts = metadata.topics.mapValues { PartitionIndex(clamping: $0.partitions.count) }
             for topic in topics where metadata.errors[topic] == .topicAuthorizationFailed {
                 throw .server(.topicAuthorizationFailed, "topic '\(topic)'")
             }

@@ -8,7 +8,6 @@ extension GroupMember {
         coordinator = .known
         // It should hear of the member at once.
         lastHeartbeat = .min
-        if retryAt < now { retryAt = now }
     }
 
     mutating func lookupFailed(_ error: ClientError) {

@@ -15,7 +15,7 @@ extension GroupMember {
         case coordinatorFound
         case coordinatorLookupFailed(ClientError)
         case joined(request: Int, Result<JoinGroupResponse, ClientError>)
-        /// The topics that exist, of those that were asked for.
+        /// The topics that exist, of those that were asked for and perhaps of others.
         case partitionsCounted(request: Int, Result<[String: PartitionIndex], ClientError>)
         case synced(request: Int, Result<SyncGroupResponse, ClientError>)
         case heartbeatAnswered(request: Int, Result<ErrorCode, ClientError>)

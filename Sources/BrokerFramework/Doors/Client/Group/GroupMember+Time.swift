@@ -18,9 +18,7 @@ extension GroupMember {
         return times.min()
     }
 
-    var nextHeartbeat: Int64 {
-        lastHeartbeat == .min ? .min : lastHeartbeat.later(by: group.heartbeatIntervalMilliseconds)
-    }
+    var nextHeartbeat: Int64 { lastHeartbeat.later(by: group.heartbeatIntervalMilliseconds) }
 
     /// Whether the coordinator has to hear from the member. While it joins and syncs, those requests are the sign.
     var beats: Bool {
