@@ -115,24 +115,16 @@ extension ClassicGroup {
             return add(join, id: memberID, &context)
         }
         try check(memberID, join.request.groupInstanceID)
-        guard let member = members[memberID] else { throw KafkaError(.unknownMemberId) }
-        switch state {
-        case .preparingRebalance: rejoin(join, &context)
-        case .completingRebalance, .stable:
-            // A leader that joins a stable group again wants to assign anew, whatever it says.
-            if state == .stable && leader == memberID || member.protocols != join.protocols {
-                return rejoin(join, &context)
-            }
-            // It may not have got the answer it was given: it gets it again.
-            keepAlive(member, &context)
-            context.reply(join.call, .join(generationReply(to: memberID, withMembers: leader == memberID)))
-        case .empty: throw KafkaError(.unknownMemberId)
+        guard state != .empty, let member = members[memberID] else { throw KafkaError(.unknownMemberId) }
+        // A leader that joins a stable group again wants to assign anew, whatever it says.
+        let isSettled = state == .completingRebalance || state == .stable && leader != memberID
+        guard isSettled, member.protocols == join.protocols else {
+            park(join, at: memberID, &context)
+            return prepareRebalanceOrCompleteJoin(&context)
         }
-    }
-
-    private mutating func rejoin(_ join: GroupJoin, _ context: inout GroupContext) {
-        park(join, at: join.request.memberID, &context)
-        prepareRebalanceOrCompleteJoin(&context)
+        // It may not have got the answer it was given: it gets it again.
+        keepAlive(member, &context)
+        context.reply(join.call, .join(generationReply(to: memberID, withMembers: leader == memberID)))
     }
 
     /// Lets the member wait with this request; an earlier one that still waits is answered first.

@@ -17,11 +17,7 @@ extension ClassicGroup {
     mutating func leave(
         _ memberID: String, instanceID: String?, _ context: inout GroupContext
     ) -> ErrorCode {
-        if memberID.isEmpty {
-            guard let instanceID, let current = staticMembers[instanceID] else { return .unknownMemberId }
-            drop(current, &context)
-            return .none
-        }
+        let memberID = memberID.isEmpty ? instanceID.flatMap { staticMembers[$0] } ?? "" : memberID
         if !isPending(memberID) {
             do throws(KafkaError) { try check(memberID, instanceID) } catch { return error.code }
         }
