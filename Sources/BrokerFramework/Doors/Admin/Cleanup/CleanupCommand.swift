@@ -1,5 +1,4 @@
 import ArgumentParser
-import BrokerClient
 import BrokerModel
 
 /// `cleanup`: what cleanup policies do, before they do it.
@@ -27,10 +26,6 @@ struct ChosenPartitions: ParsableArguments {
         name: [.short, .long], parsing: .upToNextOption,
         help: ArgumentHelp("Only these partitions; all if left out.", valueName: "number"))
     var partition: [PartitionIndex] = []
-
-    func find(_ admin: AdminClient) async throws -> [TopicPartition] {
-        try await admin.partitions(partition, of: topic)
-    }
 }
 
 /// Topic configs to go by in place of those that are set.

@@ -27,7 +27,7 @@ struct PlanCleanupCommand: AsyncParsableCommand {
     func run() async throws {
         try await connection.withAdmin(topics: [partitions.topic]) { admin in
             var plans: [(partition: PartitionIndex, forecast: CleanupForecast)] = []
-            for partition in try await partitions.find(admin) {
+            for partition in try await admin.partitions(partitions.partition, of: partitions.topic) {
                 for forecast in try await admin.planCleanup(of: partition, configs: tried.values) {
                     plans.append((partition.partition, forecast))
                 }

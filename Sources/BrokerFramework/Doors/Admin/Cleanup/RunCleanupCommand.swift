@@ -26,7 +26,7 @@ struct RunCleanupCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await connection.withAdmin(topics: [partitions.topic], isStream: true) { admin in
-            let chosen = try await partitions.find(admin)
+            let chosen = try await admin.partitions(partitions.partition, of: partitions.topic)
             var (before, after) = (Int64(0), Int64(0))
             for (index, partition) in chosen.enumerated() {
                 let sizes = try await Progress.during(

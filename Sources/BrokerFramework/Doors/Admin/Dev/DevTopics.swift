@@ -39,7 +39,7 @@ struct DevTopics: Sendable, Equatable {
             }
             topics.append(
                 NewTopic(
-                    topic, partitionCount: try Self.partitions(entry["partitions"], topic), replicationFactor: nil,
+                    topic, partitionCount: try Self.partitions(entry["partitions"], topic),
                     configs: try Self.configs(entry["configs"], topic)))
             try addRecords(entry["records"], of: topic, lines)
         }

@@ -73,7 +73,6 @@ extension AdminClient {
     }
 
     private static func check(_ error: ErrorCode) throws(ClientError) {
-        guard error != .none else { return }
         let message =
             switch error {
             case .delegationTokenAuthDisabled:
@@ -81,6 +80,6 @@ extension AdminClient {
             case .delegationTokenRequestNotAllowed: "Who wants a token must have logged in, and not by a token."
             default: ""
             }
-        throw .server(error, "delegation token", message: message)
+        try error.check("delegation token", message)
     }
 }

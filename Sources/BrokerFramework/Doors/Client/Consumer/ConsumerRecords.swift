@@ -9,9 +9,7 @@ public struct ConsumerRecords: AsyncSequence, Sendable {
 
     public struct AsyncIterator: AsyncIteratorProtocol {
         let consumer: Consumer
-        private var handout = Handout([])
-
-        init(consumer: Consumer) { self.consumer = consumer }
+        var handout = Handout([])
 
         public mutating func next(isolation: isolated (any Actor)?) async throws(ClientError) -> ConsumerRecord? {
             while true {
