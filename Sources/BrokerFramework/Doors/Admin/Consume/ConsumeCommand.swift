@@ -178,9 +178,7 @@ struct ConsumeCommand: AsyncParsableCommand {
             configuration.offsetReset = if case .offset = start { .none } else { .earliest }
             let consumer = Consumer(cluster: admin.cluster, configuration: configuration, codecs: AdminPlugins.codecs)
             await consumer.assign(partitions)
-            for partition in partitions {
-                if let start = starts[partition] { try await consumer.seek(partition, to: start) }
-            }
+            for (partition, start) in starts { try await consumer.seek(partition, to: start) }
             var writer = RecordWriter(format: format)
             try await read(consumer, bounds, ends: ends, stop: stop, into: &writer)
             await consumer.close()

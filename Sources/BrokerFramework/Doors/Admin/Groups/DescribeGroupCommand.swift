@@ -110,9 +110,8 @@ struct DescribeGroupCommand: AsyncParsableCommand {
 
     /// Topics that something is committed of and no partition of which has a log.
     static func missingTopics(_ lags: [TopicPartition: PartitionLag]) -> [String] {
-        Set(lags.keys.map(\.topic)).filter { topic in
-            lags.allSatisfy { $0.key.topic != topic || $0.value.endOffset == nil }
-        }.sorted()
+        let withLog = lags.filter { $0.value.endOffset != nil }.keys.map(\.topic)
+        return Set(lags.keys.map(\.topic)).subtracting(withLog).sorted()
     }
 
     private func json(_ group: GroupDescription, _ lags: Lags) -> JSONValue {
