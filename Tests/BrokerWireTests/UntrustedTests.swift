@@ -17,7 +17,7 @@ struct UntrustedTests {
     }
 
     @Test(arguments: [
-        ("name", 1, 4_000, true), ("é", 1, 500, true), ("é", 1, 1_100, false), ("é", 1_100, 0, false),
+        ("name", 1, 4_000, true), ("é", 1, 50, true), ("é", 1, 110, false), ("é", 1_100, 0, false),
         ("n", 300, 200, false), ("name", 1, 4_100, false),
     ])
     func `who is in a hurry takes little that is slow to look up`(
@@ -34,6 +34,16 @@ struct UntrustedTests {
         }
         #expect(decode(isHurried: false))
         #expect(decode(isHurried: true) == isTaken)
+    }
+
+    @Test func `padding buys no more lookups of a slow name`() throws {
+        let topic = OffsetFetchRequest.OffsetFetchRequestTopic(
+            name: String(repeating: "\u{E9}", count: 100), partitionIndexes: Array(0..<1000))
+        var bytes = try OffsetFetchRequest(groupID: "g", topics: [topic]).encode(version: 5)
+        bytes.writeRepeatingByte(0, count: 1 << 20)
+        #expect(throws: WireError.self) {
+            try OffsetFetchRequest.decode(consuming: &bytes, version: 5, isUntrusted: true)
+        }
     }
 
     @Test func `a client names half a million things at most`() throws {

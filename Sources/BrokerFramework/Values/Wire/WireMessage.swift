@@ -74,7 +74,7 @@ extension WireMessage {
         var byteCount = 0
         do {
             let message = try WireReader.read(buffer) { reader throws(WireError) in
-                reader.isUntrusted = isUntrusted
+                if isUntrusted { (reader.isUntrusted, reader.slowBudget) = (true, 16 << 20) }
                 if isHurried { (reader.slowBudget, reader.elementBudget) = (32 << 10, 4096) }
                 let message = try Self(from: &reader, version: version)
                 byteCount = reader.position

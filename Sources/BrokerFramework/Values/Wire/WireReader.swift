@@ -313,7 +313,8 @@ public struct WireReader: ~Copyable {
         // More than fit cannot be read, and the error comes from the element that ends too early.
         let fitting = min(count, remaining / Element.minimumByteCount)
         try charge(fitting, MemoryLayout<Element>.stride &+ overlongName, field)
-        if overlongName > 0 { try charge(slow: fitting &* overlongName, field) }
+        // Network threads and coordinators look those up, several times.
+        if overlongName > 0 { try charge(slow: 16 &* fitting &* overlongName, field) }
         var elements: [Element] = []
         elements.reserveCapacity(fitting)
         for index in 0..<count {

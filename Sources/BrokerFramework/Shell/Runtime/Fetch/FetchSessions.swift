@@ -69,6 +69,11 @@ package final class FetchSessions: Sendable {
         }
         let notFound = KafkaError(.fetchSessionIdNotFound)
         guard let entry = state.withLock({ $0.cache.use(sessionID, now: now) }) else { throw notFound }
+        // Network threads may wait for the session's lock.
+        guard mayBeKept, isPrivileged || max(requests.count, forgotten.count) <= Self.maximumPartitionCount else {
+            end(sessionID)
+            throw notFound
+        }
         let (read, before, count) = try entry.withSession { session throws(KafkaError) in
             guard session.usesTopicIDs == usesTopicIDs else { throw KafkaError(.fetchSessionTopicIdError) }
             guard session.nextEpoch == epoch, entry.use(by: peer) else { throw KafkaError(.invalidFetchSessionEpoch) }
@@ -85,7 +90,7 @@ package final class FetchSessions: Sendable {
             end(sessionID)
             return Plan(requests: [])
         }
-        if count > Self.maximumPartitionCount && !isPrivileged || !mayBeKept {
+        if count > Self.maximumPartitionCount, !isPrivileged {
             end(sessionID)
             throw notFound
         }
