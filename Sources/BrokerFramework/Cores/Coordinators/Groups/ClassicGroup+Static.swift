@@ -59,6 +59,7 @@ extension ClassicGroup {
             var old = previous
             old.join = nil
             old.sync = nil
+            if pendingSyncs.contains(memberID) { pendingSyncs.insert(old.id) }
             remove(memberID)
             add(old)
             if isLeader { leader = old.id }

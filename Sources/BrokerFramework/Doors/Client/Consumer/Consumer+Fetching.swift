@@ -122,8 +122,9 @@ extension Consumer {
         var rest = wanted
         do throws(ClientError) {
             if !topicsToRefresh.isEmpty {
-                let names = exchange(&topicsToRefresh, with: []).sorted()
-                try await cluster.fetchMetadata(names, mayCreate: mayCreate)
+                // One that was given up and deleted since would be made anew.
+                let names = exchange(&topicsToRefresh, with: []).intersection(partitions.keys.map(\.topic)).sorted()
+                if !names.isEmpty { try await cluster.fetchMetadata(names, mayCreate: mayCreate) }
             }
             for topic in Set(wanted.keys.map(\.topic)).sorted() where await cluster.cached(topic) == nil {
                 try await cluster.fetchMetadata([topic], mayCreate: mayCreate)

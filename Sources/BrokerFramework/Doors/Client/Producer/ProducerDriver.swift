@@ -126,6 +126,7 @@ final class ProducerDriver: Sendable {
         let partition = record.partition ?? partitioner.map { choosePartition(record, in: topic, $0) } ?? -1
         guard let chosen = topic[partition] else {
             state.withLock { $0.core.release(byteCount) }
+            wakeMemoryWaiters()
             throw ClientError(
                 .invalidArgument,
                 "topic '\(record.topic)' has no partition \(partition); it has \(topic.partitions.count)")
