@@ -46,4 +46,13 @@ extension LogRecoveryTests {
         for offset: Offset in [0, 65] { _ = try log.appendReplicated(batch(offset: offset, epoch: 1), now: 0) }
         #expect(try reopen(clean: false, recoveryPoint: recoveryPoint).gap == nil)
     }
+
+    @Test func `F: an index that points too far hides no record`() throws {
+        _ = try written()
+        let size = try Int32(reopen(clean: true).segments()[0].size / 3)
+        var entries = ByteBuffer()
+        for number in [1, size, 5, 2 * size] { entries.writeInteger(number) }
+        try storage.file(path(0, .offsetIndex)).write(entries, at: 0)
+        #expect(try reopen(clean: true).header(from: 1)?.baseOffset == 0)
+    }
 }

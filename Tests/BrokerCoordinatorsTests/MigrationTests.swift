@@ -292,4 +292,19 @@ import Testing
         settle(&crowd, bench)
         #expect(crowd.owned == [2, 2, 2])
     }
+
+    @Test func `a classic member needs an assignor that all other classic members of a mixed group know`() {
+        let bench = GroupBench()
+        var crowd = Crowd(new: [BenchConsumer(id: "a")])
+        settle(&crowd, bench)
+        func join(_ names: String..., as member: String = "") -> JoinGroupResponse? {
+            bench.joined(bench.join(member: member, protocols: names.map { ($0, "t") }, version: 3))
+        }
+        let first = join("x", "y", "y")?.memberID ?? ""
+        #expect(join("z")?.errorCode == .inconsistentGroupProtocol)
+        #expect(join("z", "y")?.errorCode == ErrorCode.none)
+        #expect(join("x", as: first)?.errorCode == .inconsistentGroupProtocol)
+        #expect(join("z", as: first)?.errorCode == ErrorCode.none)
+        #expect(join("y")?.errorCode == .inconsistentGroupProtocol)
+    }
 }

@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel
@@ -285,5 +286,19 @@ extension Partition {
             if asked.leaderEpoch != now.leaderEpoch || asked.log.offset != now.log.offset { return nil }
             return try body()
         }
+    }
+}
+
+extension FetchResponse {
+    /// Whether a follower has only to append, and to no more logs than for a quick Produce: each may need a new file, at first several.
+    var isQuickToCopy: Bool {
+        var count = 0
+        for topic in responses {
+            for answer in topic.partitions {
+                guard answer.errorCode == .none, answer.divergingEpoch == .init() else { return false }
+                if let first: Offset = answer.records?.buffer?.peekInteger() { count += first == 0 ? 60 : 1 }
+            }
+        }
+        return count <= 500
     }
 }
