@@ -96,6 +96,17 @@ struct ProducerStateTests {
         }
     }
 
+    @Test func `a snapshot tells a producer of which only a marker is left from one whose epoch begins`() throws {
+        let storage = MemoryStorageBackend()
+        let first = try open(storage)
+        try first.append(idempotent(0, producer: 8, transactional: true))
+        try first.append(marker(7, commits: true), origin: .coordinator)
+        try first.append(marker(8, epoch: 1, commits: false), origin: .coordinator)
+        try first.close(now: 0)
+        let log = try open(storage, facts: LogRecoveryFacts(wasClean: true, recoveryPoint: 3))
+        #expect(!log.knowsSequence(of: 7) && log.knowsSequence(of: 8))
+    }
+
     @Test func `after 2147483647 the sequence goes on with 0, also within a batch`() throws {
         let log = try open(MemoryStorageBackend())
         try log.append(batch(1))

@@ -50,7 +50,9 @@ package enum ProducerSnapshot {
         to bytes: inout ByteBuffer
     ) {
         bytes.writeMultipleIntegers(producer.producerID, producer.epoch, batch?.lastSequence ?? -1)
-        bytes.writeMultipleIntegers(batch?.lastOffset ?? -1, batch?.offsetDelta ?? 0, time.milliseconds)
+        // Without a batch Kafka does not read it.
+        let delta = batch?.offsetDelta ?? (producer.maySkipAhead ? 1 : 0)
+        bytes.writeMultipleIntegers(batch?.lastOffset ?? -1, delta, time.milliseconds)
         bytes.writeMultipleIntegers(producer.coordinatorEpoch, transactionStart ?? -1)
     }
 
@@ -71,6 +73,7 @@ package enum ProducerSnapshot {
             producer.lastTimestamp = Timestamp(timestamp)
             producer.coordinatorEpoch = coordinatorEpoch
             if start >= 0 { producer.transactionStart = start }
+            producer.maySkipAhead = offset < 0 && delta == 1
             if offset >= 0 {
                 producer.batches.append(
                     ProducerState.Batch(
