@@ -198,7 +198,7 @@ extension Controller {
     ) throws(KafkaError) -> [MetadataRecord] {
         let schema = schema(of: resource.kind)
         let current = image.config(of: resource)
-        for (name, value) in next.sorted(by: { $0.key < $1.key }) where current[name] != value {
+        for (name, value) in next.sorted(byName: \.key) where current[name] != value {
             guard let definition = schema[name] else { throw unknown(name, resource) }
             if resource.kind == .broker { try checkMode(of: definition, for: resource) }
             guard value.utf8.count <= Self.maximumValueByteCount else {
@@ -213,7 +213,7 @@ extension Controller {
         }
         if resource.kind == .topic { try checkFixed(resource, next) }
         if let conflict = conflict(next, of: resource) { throw KafkaError(.invalidConfig, conflict) }
-        let names = Set(current.keys).union(next.keys).sorted()
+        let names = Set(current.keys).union(next.keys).sorted(byName: \.self)
         let changed = names.filter { current[$0] != next[$0] }
         if changed.contains(Self.minInSyncReplicas) {
             try checkMinInSyncReplicas(next[Self.minInSyncReplicas], on: resource)

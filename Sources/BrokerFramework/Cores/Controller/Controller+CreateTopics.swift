@@ -244,7 +244,7 @@ extension CreateTopicsRequest: ControllerRequest {
 
     package func response(to error: KafkaError, version: Int16) -> CreateTopicsResponse {
         CreateTopicsResponse(
-            topics: Set(topics.map(\.name)).sorted().map {
+            topics: Set(topics.map(\.name)).sorted(byName: \.self).map {
                 .init(name: $0, errorCode: error.code, errorMessage: error.message)
             })
     }

@@ -12,7 +12,7 @@ extension Controller {
         var decision = Decision(reply: AlterUserScramCredentialsResponse())
         let deletions = Dictionary(grouping: request.deletions, by: \.name)
         let upsertions = Dictionary(grouping: request.upsertions, by: \.name)
-        for user in request.users.sorted() {
+        for user in request.users.sorted(byName: \.self) {
             do throws(KafkaError) {
                 decision.records += try change(user, deletions[user] ?? [], upsertions[user] ?? [])
                 decision.reply.results.append(.init(user: user, errorMessage: nil))
@@ -101,6 +101,8 @@ extension AlterUserScramCredentialsRequest: ClusterAlteration {
 
     package func response(to error: KafkaError, version: Int16) -> AlterUserScramCredentialsResponse {
         AlterUserScramCredentialsResponse(
-            results: users.sorted().map { .init(user: $0, errorCode: error.code, errorMessage: error.message) })
+            results: users.sorted(byName: \.self).map {
+                .init(user: $0, errorCode: error.code, errorMessage: error.message)
+            })
     }
 }

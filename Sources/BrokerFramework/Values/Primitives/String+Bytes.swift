@@ -5,3 +5,10 @@ extension String {
         return left.withUTF8 { left in right.withUTF8 { left.lexicographicallyPrecedes($0) } }
     }
 }
+
+extension Sequence {
+    /// For names that clients choose: a megabyte of those can take `<` ten seconds.
+    package func sorted(byName name: (Element) -> String) -> [Element] {
+        sorted { name($0).precedesByBytes(name($1)) }
+    }
+}

@@ -92,7 +92,7 @@ extension ConsumerGroup {
     ///
     /// - Parameter generation: the members that are in it are led on without losing what they have.
     func downgraded(in generation: Int32, _ topics: SubscribableTopics) -> GroupMetadataValue {
-        let members = members.values.sorted { $0.id < $1.id }
+        let members = members.values.sorted(byName: \.id)
         let common = members.first?.classic?.supportedProtocols.first { supporters[$0.name] == members.count }
         var value = GroupMetadataValue(
             protocolType: ConsumerProtocol.protocolType, generation: generation, protocol: common?.name,

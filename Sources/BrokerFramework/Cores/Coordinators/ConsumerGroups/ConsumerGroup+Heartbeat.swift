@@ -100,7 +100,7 @@ extension ConsumerGroup {
     /// The records that end the group, of which nothing is left but its name.
     var tombstones: [GroupCoordinatorRecord] {
         var work = Work(group: self)
-        for id in members.keys.sorted() { work.remove(id) }
+        for id in members.keys.sorted(byName: \.self) { work.remove(id) }
         return work.records + [
             .consumerGroupTargetAssignmentMetadata(.init(groupID: id), nil),
             .consumerGroupMetadata(.init(groupID: id), nil),
@@ -138,7 +138,7 @@ extension ConsumerGroup {
         // Each is looked up once, however many subscribe to it: this is asked after every change of the metadata.
         let names = Set(topicCounts.keys)
         // Each pattern's apart: it may come to find a topic that was counted for others.
-        let topics = ([names] + subscriberCounts.keys.sorted().map { patterns[$0]?.names ?? [] }).map {
+        let topics = ([names] + subscriberCounts.keys.sorted(byName: \.self).map { patterns[$0]?.names ?? [] }).map {
             $0.compactMap(all.find)
         }
         var hash: UInt64 = 0xcbf2_9ce4_8422_2325
@@ -229,7 +229,7 @@ extension ConsumerGroup {
             var counts: [TopicID: Int] = [:]
             // Members that subscribe alike have one set between them.
             var known: [[String?]: Set<TopicID>] = [:]
-            let members = group.members.values.sorted { $0.id < $1.id }.map { member in
+            let members = group.members.values.sorted(byName: \.id).map { member in
                 let subscription = [member.pattern] + member.topics
                 let topics =
                     known[subscription]

@@ -197,7 +197,7 @@ extension GroupShard {
             case .heartbeat(let heartbeat, _) where isFutile && heartbeat.request.memberEpoch >= 0:
                 context.refuse(waiting, .coordinatorLoadInProgress)
             case .join where isFutile: context.refuse(waiting, .coordinatorLoadInProgress)
-            case .dismissal(let members): dismiss(members.sorted(), of: id)
+            case .dismissal(let members): dismiss(members.sorted(byName: \.self), of: id)
             case .heartbeat(let heartbeat, let call): decide(heartbeat, call, &draft)
             case .join(let join):
                 write(&draft)
@@ -239,7 +239,7 @@ extension GroupShard {
         }
         let answers = members.map { $0.answer(takeOut($0)) }
         guard !gone.isEmpty else { return context.reply(call, .left(answers)) }
-        let records = turnedBack(group, by: group.removal(of: gone.sorted()))
+        let records = turnedBack(group, by: group.removal(of: gone.sorted(byName: \.self)))
         context.change(id, by: [.init(records: records, answer: (.left(answers), call))])
     }
 

@@ -31,7 +31,7 @@ extension GroupShard {
     package func committed(limit: Int) -> [GroupOffset] {
         var found: [GroupOffset] = []
         let told = offsets.filter { $0.key.utf8.count <= 512 }
-        for (group, known) in told.sorted(by: { $0.key.precedesByBytes($1.key) }) where found.count < limit {
+        for (group, known) in told.sorted(byName: \.key) where found.count < limit {
             for topic in known.topicNames {
                 for (partition, committed) in known.partitions(of: topic) {
                     found.append(

@@ -222,14 +222,14 @@ extension GroupShard {
         var records: [GroupCoordinatorRecord] = []
         let hasOffsets = names.contains { offsetCounts[$0] != nil }
         let candidates = hasOffsets ? offsets : [:]
-        for id in candidates.lazy.filter({ $0.value.hasAny(of: names) }).map(\.key).sorted() {
+        for id in candidates.lazy.filter({ $0.value.hasAny(of: names) }).map(\.key).sorted(byName: \.self) {
             // The new topic may have offsets already. Those of the old one are told from them by its id, where they have it.
             records += tombstones(of: id, in: names.contains) { !renewed.contains($0) || $1.topicID == .zero }
         }
         let gone = names.subtracting(renewed)
         records += context.offsetsUnderWay().filter { gone.contains($0.topic) }.map { .offsetCommit($0, nil) }
         let written = hasOffsets ? writers.filter { $0.value.keys.contains { gone.contains($0.topic) } } : [:]
-        for id in Set(written.keys).union(context.groupsWithTransactionalOffsetsUnderWay).sorted() {
+        for id in Set(written.keys).union(context.groupsWithTransactionalOffsetsUnderWay).sorted(byName: \.self) {
             records += undecided(of: id).filter { gone.contains($0.topic) }.sorted().map {
                 Self.tombstone(id, $0.topic, $0.partition)
             }
@@ -245,7 +245,7 @@ extension GroupShard {
         let inTransactions = Set(writers.keys).union(context.groupsWithTransactionalOffsetsUnderWay)
         // Behind a commit that is on its way, a tombstone would take what is being renewed.
         func isQuiet(_ id: String) -> Bool { !context.hasCommitUnderWay(of: id) && !inTransactions.contains(id) }
-        for (id, group) in groups.sorted(by: { $0.key < $1.key }) where isQuiet(id) {
+        for (id, group) in groups.sorted(byName: \.key) where isQuiet(id) {
             guard group.pendingCount == 0 else { continue }
             let expired = tombstones(of: id) { isExpired($1, of: $0, in: group) }
             records += expired
@@ -253,7 +253,7 @@ extension GroupShard {
                 records.append(.groupMetadata(GroupMetadataKey(group: id), nil))
             }
         }
-        for (id, group) in consumerGroups.sorted(by: { $0.key < $1.key }) where isQuiet(id) && !context.isChanging(id) {
+        for (id, group) in consumerGroups.sorted(byName: \.key) where isQuiet(id) && !context.isChanging(id) {
             let expired = expiredOffsets(of: group)
             records += expired
             if group.members.isEmpty, expired.count == offsets[id]?.count ?? 0 { records += group.tombstones }

@@ -107,7 +107,7 @@ package struct TransactionShard: CoordinatorShard {
         self.now = now
         for (id, value) in exchange(&wideValues, with: [:]) { store(Transaction(value), as: id) }
         memory.loaded()
-        for (id, transaction) in transactions.sorted(by: { $0.key < $1.key }) {
+        for (id, transaction) in transactions.sorted(byName: \.key) {
             if transaction.isDecided { effects.append(.perform(transaction.markers(for: id))) }
             if transaction.state == .ongoing { setTimeout(of: id, transaction, notBefore: settings.grace) }
         }
@@ -150,7 +150,7 @@ package struct TransactionShard: CoordinatorShard {
     private mutating func expire() {
         let idle = transactions.filter { id, transaction in
             transaction.state != .ongoing && !isBusy(id) && now.wall - transaction.updated >= settings.expiration
-        }.keys.sorted()
+        }.keys.sorted(byName: \.self)
         guard !idle.isEmpty else { return }
         changing.formUnion(idle)
         write(idle.map(Self.tombstone), for: .expiry(idle))

@@ -22,7 +22,7 @@ struct DescribeUserScramCredentialsHandler: APIHandler {
         let scram = metadata.image.scram
         let asked = (request.users ?? []).map(\.name)
         let repeated = asked.repeated
-        let names = asked.isEmpty ? scram.names : Set(asked).sorted()
+        let names = asked.isEmpty ? scram.names : Set(asked).sorted(byName: \.self)
         response.results = names.map { name in
             var result = Result(user: name, errorMessage: nil)
             let mechanisms = scram.mechanisms(of: name)

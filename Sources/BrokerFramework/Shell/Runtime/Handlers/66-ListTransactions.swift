@@ -23,7 +23,7 @@ struct ListTransactionsHandler: APIHandler {
             let rights = call.rights { found.map(toDescribe) }
             // In this order: what a pattern costs tells of the names that it is held against.
             let visible = found.filter { rights.allows(toDescribe($0)) }
-                .sorted { $0.transactionalID.precedesByBytes($1.transactionalID) }
+                .sorted(byName: \.transactionalID)
             response.transactionStates = try Self.matching(request.transactionalIDPattern ?? "", among: visible)
         } catch { response.errorCode = error.code }
         call.respond(response)

@@ -70,7 +70,7 @@ struct ConsumerGroupDescribeHandler: APIHandler {
         described.groupState = group.state.rawValue
         described.groupEpoch = group.epoch
         described.assignmentEpoch = group.assignmentEpoch
-        described.members = group.members.values.sorted { $0.id < $1.id }.map { member in
+        described.members = group.members.values.sorted(byName: \.id).map { member in
             .init(
                 memberID: member.id, instanceID: member.instanceID, rackID: member.rack, memberEpoch: member.epoch,
                 clientID: member.clientID, clientHost: member.clientHost, subscribedTopicNames: member.topics,

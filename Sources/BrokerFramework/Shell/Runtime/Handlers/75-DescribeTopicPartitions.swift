@@ -18,7 +18,9 @@ struct DescribeTopicPartitionsHandler: APIHandler {
 
     /// No topics means all.
     private func names(in request: DescribeTopicPartitionsRequest) -> [String] {
-        let names = request.topics.isEmpty ? metadata.image.topics.names : Set(request.topics.map(\.name)).sorted()
+        let names =
+            request.topics.isEmpty
+            ? metadata.image.topics.names : Set(request.topics.map(\.name)).sorted(byName: \.self)
         guard let cursor = request.cursor else { return names }
         return names.filter { $0 >= cursor.topicName }
     }

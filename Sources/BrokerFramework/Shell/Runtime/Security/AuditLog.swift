@@ -58,7 +58,7 @@ struct AuditLog: Sendable {
     func changed(_ api: APIKey, _ subjects: [String], errors: [ErrorCode], _ client: RequestContext) {
         var metadata = Self.metadata(api, client)
         if !errors.isEmpty { metadata["errors"] = "\(Set(errors.map(\.description)).sorted().joined(separator: ", "))" }
-        let all = Set(subjects).sorted()
+        let all = Set(subjects).sorted(byName: \.self)
         for start in stride(from: 0, to: all.count, by: Self.longestList) {
             metadata["what"] = "\(all[start...].prefix(Self.longestList).joined(separator: ", "))"
             // Without a limit: whoever could use it up could hide a change.

@@ -1,3 +1,4 @@
+internal import BrokerPrimitives
 package import BrokerModel
 internal import BrokerPluginAPI
 
@@ -57,7 +58,7 @@ extension BrokerConfig {
 
     /// The keys that are changed, with their values: the first few of them.
     private func words(for changed: Set<String>, _ next: [String: String]) -> String {
-        let names = changed.sorted()
+        let names = changed.sorted(byName: \.self)
         let some = names.prefix(3).map { name in
             guard let value = next[name] else { return "\(name.excerpt) without a value" }
             return "\(name.excerpt)=\(schemas.broker[name]?.type == .password ? "…" : value.excerpt)"

@@ -1,3 +1,4 @@
+internal import BrokerPrimitives
 internal import BrokerModel
 internal import BrokerPluginAPI
 
@@ -10,7 +11,7 @@ extension ConfigSchemas {
     func problem(changed: some Sequence<String>, _ lookup: (String) -> String?) -> String? {
         if let problem = problems(lookup).first { return problem.message }
         let used = used(lookup)
-        for name in changed.sorted() {
+        for name in changed.sorted(byName: \.self) {
             guard let owner = owner(of: name), !used.contains(where: { $0.kind == owner.kind && $0.name == owner.name })
             else { continue }
             let choice = owner.kind == .codec ? "compression.custom" : owner.kind.prefix

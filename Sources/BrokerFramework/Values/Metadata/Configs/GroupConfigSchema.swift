@@ -1,3 +1,4 @@
+import BrokerPrimitives
 public import BrokerPluginAPI
 
 extension ConfigSchema {
@@ -63,7 +64,7 @@ public enum GroupConfigRules {
     public static func conflict(
         _ set: [String: String], _ lookup: (String) -> String?, broker: BrokerConfig
     ) -> String? {
-        for (name, value) in set.sorted(by: { $0.key < $1.key }) {
+        for (name, value) in set.sorted(byName: \.key) {
             guard let number = Int64(ConfigSchema.group.normalized(name, value)) else { continue }
             let (least, most) = limits(of: name)
             if let least, let limit = broker.text(least).flatMap({ Int64($0) }), number < limit {

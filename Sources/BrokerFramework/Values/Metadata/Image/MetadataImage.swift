@@ -52,7 +52,7 @@ public struct MetadataImage: Sendable {
 
     /// The names of the resources of a kind that configs are set on, sorted.
     public func configured(_ kind: ConfigResource.Kind) -> [String] {
-        configs.keys.filter { $0.kind == kind }.map(\.name).sorted()
+        configs.keys.filter { $0.kind == kind }.map(\.name).sorted(byName: \.self)
     }
 
     /// Whether a broker is registered and not fenced, though it may be about to stop.
