@@ -322,6 +322,10 @@ package final class QuorumDriver {
             guard offset >= log.highWatermark else { throw Self.contradiction(at: offset) }
             _ = try log.truncate(to: offset, now: now)
         case .resetLog(let id):
+            // A wrong epoch makes the log's own snapshot look like another's.
+            if id.offset >= log.logStartOffset, id.offset < log.highWatermark {
+                throw Self.contradiction(at: id.offset)
+            }
             try log.truncateFullyAndStart(at: id.offset, now: now)
             for older in try metadataLog.snapshots.list() where older.endOffset < id.offset {
                 try metadataLog.snapshots.remove(older)
