@@ -38,7 +38,11 @@ struct FindCoordinatorHandler: APIHandler {
         kind.topic.ensure { [self] failure in
             // On a new topic the answer waits until the coordinator is there, so that the client need not try twice.
             kind.whenReady(keys.first ?? "") {
-                respond(keys.map { find($0, request, call, failure: failure) }, call)
+                let answer: @Sendable () -> Void = {
+                    respond(keys.map { find($0, request, call, failure: failure) }, call)
+                }
+                // The controller and timers call back on threads that have no time for many.
+                if call.byteCount > 1024 { call.runLarge(answer) } else { answer() }
             }
         }
     }

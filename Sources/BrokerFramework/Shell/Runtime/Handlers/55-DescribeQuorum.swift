@@ -27,6 +27,9 @@ struct DescribeQuorumHandler: APIHandler {
         _ then: @escaping @Sendable (DescribeQuorumResponse) -> Void
     ) {
         guard rights.allows(.cluster(.describe)) else { return then(.init(KafkaError.noRight)) }
+        guard request.topics.reduce(0, { $0 + max(1, $1.partitions.count) }) <= 8 else {
+            return then(.init(KafkaError(.invalidRequest, "The quorum has one partition.")))
+        }
         controller.describeQuorum { [controller, isForClients] quorum in
             @Sendable func respond(_ answer: DescribeQuorumResponse) {
                 var answer = answer
