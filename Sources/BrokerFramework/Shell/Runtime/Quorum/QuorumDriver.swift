@@ -324,7 +324,8 @@ package final class QuorumDriver {
         case .resetLog(let id):
             // A wrong epoch makes the log's own snapshot look like another's.
             if id.offset >= log.logStartOffset, id.offset < log.highWatermark {
-                throw Self.contradiction(at: id.offset)
+                let advice = "Move leader-epoch-checkpoint out of \(MetadataLog.directory): it is made anew."
+                throw MetadataLoadError(offset: id.offset, reason: "log and snapshot differ in epoch. \(advice)")
             }
             try log.truncateFullyAndStart(at: id.offset, now: now)
             for older in try metadataLog.snapshots.list() where older.endOffset < id.offset {
