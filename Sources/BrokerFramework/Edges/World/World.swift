@@ -68,7 +68,7 @@ public enum Machine {
     }
 
     /// What this process may have of it.
-    package static var usableByteCount: Int { min(memoryByteCount, memoryLimitByteCount ?? .max) }
+    package static let usableByteCount = min(memoryByteCount, memoryLimitByteCount ?? .max)
 
     /// What the process's control group, and those above it, allow of it, in bytes; nil for no limit.
     package static var memoryLimitByteCount: Int? { memoryLimitByteCount(in: ProcFile.text) }

@@ -109,7 +109,9 @@ package struct Cleaner: Sendable {
             firstUncleanedOffset: max(
                 partition.settings.plugins.judges(by: policy)
                     ? partition.logs.firstUncleanedOffset(of: log, by: policy.checkpointName) : 0, log.logStartOffset),
-            now: world.wallTime(), memoryByteCount: config.current.int("log.cleaner.dedupe.buffer.size"))
+            now: world.wallTime(),
+            memoryByteCount: config.current.int(
+                "log.cleaner.dedupe.buffer.size", byDefaultAtMost: Machine.usableByteCount / 16))
     }
 
     /// A policy's pass over the segments of a range, which has seen them; nil if there is none.

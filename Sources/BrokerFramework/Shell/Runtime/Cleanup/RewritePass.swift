@@ -61,11 +61,12 @@ package struct RewritePass {
     package mutating func observe(_ batch: RecordBatch) -> Bool {
         let header = batch.header
         if !isFull, !isAborted(header), !header.attributes.contains(.control) {
-            let count = judge(batch) { pass, record in
-                guard !pass.filter.observe(record) else { return true }
-                pass.isFull = true
-                pass.end = record.offset
-                return false
+            let count = withRecords(of: batch) { pass, records in
+                pass.judge(records, of: header) { pass, record in
+                    guard !pass.filter.observe(record) else { return true }
+                    (pass.isFull, pass.end) = (true, record.offset)
+                    return false
+                }
             }
             if count == nil || !isFull && count != Int(header.recordCount) {
                 isFull = true
@@ -95,8 +96,13 @@ package struct RewritePass {
         if header.attributes.contains(.control) { return left(ofMarker: batch) }
         if header.attributes.contains(.transactional) { transactions.insert(header.producerID) }
         if isAborted(header) || header.recordCount == 0 { return emptied(header) }
+        return withRecords(of: batch) { $0.filtered(batch, $1) }
+    }
+
+    private mutating func filtered(_ batch: RecordBatch, _ records: RecordSequence?) -> ByteBuffer? {
+        let header = batch.header
         var kept: [Record] = []
-        let count = judge(batch) { pass, record in
+        let count = judge(records, of: header) { pass, record in
             if record.offset >= pass.end || pass.filter.keeps(record) { kept.append(record) }
             return true
         }
@@ -133,15 +139,31 @@ package struct RewritePass {
         return batch.buffer
     }
 
+    /// Of all passes one works on a large batch at a time: it has that in memory three times over.
+    private static let largeBatchLock = UnfairMutex(())
+
+    /// Hands `body` a batch's records; nil if they do not decompress.
+    private mutating func withRecords<Result>(
+        of batch: RecordBatch, _ body: (inout RewritePass, RecordSequence?) -> Result
+    ) -> Result {
+        let admission = BatchAdmission(codecs: codecs)
+        if let payload = try? admission.decompressed(batch, within: 4 << 20) {
+            return body(&self, batch.records(from: payload))
+        }
+        return Self.largeBatchLock.withLock { _ in body(&self, admission.decompressed(batch).map(batch.records(from:)))
+        }
+    }
+
     /// So many records are judged in one call of the plug-in: what takes long for one is its fault, and not the batch's size.
     private static let recordCountAtOnce = 50_000
 
     /// Shows the filter a batch's records, one after the other, until `body` answers that it has enough; answers how many it
     /// saw, nil if the filter may not work.
-    private mutating func judge(_ batch: RecordBatch, _ body: (inout RewritePass, Record) -> Bool) -> Int? {
-        guard let payload = BatchAdmission(codecs: codecs).decompressed(batch) else { return 0 }
-        let horizon = keepsTombstones ? nil : batch.header.deleteHorizon
-        var rest = batch.records(from: payload)
+    private mutating func judge(
+        _ records: RecordSequence?, of header: RecordBatchHeader, _ body: (inout RewritePass, Record) -> Bool
+    ) -> Int? {
+        guard var rest = records else { return 0 }
+        let horizon = keepsTombstones ? nil : header.deleteHorizon
         var (count, goesOn) = (0, true)
         while goesOn {
             let mayWork = contained { pass in

@@ -1,5 +1,6 @@
 internal import BrokerCoordinators
 internal import BrokerMetadata
+internal import BrokerWorld
 internal import Logging
 internal import Synchronization
 
@@ -41,7 +42,8 @@ final class CoordinatorMemory: Sendable {
 
     /// - Parameter kind: what is kept, in the plural.
     init(of kind: String, _ config: BrokerConfig, logger: Logger) {
-        (self.kind, limit, self.logger) = (kind, config.int("coordinator.memory.max.bytes"), logger)
+        (self.kind, self.logger) = (kind, logger)
+        limit = config.int("coordinator.memory.max.bytes", byDefaultAtMost: Machine.usableByteCount / 6)
     }
 
     /// For one more shard.

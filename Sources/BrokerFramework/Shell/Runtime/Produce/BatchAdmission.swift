@@ -2,6 +2,7 @@ package import BrokerMetadata
 package import BrokerModel
 internal import BrokerPluginAPI
 internal import BrokerPrimitives
+internal import BrokerWorld
 package import NIOCore
 
 /// Decides whether what a producer sent for a partition may be appended, and in which form.
@@ -20,6 +21,8 @@ package struct BatchAdmission: Sendable {
 
     /// The most that one batch may decompress to. Kafka has no such limit, and so no defence.
     package static let decompressedByteCountLimit = 128 << 20
+    /// What a broker with little memory takes of that from producers: its cleaner meets the batch again after every start.
+    private static let affordableByteCount = max(32 << 20, Machine.usableByteCount / 16)
 
     /// To compress a byte takes as long as to decompress so many, at the usual levels.
     private static let costOfCompressing = 32
@@ -55,7 +58,8 @@ package struct BatchAdmission: Sendable {
             // Each few bytes of theirs may bring new tables, which take time and make no output.
             room -= min(room, 12 * batch.payload.readableBytes)
         }
-        var payload = try payload(of: batch, compression: compression, room: &room)
+        var payload = try payload(
+            of: batch, room: &room, affording: max(Self.affordableByteCount, config.maxMessageBytes))
         if target != compression, target != .none {
             let isThorough = config.level(of: target).map { target == .lz4 ? $0 != 9 : $0 > 3 } ?? false
             room -= min(room, payload.readableBytes * Self.costOfCompressing * (isThorough ? 64 : 1))
@@ -187,25 +191,27 @@ package struct BatchAdmission: Sendable {
     /// - Throws: an error that `lacksRoom` if it decompresses to more than `room` bytes.
     func decompressed(_ batch: RecordBatch, within room: Int) throws(PartitionError) -> ByteBuffer {
         var room = room
-        return try payload(of: batch, compression: batch.header.attributes.compression, room: &room)
+        return try payload(of: batch, room: &room, affording: .max)
     }
 
     private func payload(
-        of batch: RecordBatch, compression: CompressionType, room: inout Int
+        of batch: RecordBatch, room: inout Int, affording affordable: Int
     ) throws(PartitionError) -> ByteBuffer {
+        let (compression, most) = (
+            batch.header.attributes.compression, min(Self.decompressedByteCountLimit, affordable)
+        )
         if compression == .none { return batch.payload }
         guard batch.payload.readableBytes <= room else { throw PartitionError.lackOfRoom }
         let codec = try codec(for: compression)
         var payload = ByteBuffer()
         do {
-            try codec.decompress(batch.payload, limit: min(Self.decompressedByteCountLimit, room), into: &payload)
+            try codec.decompress(batch.payload, limit: min(most, room), into: &payload)
         } catch {
             // It may have used all of it before it failed.
             room = 0
             if case .tooLarge(let limit) = error {
                 // At that error Java splits the batch; a corrupt one it would send again and again.
-                throw limit < Self.decompressedByteCountLimit
-                    ? .lackOfRoom : PartitionError(.messageTooLarge, error.description)
+                throw limit < most ? .lackOfRoom : PartitionError(.messageTooLarge, error.description)
             }
             if case .failed(let reason) = error {
                 throw PartitionError(.requestTimedOut, "The batch could not be decompressed: \(reason). Try again.")

@@ -128,6 +128,11 @@ public struct BrokerConfig: Sendable {
 
     public func int(_ name: String) -> Int { Int(long(name)) }
 
+    /// The same, but no more than `most` where it is not set.
+    package func int(_ name: String, byDefaultAtMost most: Int) -> Int {
+        min(int(name), values[name] == nil ? most : .max)
+    }
+
     public func flag(_ name: String) -> Bool { text(name) == "true" }
 
     public func list(_ name: String) -> [String] { ConfigDefinition.items(of: text(name) ?? "") }

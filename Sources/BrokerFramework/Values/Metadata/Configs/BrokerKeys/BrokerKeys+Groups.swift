@@ -95,7 +95,7 @@ extension BrokerKeys {
             "coordinator.memory.max.bytes", .long, "536870912",
             "About how much memory the groups that a broker coordinates may take with their offsets, and how much its transactional "
                 + "ids. Beyond it new ones are refused, large ones from three quarters on; those at work have a quarter more. "
-                + "One partition of their topic grows by a quarter of it, or 128 MiB. Not Kafka's.",
+                + "One partition of their topic grows by a quarter of it, or 128 MiB. Unless set, a sixth of the memory at most. Not Kafka's.",
             .positive),
         key(
             "group.consumer.assignors", .list, "uniform,range",

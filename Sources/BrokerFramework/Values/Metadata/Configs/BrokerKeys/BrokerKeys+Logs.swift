@@ -54,7 +54,8 @@ extension BrokerKeys {
             "log.cleaner.threads", .int, "1", "How many threads compact logs.", .notNegative, changes: .clusterWide),
         key(
             "log.cleaner.dedupe.buffer.size", .long, "134217728",
-            "The memory in bytes that a pass has for keys and their latest offsets; what does not fit is left to the next.",
+            "The memory in bytes that a pass has for keys and their latest offsets; what does not fit is left to the next. "
+                + "Unless set, a sixteenth of the memory at most.",
             .positive, changes: .clusterWide),
         inert(
             "log.cleaner.io.buffer.size", .int, "524288",
