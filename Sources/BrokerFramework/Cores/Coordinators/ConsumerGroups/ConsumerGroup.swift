@@ -133,7 +133,7 @@ package struct ConsumerGroup: Sendable {
             members[key.memberID, default: ConsumerMember(id: key.memberID)].take(value)
             count(1, subscriber: key.memberID)
             if let pattern = value.subscribedTopicRegex, patterns[pattern] == nil {
-                patterns[pattern] = try? TopicMatcher(pattern)
+                patterns[pattern] = TopicMatcher(recorded: pattern)
             }
         case .consumerGroupTargetAssignmentMetadata(_, let value?): assignmentEpoch = value.assignmentEpoch
         case .consumerGroupTargetAssignmentMember(let key, let value):

@@ -40,6 +40,8 @@ extension GroupShard {
         var byteCount = 0
         /// How many came to nothing: that takes as long, and no write ends it.
         var futileCount = 0
+        /// How many partitions and topics they name.
+        var itemCount = 0
         /// Well within a batch, which is written whole or not at all.
         static let maximumByteCount = 256 << 10
 
@@ -67,12 +69,13 @@ extension GroupShard {
         let nameByteCount = heartbeat.request.subscribedTopicNames?.reduce(0) { $0 + $1.utf8.count + 50 } ?? 0
         if draft.byteCount + nameByteCount > Draft.maximumByteCount { write(&draft) }
         guard !context.isChanging(id) else { return context.wait(for: id, .heartbeat(heartbeat, call)) }
-        if let owned = heartbeat.owned { consumerGroups[id]?.confirm(owned, of: heartbeat.memberID) }
+        let isLeaving = heartbeat.request.memberEpoch < 0
+        if !isLeaving, let owned = heartbeat.owned { consumerGroups[id]?.confirm(owned, of: heartbeat.memberID) }
+        draft.itemCount += heartbeat.itemCount
         var group = draft.outcome(at: now.monotonic) ?? consumerGroups[id] ?? ConsumerGroup(id: id)
         var change = GroupContext.Change(heartbeat: heartbeat)
         var isConverted = false
         do throws(KafkaError) {
-            let isLeaving = heartbeat.request.memberEpoch < 0
             let conversion = try upgrade(of: id, joins: heartbeat.request.memberEpoch == 0, heartbeat.topics)
             for record in conversion { group.apply(record) }
             group.take(heartbeat.matchers)
@@ -139,7 +142,7 @@ extension GroupShard {
         let classic = rest.downgraded(in: group.assignmentEpoch, topics)
         let byteCount = classic.members.reduce(0) {
             $0 + 100 + $1.memberID.utf8.count + $1.clientID.utf8.count + $1.subscription.readableBytes
-                + $1.assignment.readableBytes
+                + $1.assignment.readableBytes + ($1.groupInstanceID?.utf8.count ?? 0)
         }
         guard byteCount < 512 << 10 else { return records }
         return records + rest.tombstones + [.groupMetadata(GroupMetadataKey(group: rest.id), classic)]
@@ -188,11 +191,14 @@ extension GroupShard {
     mutating func goOn(with id: String, hasFailed: Bool) {
         measure(id)
         var draft = Draft()
-        let width = consumerGroups[id].map { $0.topicCounts.count + $0.partitionCount + $0.nameByteCount / 50 } ?? 0
+        let width =
+            consumerGroups[id].map {
+                $0.members.count + $0.topicCounts.count + $0.partitionCount + $0.nameByteCount / 50
+            } ?? 0
         let waiters = context.endChange(of: id)
         if hasFailed { draft.futileCount = waiters.count }
         for waiting in waiters {
-            let isFutile = draft.futileCount * width > 50_000
+            let isFutile = draft.futileCount * width > 50_000 || draft.itemCount > 500_000
             switch waiting {
             case .heartbeat(let heartbeat, _) where isFutile && heartbeat.request.memberEpoch >= 0:
                 context.refuse(waiting, .coordinatorLoadInProgress)

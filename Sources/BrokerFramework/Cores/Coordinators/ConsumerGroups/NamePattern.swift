@@ -28,6 +28,9 @@ package struct NamePattern: Sendable {
         var parser = PatternParser(pattern)
         steps = try parser.parse()
     }
+
+    /// The empty one, which no topic matches.
+    init() { steps = [.match] }
 }
 
 /// Which characters may stand in one place.

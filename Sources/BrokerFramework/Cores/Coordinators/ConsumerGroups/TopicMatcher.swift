@@ -6,7 +6,8 @@ package import BrokerPrimitives
 package struct TopicMatcher: Sendable {
     package let pattern: String
     package private(set) var names: Set<String> = []
-    fileprivate let compiled: NamePattern
+    /// Nil until the first search, if it is from the log.
+    fileprivate var compiled: NamePattern?
     /// −1 while it is to be held against all topics.
     package private(set) var version: Int64 = -1
     /// When that was done last, on the monotonic clock. What a member may know of can change without the metadata.
@@ -17,8 +18,11 @@ package struct TopicMatcher: Sendable {
         compiled = try NamePattern(pattern)
     }
 
+    /// A log has thousands that are superseded, and each can take milliseconds to compile.
+    init(recorded pattern: String) { self.pattern = pattern }
+
     /// About how much memory it takes.
-    var byteCount: Int { (compiled.steps.count + names.count) * 100 + pattern.utf8.count * 10 }
+    var byteCount: Int { ((compiled?.steps.count ?? 0) + names.count) * 100 + pattern.utf8.count * 10 }
 
     /// What a search is to begin with; nil if none is needed.
     func outdated(by topics: SubscribableTopics, orAfter interval: Int64, at now: Int64) -> TopicMatcher? {
@@ -36,7 +40,7 @@ package struct TopicMatcher: Sendable {
     }
 
     /// Whether one name can take milliseconds.
-    fileprivate var isLarge: Bool { compiled.steps.count > 200 }
+    fileprivate var isLarge: Bool { compiled?.steps.count ?? 0 > 200 }
 }
 
 /// Finds the topics of patterns among all that a client may know of in a version of the metadata, some at a time: where there are
@@ -69,9 +73,16 @@ package struct TopicSearch: Sendable {
 
     /// Goes on for some milliseconds at most; answers whether everything is found, or more than a group may have.
     package mutating func advance() -> Bool {
+        if let next = matchers.firstIndex(where: { $0.compiled == nil }) {
+            matchers[next].compiled = (try? NamePattern(matchers[next].pattern)) ?? NamePattern()
+            isCostly = isCostly || matchers[next].isLarge
+            return false
+        }
         var budget = exchange(&turn, with: 100_000)
-        while matcher < matchers.count, foundCount <= ConsumerGroup.maximumNameCount {
-            var search = search ?? NameMatcher(matchers[matcher].compiled)
+        while matcher < matchers.count, foundCount <= ConsumerGroup.maximumNameCount,
+            let pattern = matchers[matcher].compiled
+        {
+            var search = search ?? NameMatcher(pattern)
             let (begun, first) = (search.cost, position)
             while position < names.count, search.cost - begun < budget {
                 if search.matches(names[position]) { found.insert(names[position]) }

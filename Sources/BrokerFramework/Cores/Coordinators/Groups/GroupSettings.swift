@@ -1,3 +1,4 @@
+import BrokerPrimitives
 /// What the configuration says about groups. Times are in milliseconds.
 package struct GroupSettings: Sendable {
     /// `group.initial.rebalance.delay.ms`
@@ -43,7 +44,10 @@ package struct GroupSettings: Sendable {
     package static let maximumRepeatedNameByteCount = 4 << 20
 
     /// How many members a group may have whatever is configured: one step may write records of all, each with the group's id.
-    static func mostMembers(of id: String) -> Int { (16 << 20) / (512 + id.utf8.count) }
+    static func mostMembers(of id: String) -> Int { (16 << 20) / (512 + weight(of: id)) }
+
+    /// As how many bytes a group's id counts: one that is not ASCII is normalized for each record.
+    static func weight(of id: String) -> Int { id.utf8.count * (id.utf8.count > 64 && !id.isASCII ? 16 : 1) }
 
     package init() {}
 }

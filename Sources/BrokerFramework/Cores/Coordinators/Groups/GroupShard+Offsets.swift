@@ -65,12 +65,11 @@ extension GroupShard {
         let isTransactional = transaction != nil
         let count = request.topics.reduce(0) { $0 + $1.partitions.count }
         guard !request.groupID.isSlowToHash else { return .invalidGroupId }
-        let name = request.groupID.utf8
-        let weight = name.count > 64 && !request.groupID.isASCII ? 16 : 1
+        let weight = GroupSettings.weight(of: request.groupID)
         // The end of a transaction, or of a group, takes all that has gathered in one step.
         let ofTransaction = transaction.map { offsetCount(ofTransactionBy: $0.producerID) } ?? 0
-        let gathered = name.count * weight > 256 ? max(offsets[request.groupID]?.count ?? 0, ofTransaction) : 0
-        guard max(count, gathered / 8) * name.count * weight <= GroupSettings.maximumRepeatedNameByteCount,
+        let gathered = weight > 256 ? max(offsets[request.groupID]?.count ?? 0, ofTransaction) : 0
+        guard max(count, gathered / 8) * weight <= GroupSettings.maximumRepeatedNameByteCount,
             ofTransaction < 400_000
         else {
             return .invalidCommitOffsetSize

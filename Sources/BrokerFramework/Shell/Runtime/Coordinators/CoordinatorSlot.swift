@@ -53,7 +53,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     let turns = TurnsByName()
     /// How many of them are on their way there, or in it; and when they came, by key, in monotonic milliseconds.
     private let handedCount = Atomic(0)
-    private let arrivals = UnfairMutex<[String: Deque<Int64>]>([:])
+    private let arrivals = UnfairMutex<[[UInt8]: Deque<Int64>]>([:])
     /// Deleted topics that the shard has yet to hear of. One step takes them all: each may go through all that it has.
     let removedTopics = Mutex<[String]>([])
     /// A shard that knows nothing: what is here before loading and after the end.
@@ -106,6 +106,8 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         _ step: @escaping @Sendable () -> Void, about key: String, for payer: any Payer, at time: Int64
     ) -> TurnsByName.Work {
         handedCount.add(1, ordering: .relaxed)
+        // A string would be normalized under a lock that network threads take.
+        let key = Array(key.utf8)
         arrivals.withLock { $0[key, default: []].append(time) }
         return { [self] in
             arrivals.withLock { arrivals in
@@ -154,7 +156,8 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         try state.withLock { state throws(KafkaError) in
             try checkPhase()
             if state.armed == deadline { state.armed = nil }
-            state.shard.passed(to: now) { key, time in arrivals.withLock { $0[key]?.first ?? .max <= time } }
+            state.shard.passed(to: now) { key, time in arrivals.withLock { $0[Array(key.utf8)]?.first ?? .max <= time }
+            }
             return carryOut(&state, now)
         }
     }
