@@ -31,6 +31,10 @@ extension ConfigAlteration {
         alterations.map { $0.resource.action(.alterConfigs) }
     }
 
+    package func touchedByteCount(in image: MetadataImage) -> Int {
+        alterations.reduce(0) { image.config(of: $1.resource).values.reduce($0) { $0 + $1.utf8.count } }
+    }
+
     package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
         input.controller.alterConfigs(self, for: input.context, judge: input.judge)
     }

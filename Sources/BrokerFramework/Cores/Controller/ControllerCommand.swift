@@ -43,6 +43,9 @@ package protocol ControllerRequest: ControllerCommand {
     /// Everything it wants to do; whether it may is in the rights that it is decided with.
     func actions(in image: MetadataImage) -> [AuthorizableAction]
 
+    /// How much of the metadata is judged anew for it, however small it is itself.
+    func touchedByteCount(in image: MetadataImage) -> Int
+
     /// What it changes, for who audits: names, and never values, which may be secrets.
     func subjects(in image: MetadataImage) -> [String]
 }
@@ -56,6 +59,8 @@ extension ControllerRequest {
     package var timeoutMs: Int32 { 0 }
 
     package var validateOnly: Bool { false }
+
+    package func touchedByteCount(in image: MetadataImage) -> Int { 0 }
 
     package func subjects(in image: MetadataImage) -> [String] {
         actions(in: image).map { "\($0.resource) \($0.name.excerpt)" }
@@ -105,7 +110,7 @@ package struct ControllerRequestContext: Sendable {
     package var rights: Rights
     /// Whether the broker of the controller's own node asks, which knows everything that is committed.
     package var isLocal = false
-    /// The size of a client's request.
+    /// The size of a client's request, and of what is judged anew for it.
     package var byteCount = 0
     /// Whether deciding it may take seconds.
     package var isLarge: Bool { byteCount > 8 << 10 && client != nil }

@@ -33,7 +33,7 @@ struct EnvelopeHandler: APIHandler {
             var context = ControllerRequestContext(version: version, client: client, rights: rights) {
                 quota?.charge($0, $1)
             }
-            context.byteCount = body.readableBytes
+            context.byteCount = body.readableBytes + request.touchedByteCount(in: metadata.image)
             controller.decide(request, for: context, over: call.peer.id) { result in
                 let response: Inner.Response
                 switch result {

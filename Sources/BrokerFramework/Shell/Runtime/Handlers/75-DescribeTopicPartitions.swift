@@ -22,7 +22,7 @@ struct DescribeTopicPartitionsHandler: APIHandler {
             request.topics.isEmpty
             ? metadata.image.topics.names : Set(request.topics.map(\.name)).sorted(byName: \.self)
         guard let cursor = request.cursor else { return names }
-        return names.filter { $0 >= cursor.topicName }
+        return names.filter { !$0.precedesByBytes(cursor.topicName) }
     }
 
     func handle(_ request: DescribeTopicPartitionsRequest, _ call: Call<DescribeTopicPartitionsRequest>) {

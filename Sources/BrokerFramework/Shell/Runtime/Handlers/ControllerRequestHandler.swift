@@ -50,6 +50,7 @@ struct ControllerRequestHandler<Request: ControllerRequest>: APIHandler {
         // What is deleted has no name afterwards.
         let subjects = request.validateOnly ? [] : request.subjects(in: metadata.image)
         var context = ControllerRequestContext(call, quota)
+        context.byteCount += request.touchedByteCount(in: metadata.image)
         // Where this controller is not the active one, it goes on with this node's own rights.
         if comesFromNodes, call.rights.allows(.cluster(.clusterAction)), call.rights.allows(.cluster(.create)) {
             context.client = nil
