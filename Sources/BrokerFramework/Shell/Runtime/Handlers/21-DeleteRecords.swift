@@ -23,7 +23,10 @@ struct DeleteRecordsHandler: APIHandler {
                     guard !TopicName.isInternal(topic.name) else {
                         throw PartitionError(.invalidTopicException)
                     }
-                    return (Deletion(offset: wanted.offset), place)
+                    let deletion = Answers.Work { partition throws(PartitionError) in
+                        (partition, try partition.deleteRecords(before: wanted.offset))
+                    }
+                    return (deletion, place)
                 }
             }
         }
@@ -50,7 +53,7 @@ struct DeleteRecordsHandler: APIHandler {
             }
             return
         }
-        let checkpoint = Checkpoint(after: partitions.world.monotonicNanoseconds())
+        let deletedAt = partitions.world.monotonicNanoseconds()
         // It waits for the disk.
         partitions.workers.run {
             var answers = answers
@@ -59,12 +62,17 @@ struct DeleteRecordsHandler: APIHandler {
                 answers.note(
                     .failure(PartitionError(partition.isGone ? .notLeaderOrFollower : .requestTimedOut)), at: position)
             }
-            secure(answers, by: checkpoint, call)
+            secure(answers, deletedAt: deletedAt, call)
         }
     }
 
     /// What was told to be deleted must not be back after a crash, be it that an earlier request deleted it.
-    private func secure(_ answers: Answers, by checkpoint: Checkpoint, _ call: Call<DeleteRecordsRequest>) {
+    private func secure(_ answers: Answers, deletedAt: Int64, _ call: Call<DeleteRecordsRequest>) {
+        let checkpoint = SecuredAnswers.Work { partition throws(PartitionError) in
+            do { try partition.logs.checkpoint(after: deletedAt) } catch {
+                throw PartitionError(.kafkaStorageError, "\(error)")
+            }
+        }
         var round = PartitionRound(SecuredAnswers(response: answers.response))
         // One partition of each log directory.
         for (_, partition, _) in answers.deleted.once(by: { ObjectIdentifier($0.partition.logs) }) {
@@ -78,27 +86,14 @@ struct DeleteRecordsHandler: APIHandler {
         }
     }
 
-    private struct Deletion: PartitionWork {
-        /// −1 for all.
-        var offset: Offset
-
-        var use: RecordUse { .asTheyAre }
-
-        func carryOut(
-            on partition: Partition, room: inout Int
-        ) throws(PartitionError) -> (partition: Partition, logStart: Offset) {
-            (partition, try partition.deleteRecords(before: offset))
-        }
-    }
-
     private struct Answers: PartitionAnswers {
-        typealias Work = Deletion
+        typealias Work = PlainWork<(Partition, Offset)>
 
         var response: DeleteRecordsResponse
         /// What followers may still have.
         var deleted: [(position: RequestPosition, partition: Partition, logStart: Offset)] = []
 
-        mutating func note(_ result: Result<Deletion.Answer, PartitionError>, at position: RequestPosition) {
+        mutating func note(_ result: Result<(Partition, Offset), PartitionError>, at position: RequestPosition) {
             var answer = response.topics[position.topic].partitions[position.partition]
             switch result {
             case .success(let (partition, logStart)):
@@ -110,21 +105,8 @@ struct DeleteRecordsHandler: APIHandler {
         }
     }
 
-    /// Brings where the logs of a directory begin to its disk.
-    private struct Checkpoint: PartitionWork {
-        /// When everything was deleted, in monotonic nanoseconds.
-        var after: Int64
-        var use: RecordUse { .asTheyAre }
-
-        func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) {
-            do { try partition.logs.checkpoint(after: after) } catch {
-                throw PartitionError(.kafkaStorageError, "\(error)")
-            }
-        }
-    }
-
     private struct SecuredAnswers: PartitionAnswers {
-        typealias Work = Checkpoint
+        typealias Work = PlainWork<Void>
 
         var response: DeleteRecordsResponse
 

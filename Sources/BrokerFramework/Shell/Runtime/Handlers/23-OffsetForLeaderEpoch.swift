@@ -26,9 +26,10 @@ struct OffsetForLeaderEpochHandler: APIHandler {
                     }
                     // A few epochs of one partition may be asked for together.
                     guard repeatCount <= 1000 else { throw PartitionError(.invalidRequest) }
-                    return (
-                        EpochEndLookup(epoch: wanted.leaderEpoch, currentLeaderEpoch: wanted.currentLeaderEpoch), place
-                    )
+                    let lookup = Answers.Work { partition throws(PartitionError) in
+                        try partition.endOffset(of: wanted.leaderEpoch, currentLeaderEpoch: wanted.currentLeaderEpoch)
+                    }
+                    return (lookup, place)
                 }
             }
         }
@@ -36,7 +37,7 @@ struct OffsetForLeaderEpochHandler: APIHandler {
     }
 
     private struct Answers: PartitionAnswers {
-        typealias Work = EpochEndLookup
+        typealias Work = PlainWork<FetchedPartition.EpochEnd>
 
         var response: OffsetForLeaderEpochResponse
 

@@ -12,28 +12,21 @@ struct DescribeProducersHandler: APIHandler {
     }
 
     func handle(_ request: DescribeProducersRequest, _ call: Call<DescribeProducersRequest>) {
+        let lookup = Answers.Work { partition throws(PartitionError) in partition.log.activeProducers }
         var round = PartitionRound(Answers(request))
         for (topicIndex, topic) in round.answers.response.topics.enumerated() {
             for (index, wanted) in topic.partitions.enumerated() {
                 round.ask(for: .init(topic: topicIndex, partition: index)) { () throws(PartitionError) in
                     try call.rights.checkTopic(.read, topic.name)
-                    return (ProducerLookup(), try partitions.replica(of: topic.name, wanted.partitionIndex))
+                    return (lookup, try partitions.replica(of: topic.name, wanted.partitionIndex))
                 }
             }
         }
         round.finish(partitions.timers, for: call) { call.respond($0.response) }
     }
 
-    private struct ProducerLookup: PartitionWork {
-        var use: RecordUse { .asTheyAre }
-
-        func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) -> [ProducerState] {
-            partition.log.activeProducers
-        }
-    }
-
     private struct Answers: PartitionAnswers {
-        typealias Work = ProducerLookup
+        typealias Work = PlainWork<[ProducerState]>
 
         var response = DescribeProducersResponse()
 

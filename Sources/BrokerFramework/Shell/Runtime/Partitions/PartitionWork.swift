@@ -44,14 +44,11 @@ struct OffsetLookup: PartitionWork {
     }
 }
 
-/// Finds where the records of a leader epoch end.
-struct EpochEndLookup: PartitionWork {
-    var epoch: LeaderEpoch
-    var currentLeaderEpoch: LeaderEpoch
+/// Work that takes or leaves records as they are, and needs no room.
+struct PlainWork<Answer: Sendable>: PartitionWork {
+    var body: @Sendable (Partition) throws(PartitionError) -> Answer
 
     var use: RecordUse { .asTheyAre }
 
-    func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) -> FetchedPartition.EpochEnd {
-        try partition.endOffset(of: epoch, currentLeaderEpoch: currentLeaderEpoch)
-    }
+    func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) -> Answer { try body(partition) }
 }
