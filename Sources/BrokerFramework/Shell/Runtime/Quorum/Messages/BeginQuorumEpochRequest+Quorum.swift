@@ -34,9 +34,7 @@ extension BrokerWire.BeginQuorumEpochRequest: QuorumRequest {
             leaderID: header.leaderID ?? -1, leaderEpoch: header.leaderEpoch)
         return BrokerWire.BeginQuorumEpochResponse(
             topics: [.init(topicName: MetadataLog.partition.topic, partitions: [partition])],
-            nodeEndpoints: header.leaderAddresses(if: version >= 1).map {
-                .init(nodeID: $0.nodeID, host: $0.host, port: UInt16(clamping: $0.port))
-            })
+            nodeEndpoints: header.leaderAddresses(if: version >= 1).map { .init(nodeID: $0, host: $1, port: $2) })
     }
 
     package static func reply(_ response: BrokerWire.BeginQuorumEpochResponse) -> QuorumReply? {

@@ -62,7 +62,7 @@ extension BrokerWire.FetchRequest: QuorumRequest {
                 .init(topic: MetadataLog.partition.topic, topicID: MetadataLog.topicID, partitions: [partition])
             ],
             nodeEndpoints: header.leaderAddresses(if: version >= 16).map {
-                .init(nodeID: $0.nodeID, host: $0.host, port: Int32(clamping: $0.port))
+                .init(nodeID: $0, host: $1, port: Int32($2))
             })
     }
 

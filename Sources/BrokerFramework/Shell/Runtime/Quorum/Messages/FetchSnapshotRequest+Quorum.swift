@@ -37,9 +37,7 @@ extension BrokerWire.FetchSnapshotRequest: QuorumRequest {
             size: part.sizeInBytes, position: part.position, unalignedRecords: .bytes(reply.bytes))
         return BrokerWire.FetchSnapshotResponse(
             topics: [.init(name: MetadataLog.partition.topic, partitions: [partition])],
-            nodeEndpoints: header.leaderAddresses(if: version >= 1).map {
-                .init(nodeID: $0.nodeID, host: $0.host, port: UInt16(clamping: $0.port))
-            })
+            nodeEndpoints: header.leaderAddresses(if: version >= 1).map { .init(nodeID: $0, host: $1, port: $2) })
     }
 
     package static func reply(_ response: BrokerWire.FetchSnapshotResponse) -> QuorumReply? {

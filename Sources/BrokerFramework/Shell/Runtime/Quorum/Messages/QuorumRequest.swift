@@ -31,9 +31,9 @@ extension BrokerConsensus.ResponseHeader {
     }
 
     /// The leader's address, for `NodeEndpoints`.
-    func leaderAddresses(if hasPlace: Bool) -> [LeaderAddress] {
+    func leaderAddresses(if hasPlace: Bool) -> [(nodeID: Int32, host: String, port: UInt16)] {
         guard hasPlace, let leaderID, let endpoint = leaderEndpoints.first else { return [] }
-        return [(nodeID: leaderID, host: endpoint.host, port: endpoint.port)]
+        return [(nodeID: leaderID, host: endpoint.host, port: UInt16(clamping: endpoint.port))]
     }
 }
 
