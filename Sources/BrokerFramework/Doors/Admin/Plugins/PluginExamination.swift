@@ -29,21 +29,12 @@ struct PluginExamination {
             // Whether it encrypts well shows only with keys and certificates.
             if registration.kind == .tlsProvider { return ExamResult(omission: "there is no exam for this kind") }
             let transcript = ExamTranscript()
-            let violations =
-                registration.kind == .saslMechanism
-                ? await transcript.recording { await mechanismViolations } : transcript.recording { self.violations }
+            let violations = await transcript.recording { await examine() }
             return ExamResult(promises: transcript.promises, violations: violations)
         }
     }
 
-    private var mechanismViolations: [Violation] {
-        get async {
-            let made = Result<any SASLMechanism, any Error> { try registration.instance(lookup) }
-            return await SASLMechanismExam { try made.get() }.violations
-        }
-    }
-
-    private var violations: [Violation] {
+    private func examine() async -> [Violation] {
         switch registration.kind {
         case .partitioner:
             let claims = claims ?? Self.claims(of: try? registration.instance(lookup))
@@ -65,7 +56,10 @@ struct PluginExamination {
         // What it claims beyond its kind's promises is its author's business.
         case .groupAssignor: return GroupAssignorExam([]) { try registration.instance(lookup) }.violations
         case .quotaPolicy: return QuotaPolicyExam { try registration.instance(lookup) }.violations
-        case .saslMechanism, .tlsProvider: return []
+        case .saslMechanism:
+            let made = Result<any SASLMechanism, any Error> { try registration.instance(lookup) }
+            return await SASLMechanismExam { try made.get() }.violations
+        case .tlsProvider: return []
         }
     }
 
