@@ -121,23 +121,7 @@ struct AclOptions: ParsableArguments {
 
 extension AclOperation {
     /// As users write it: `alter-configs`.
-    var words: String {
-        switch self {
-        case .read: "read"
-        case .write: "write"
-        case .create: "create"
-        case .delete: "delete"
-        case .alter: "alter"
-        case .describe: "describe"
-        case .clusterAction: "cluster-action"
-        case .describeConfigs: "describe-configs"
-        case .alterConfigs: "alter-configs"
-        case .idempotentWrite: "idempotent-write"
-        case .createTokens: "create-tokens"
-        case .describeTokens: "describe-tokens"
-        case .twoPhaseCommit: "two-phase-commit"
-        }
-    }
+    var words: String { "\(self)".map { $0.isUppercase ? "-" + $0.lowercased() : String($0) }.joined() }
 }
 
 extension ResourceType {
