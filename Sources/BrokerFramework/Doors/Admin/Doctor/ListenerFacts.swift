@@ -57,13 +57,7 @@ struct ListenerFacts: Hashable, Sendable {
         _ address: BrokerAddress, nodeID: Int32?, _ logins: DoctorLogins, seconds: Double
     ) async throws(ClientError) -> Told {
         let configuration = ClientConfiguration(probing: address, by: logins.brokers, within: seconds)
-        let cluster = Cluster(configuration)
-        let metadata: ClusterMetadata
-        do { metadata = try await cluster.refreshAll() } catch {
-            await cluster.close()
-            throw error
-        }
-        await cluster.close()
+        let metadata = try await Cluster(configuration).refreshAll()
         var told = Told(
             clusterID: metadata.clusterID, brokerCount: metadata.brokers.count,
             advertised: (nodeID ?? metadata.brokers.keys.min()).flatMap { metadata.brokers[$0]?.address })
