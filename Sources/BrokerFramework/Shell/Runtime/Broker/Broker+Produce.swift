@@ -30,10 +30,14 @@ extension Broker {
     ) async throws(KafkaError) -> ProducedRecord {
         let record = Record(
             timestamp: timestamp ?? parts.world.wallTime(), key: key, value: value, headers: headers)
+        var builder = RecordBatchBuilder()
+        builder.append(record)
+        let batch = ProducedBatch(
+            builder.build(), version: Self.version, acks: .all, sender: Self.owner, isPlaced: true)
         let appended: AppendedBatch
         do throws(PartitionError) {
             let chosen = try parts.data.partitions.partition(for: record, of: topic, unless: partition)
-            appended = try await append(record, to: topic, chosen)
+            appended = try await perform(batch, on: topic, chosen)
         } catch { throw KafkaError(error) }
         if !appended.isAcknowledged, let error = await appended.failure() { throw KafkaError(error) }
         return ProducedRecord(partition: appended.partition.topic.partition, offset: appended.baseOffset)
@@ -76,17 +80,6 @@ extension Broker {
     /// Who sends, as plug-ins see it.
     private static let owner = LocalSender(
         RequestContext(principal: "User:BROKER", host: "in-process", listener: "in-process", clientID: nil))
-
-    /// On a network thread, as what clients send, or where plug-ins look at records.
-    private func append(
-        _ record: Record, to topic: String, _ number: PartitionIndex
-    ) async throws(PartitionError) -> AppendedBatch {
-        var builder = RecordBatchBuilder()
-        builder.append(record)
-        return try await perform(
-            ProducedBatch(builder.build(), version: Self.version, acks: .all, sender: Self.owner, isPlaced: true),
-            on: topic, number)
-    }
 
     /// Does what is to be done with a partition where it may be touched, as for a client.
     func perform<Work: PartitionWork>(
