@@ -172,7 +172,8 @@ struct ConsumeCommand: AsyncParsableCommand {
             let partitions = try await admin.partitions(partition, of: topic)
             Interruption.listen()
             let bounds = PartitionBounds(partitions: partitions, isolation: isolation, admin: admin)
-            let (starts, ends) = try await bounds.find(start: start, endsAtEnd: exit)
+            let ends: [TopicPartition: Offset] = exit ? try await bounds.offsets(.latest) : [:]
+            let starts = try await bounds.starts(at: start, ends: ends)
             var configuration = consumerConfiguration
             // An offset that is named is meant; any other place may be gone by the time it is read.
             configuration.offsetReset = if case .offset = start { .none } else { .earliest }

@@ -7,17 +7,14 @@ struct PartitionBounds {
     var isolation = IsolationLevel.readUncommitted
     var admin: AdminClient
 
-    /// - Parameter endsAtEnd: whether to end at what is the end now.
-    /// - Returns: where to begin, and the offsets at which to end if it is to.
-    func find(
-        start: StartPosition, endsAtEnd: Bool
-    ) async throws(ClientError) -> (starts: [TopicPartition: SeekPosition], ends: [TopicPartition: Offset]) {
-        let ends: [TopicPartition: Offset] = endsAtEnd ? try await offsets(.latest) : [:]
+    /// Where to begin. The ends are asked for unless they are given.
+    func starts(
+        at start: StartPosition, ends: [TopicPartition: Offset]
+    ) async throws(ClientError) -> [TopicPartition: SeekPosition] {
         switch start {
-        case .beginning: return (forAll(SeekPosition.beginning), ends)
-        case .timestamp(let time): return (forAll(SeekPosition.timestamp(time)), ends)
-        case .end, .offset, .last:
-            return (try await offsets(of: start, ends: ends).mapValues(SeekPosition.offset), ends)
+        case .beginning: return forAll(SeekPosition.beginning)
+        case .timestamp(let time): return forAll(SeekPosition.timestamp(time))
+        case .end, .offset, .last: return try await offsets(of: start, ends: ends).mapValues(SeekPosition.offset)
         }
     }
 
