@@ -42,7 +42,9 @@ struct ListOffsetsHandler: APIHandler {
                     let name = TopicPartition(topic: topic.name, partition: wanted.partitionIndex)
                     guard !repeated.contains(name) else { throw PartitionError(.invalidRequest) }
                     let query = OffsetQuery(Timestamp(wanted.timestamp), isOfFollower: isOfFollower)
-                    guard call.version >= query.firstVersion else { throw PartitionError(.unsupportedVersion) }
+                    guard call.version >= OffsetQuery.firstVersion(for: wanted.timestamp) else {
+                        throw PartitionError(.unsupportedVersion)
+                    }
                     return (
                         OffsetLookup(
                             query: query, isolation: isolation, currentLeaderEpoch: wanted.currentLeaderEpoch),

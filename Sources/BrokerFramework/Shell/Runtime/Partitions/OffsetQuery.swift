@@ -6,16 +6,12 @@ package enum OffsetQuery: Hashable, Sendable {
     case latest
     /// The end of the log, committed or not: the latest for a follower.
     case logEnd
-    /// The log start offset.
+    /// The log start offset, which is also the first on this broker's own disk (KIP-405).
     case earliest
     /// The record with the largest timestamp (KIP-734).
     case maxTimestamp
-    /// The first offset on this broker's own disk (KIP-405); without tiered storage the log start offset.
-    case earliestLocal
-    /// The last offset that was moved to tiered storage (KIP-1005): there is none.
-    case latestTiered
-    /// The first offset that waits to be moved to tiered storage (KIP-1023): there is none.
-    case earliestPendingUpload
+    /// The last offset in tiered storage (KIP-1005), or the first that waits for it (KIP-1023): there is none.
+    case tiered
     /// The first record with this timestamp or a later one.
     case timestamp(Timestamp)
 
@@ -23,11 +19,9 @@ package enum OffsetQuery: Hashable, Sendable {
     package init(_ timestamp: Timestamp, isOfFollower: Bool = false) {
         switch timestamp {
         case -1: self = isOfFollower ? .logEnd : .latest
-        case -2: self = .earliest
+        case -2, -4: self = .earliest
         case -3: self = .maxTimestamp
-        case -4: self = .earliestLocal
-        case -5: self = .latestTiered
-        case -6: self = .earliestPendingUpload
+        case -5, -6: self = .tiered
         default: self = .timestamp(timestamp)
         }
     }
@@ -36,19 +30,18 @@ package enum OffsetQuery: Hashable, Sendable {
     var needsCommitted: Bool {
         switch self {
         case .latest, .maxTimestamp, .timestamp: true
-        case .logEnd, .earliest, .earliestLocal, .latestTiered, .earliestPendingUpload: false
+        case .logEnd, .earliest, .tiered: false
         }
     }
 
-    /// The first version of ListOffsets that knows the query.
-    package var firstVersion: Int16 {
-        switch self {
-        case .latest, .logEnd, .earliest: 1
-        case .timestamp(let time): time < 0 ? .max : 1
-        case .maxTimestamp: 7
-        case .earliestLocal: 8
-        case .latestTiered: 9
-        case .earliestPendingUpload: 11
+    /// The first version of ListOffsets that knows a timestamp.
+    static func firstVersion(for timestamp: Int64) -> Int16 {
+        switch timestamp {
+        case -3: 7
+        case -4: 8
+        case -5: 9
+        case -6: 11
+        default: timestamp < -2 ? .max : 1
         }
     }
 }

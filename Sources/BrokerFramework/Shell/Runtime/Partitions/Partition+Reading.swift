@@ -238,13 +238,13 @@ extension Partition {
         do throws(LogError) {
             switch query {
             case .latest: return FoundOffset(offset: end(isolation), leaderEpoch: leaderEpoch)
-            case .earliest, .earliestLocal:
+            case .earliest:
                 let start = log.logStartOffset
                 return FoundOffset(offset: start, leaderEpoch: log.epoch(for: start) ?? -1)
             case .maxTimestamp:
                 return try readable(log.offsetOfMaxTimestamp(decompressing: decompressed), isolation)
             case .logEnd: return FoundOffset(offset: log.logEndOffset, leaderEpoch: leaderEpoch)
-            case .latestTiered, .earliestPendingUpload: return nil
+            case .tiered: return nil
             case .timestamp(let timestamp):
                 return try readable(log.offset(atOrAfter: timestamp, decompressing: decompressed), isolation)
             }

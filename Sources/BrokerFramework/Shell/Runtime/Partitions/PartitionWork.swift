@@ -33,7 +33,7 @@ struct OffsetLookup: PartitionWork {
 
     var use: RecordUse {
         switch query {
-        case .latest, .logEnd, .earliest, .earliestLocal, .latestTiered, .earliestPendingUpload: .asTheyAre
+        case .latest, .logEnd, .earliest, .tiered: .asTheyAre
         case .maxTimestamp, .timestamp: .lookingInside
         }
     }
