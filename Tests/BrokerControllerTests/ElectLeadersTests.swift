@@ -112,4 +112,14 @@ struct ElectLeadersTests {
         try cluster.commit(cluster.controller.register(broker, nextOffset: 100, recovered: [empty]).records)
         #expect(try cluster.topic("t").partitions[0].leader == 2)
     }
+
+    @Test func `nor does it where the metadata has no directories, and it is back first`() throws {
+        var cluster = try cluster()
+        try cluster.commit([.featureLevel(.init(name: "metadata.version", featureLevel: 14))])
+        for broker: NodeID in [2, 1] { try cluster.commit(cluster.controller.fence(broker)) }
+        let empty = RecoveredLog(try cluster.topic("t").id, 0, ends: [.none], isDamaged: true)
+        let broker = try #require(cluster.controller.image.brokers[1])
+        try cluster.commit(cluster.controller.register(broker, nextOffset: 100, recovered: [empty]).records)
+        #expect(try cluster.topic("t").partitions[0].isr == [2])
+    }
 }

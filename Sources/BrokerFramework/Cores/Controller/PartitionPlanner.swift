@@ -109,7 +109,7 @@ struct PartitionPlanner {
                 let others = next.replicasBeforeReassignment.filter { $0 != broker && brokers[$0] != nil }
                 if let other = others.first(where: live.contains) {
                     (next.isr, next.leaderRecoveryState) = ([other], 1)
-                } else if let other = others.first, isDiskGone(partition, of: broker) {
+                } else if let other = others.first, isDiskGone(partition, of: broker) || !image.hasDirectories {
                     next.isr = [other]
                 }
             }
