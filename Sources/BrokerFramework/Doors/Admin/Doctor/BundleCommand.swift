@@ -46,13 +46,15 @@ struct BundleCommand: AsyncParsableCommand {
             try ServerConfiguration.layers(file: properties, data: nil, port: nil, http: nil, overrides: []),
             schema: AdminPlugins.schemas.broker
         ).values
-        // It would go out in the clear.
-        let token = values["http.listener"]?.hasPrefix("https://") == true ? nil : values["http.token"]
+        let own = values["http.listener"] ?? ":9644"
+        let isKnown = own.contains(":") && !own.hasSuffix(":0")
+        // It would go out in the clear, or to another broker.
+        let token = own.hasPrefix("https://") || !isKnown && self.http == nil ? nil : values["http.token"]
         for question in Self.questions + details() {
             let (said, code) = ask(question)
             write("broker " + question.joined(separator: " "), said.map(Self.redacted), ended: code.map { Int($0) })
         }
-        let listener = values["http.listener"].flatMap { $0.contains(":") && !$0.hasSuffix(":0") ? $0 : nil } ?? ":9644"
+        let listener = isKnown ? own : ":9644"
         let http =
             http ?? listener.replacing(/^(https?:\/\/)?/, with: "").replacing(/^(0\.0\.0\.0)?:/, with: "localhost:")
         guard let address = try? BrokerAddress.list(http).first else {

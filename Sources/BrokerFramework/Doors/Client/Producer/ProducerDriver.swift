@@ -38,12 +38,12 @@ final class ProducerDriver: Sendable {
         /// Set when no more records are taken.
         var refusal: ClientError?
         var isStopped = false
-        /// Batches that the core is done with, and whose waiters are still to be told.
-        var unsettled: Set<Int> = []
+        /// Batches that the core is done with, and whose waiters are still to be told: how many of each id, which halves share.
+        var unsettled: [Int: Int] = [:]
 
         /// Keeps a flush waiting for them until `settle` has had them.
         mutating func hold(_ deliveries: [BatchDelivery<Waiter>]) {
-            for delivery in deliveries { unsettled.insert(delivery.batch.id) }
+            for delivery in deliveries { unsettled.add(1, to: delivery.batch.id) }
         }
 
         mutating func abandon(_ error: ClientError) -> [BatchDelivery<Waiter>] {
@@ -277,8 +277,8 @@ final class ProducerDriver: Sendable {
             }
         }
         let woken = state.withLock { state in
-            for delivery in deliveries { state.unsettled.remove(delivery.batch.id) }
-            let oldest = state.unsettled.min() ?? Int.max
+            for delivery in deliveries { state.unsettled.add(-1, to: delivery.batch.id) }
+            let oldest = state.unsettled.keys.min() ?? Int.max
             var woken = exchange(&state.memoryWaiters, with: [])
             state.flushWaiters.removeAll { waiter in
                 guard oldest >= waiter.mark, state.core.isFlushed(waiter.mark) else { return false }

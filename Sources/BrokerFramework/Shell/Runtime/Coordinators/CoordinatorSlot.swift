@@ -156,7 +156,8 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         try state.withLock { state throws(KafkaError) in
             try checkPhase()
             if state.armed == deadline { state.armed = nil }
-            state.shard.passed(to: now) { key, time in arrivals.withLock { $0[Array(key.utf8)]?.first ?? .max <= time }
+            state.shard.passed(to: now) { key, time in
+                arrivals.withLock { $0[Array(key.utf8)]?.first ?? .max <= time }
             }
             return carryOut(&state, now)
         }

@@ -197,12 +197,11 @@ package struct BatchAdmission: Sendable {
     private func payload(
         of batch: RecordBatch, room: inout Int, affording affordable: Int
     ) throws(PartitionError) -> ByteBuffer {
-        let (compression, most) = (
-            batch.header.attributes.compression, min(Self.decompressedByteCountLimit, affordable)
-        )
+        let compression = batch.header.attributes.compression
         if compression == .none { return batch.payload }
         guard batch.payload.readableBytes <= room else { throw PartitionError.lackOfRoom }
         let codec = try codec(for: compression)
+        let most = min(Self.decompressedByteCountLimit, affordable)
         var payload = ByteBuffer()
         do {
             try codec.decompress(batch.payload, limit: min(most, room), into: &payload)
