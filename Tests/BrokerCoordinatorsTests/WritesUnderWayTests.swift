@@ -254,4 +254,38 @@ struct WritesUnderWayTests {
         #expect(bench.deleted(deletion) == code)
         #expect(bench.shard.committed("g", "t", 0)?.offset == 1)
     }
+
+    @Test func `of heartbeats that have waited one step takes half a million partitions, and the rest ask again`() {
+        let (bench, topics) = (GroupBench(), BenchTopics(["t": 1]))
+        var (first, second) = (BenchConsumer(id: "a"), BenchConsumer(id: "b"))
+        bench.heartbeat(&first, topics)
+        bench.holdsWrites = true
+        bench.heartbeat(&second, topics)
+        var request = ConsumerGroupHeartbeatRequest(groupID: "g", memberID: "a", memberEpoch: 99)
+        request.subscribedTopicNames = ["t"]
+        request.topicPartitions = [.init(topicID: .zero, partitions: Array(repeating: 0, count: 250_000))]
+        let heartbeat = ConsumerHeartbeat(
+            request: request, client: GroupClient(id: "c", address: ""), topics: topics.now, newID: "",
+            sessionTimeout: 45_000, interval: 5_000)
+        let calls = (0..<3).map { _ in bench.call() }
+        for call in calls { bench.shard.heartbeat(heartbeat, call, at: bench.now) }
+        release(bench)
+        let refusals = calls.map { call in
+            first.call = call
+            bench.hear(&first)
+            return first.refusal
+        }
+        #expect(refusals == [.fencedMemberEpoch, .fencedMemberEpoch, .coordinatorLoadInProgress])
+    }
+
+    @Test func `a pattern from the log is compiled by its first search`() throws {
+        let (bench, topics) = (GroupBench(), BenchTopics(["t": 1, "u": 1]))
+        var consumer = BenchConsumer(id: "a", topics: nil, pattern: "(?:.?){300}t")
+        bench.heartbeat(&consumer, topics)
+        let matchers = try bench.reloaded().outdatedPatterns(of: "g", topics.now, at: bench.now)
+        var search = TopicSearch(matchers, among: topics.names, version: 1, at: 0)
+        #expect(!search.isCostly)
+        _ = search.advance()
+        #expect(search.isCostly && search.finished().map(\.names) == [["t"]])
+    }
 }

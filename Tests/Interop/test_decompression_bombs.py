@@ -1,5 +1,6 @@
 """A megabyte that unpacks to a gigabyte is refused soon, and without the memory."""
 import struct
+import subprocess
 import time
 import zlib
 
@@ -8,7 +9,7 @@ import lz4.frame
 import pytest
 import zstandard
 
-from broker import PROMPT
+from broker import PROMPT, until
 from bystander import MIB, Watch
 from conftest import create_topic
 from records import GZIP, LZ4, SNAPPY, XERIAL, ZSTD, Record, batch, now, varint
@@ -113,3 +114,20 @@ def test_a_batch_with_too_much_in_it_gets_the_error_at_which_java_splits_it(star
     broker = start_broker()
     with broker.connect(timeout=60) as wire:
         assert produce(wire, create_topic(broker), batch([record] * count, codec=ZSTD)).error == MESSAGE_TOO_LARGE
+
+
+def test_a_broker_with_little_memory_takes_what_it_can_compact(start_broker):
+    broker = start_broker({"log.cleaner.backoff.ms": 100})
+    broker.prefix = ("unshare", "-m", "sh", "-c",
+                     f'mount -t tmpfs x /sys/fs/cgroup && echo {512 * MIB} >/sys/fs/cgroup/memory.max && exec "$@"', "sh")
+    if subprocess.run([*broker.prefix, "true"], capture_output=True).returncode:
+        pytest.skip("needs a control group of its own")
+    broker.restart()
+    names = [create_topic(broker, cleanup_policy=policy, segment_ms=1) for policy in ("compact", "compact,delete")]
+    large, larger = (batch([Record(bytes(MIB), b"%d" % (key % 30)) for key in range(count)], codec=ZSTD) for count in (31, 33))
+    with broker.connect(timeout=60) as wire:
+        for name in names:
+            last = batch([Record(b"", b"last", timestamp=now() + 9999)])
+            assert [produce(wire, name, each).error for each in (larger, large, last)] == [MESSAGE_TOO_LARGE, 0, 0]
+    until(lambda: broker.log(99).count("compacted a log") >= 2, 60, what="both passes")
+    assert broker.peak_rss() < 300 * MIB

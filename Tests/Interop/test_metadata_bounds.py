@@ -113,3 +113,18 @@ def test_a_registration_that_the_network_has_held_up_does_not_replace_the_next(s
         old.call(REGISTRATION, 3, broker=77)
         with pytest.raises(Closed):
             old.call(REGISTRATION, 3, broker=0)
+
+
+def test_a_wrong_epoch_costs_no_metadata_behind_the_snapshot(start_broker):
+    broker = start_broker({"metadata.log.max.record.bytes.between.snapshots": 8000})
+    metadata = broker.data / "__cluster_metadata-0"
+    until(lambda: create_topic(broker) and any(int(each.name[:20]) for each in metadata.glob("*.checkpoint")), 30)
+    late = create_topic(broker.restart())
+    broker.stop()
+    epochs = metadata / "leader-epoch-checkpoint"
+    epochs.write_text(epochs.read_text().replace("\n1 ", "\n0 "))
+    with pytest.raises(AssertionError, match="Move leader-epoch-checkpoint"):
+        broker.start()
+    epochs.unlink()
+    with broker.start().connect() as wire:
+        assert wire.call(CREATE_TOPICS, 5, topics=[{"name": late}]).topics[0].error == 36
