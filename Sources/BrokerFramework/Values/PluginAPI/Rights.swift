@@ -2,43 +2,32 @@
 ///
 /// What it was not asked is denied: between the question and the answer a topic or group may have appeared of which
 /// nothing is known.
-package struct Rights: Sendable {
-    private enum Answers: Sendable {
-        /// Everything is allowed, whatever it is.
-        case everything
-        /// Whether each is allowed.
-        case known([AuthorizableAction: Bool])
-        /// Each is found out when it is wanted.
-        case asked(@Sendable (AuthorizableAction) -> Bool)
-    }
-
-    private let answers: Answers
-
+package enum Rights: Sendable {
     /// Of an authorizer that denies nothing, and so need not be asked.
-    package static let everything = Rights(answers: .everything)
-
-    private init(answers: Answers) { self.answers = answers }
+    case everything
+    /// Whether each is allowed.
+    case known([AuthorizableAction: Bool])
+    /// Each is found out when it is wanted.
+    case asked(@Sendable (AuthorizableAction) -> Bool)
 
     /// Of an authorizer that is quick to ask: nothing is gathered beforehand, however much a request names.
-    package init(asking isAllowed: @escaping @Sendable (AuthorizableAction) -> Bool) {
-        self.init(answers: .asked(isAllowed))
-    }
+    package init(asking isAllowed: @escaping @Sendable (AuthorizableAction) -> Bool) { self = .asked(isAllowed) }
 
     package init(_ actions: [AuthorizableAction], _ results: [AuthorizationResult]) {
         let answers = actions.enumerated().lazy.map { ($1, $0 < results.count && results[$0] == .allowed) }
-        self.init(answers: .known(Dictionary(answers) { $0 && $1 }))
+        self = .known(Dictionary(answers) { $0 && $1 })
     }
 
     /// False for an action that is denied only because the authorizer was not asked about it.
     package func covers(_ action: AuthorizableAction) -> Bool {
-        if case .known(let answers) = answers { answers[action] != nil } else { true }
+        if case .known(let answers) = self { answers[action] != nil } else { true }
     }
 
     /// Whether rights are needed, and none of them is there.
     ///
     /// - Parameter actions: not asked for when everything is allowed.
     package func denyAll(of actions: () -> [AuthorizableAction]) -> Bool {
-        if case .everything = answers { return false }
+        if case .everything = self { return false }
         let actions = actions()
         return !actions.isEmpty && !actions.contains { allows($0) }
     }
@@ -47,7 +36,7 @@ package struct Rights: Sendable {
     ///
     /// - Parameter action: not made when everything is allowed.
     package func allows(_ action: @autoclosure () -> AuthorizableAction) -> Bool {
-        switch answers {
+        switch self {
         case .everything: true
         case .known(let answers): answers[action()] == true
         case .asked(let isAllowed): isAllowed(action())
