@@ -24,10 +24,10 @@ public struct PluginRegistration: Sendable {
     public init<P: Plugin>(_ plugin: P.Type, as name: String? = nil) {
         let name = name ?? P.name
         let prefix = "\(P.kind.prefix).\(name)"
-        self.init(
-            P.kind, name: name, summary: P.summary, typeName: String(reflecting: P.self),
-            definitions: P.Configuration.schema.definitions(prefix: prefix)
-        ) { lookup, context throws(PluginError) in
+        (self.kind, self.name, self.summary) = (P.kind, name, P.summary)
+        describeType = { String(reflecting: P.self) }
+        definitions = P.Configuration.schema.definitions(prefix: prefix)
+        make = { lookup, context throws(PluginError) in
             let schema = P.Configuration.schema
             let configuration = try schema.configuration(prefix: prefix, lookup: lookup)
             do throws(PluginError) { return try P.instance(configuration, in: context) } catch {
@@ -46,23 +46,12 @@ public struct PluginRegistration: Sendable {
         typeName: @autoclosure @escaping @Sendable () -> String, definitions: [ConfigDefinition] = [],
         make: @escaping Maker
     ) {
-        self.init(kind, name: name, summary: summary, typeName: typeName(), definitions: definitions) {
-            lookup, _ throws(PluginError) in
-            try make(lookup)
-        }
-    }
-
-    private init(
-        _ kind: PluginKind, name: String, summary: String,
-        typeName: @autoclosure @escaping @Sendable () -> String, definitions: [ConfigDefinition],
-        makeInContext make: @escaping @Sendable (ConfigLookup, PluginContext) throws(PluginError) -> any Sendable
-    ) {
         self.kind = kind
         self.name = name
         self.summary = summary
         describeType = typeName
         self.definitions = definitions
-        self.make = make
+        self.make = { lookup, _ throws(PluginError) in try make(lookup) }
     }
 
     /// An instance with the options that are found.
