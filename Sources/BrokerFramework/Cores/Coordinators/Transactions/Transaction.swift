@@ -54,13 +54,6 @@ package struct Transaction: Hashable, Sendable {
     /// Whose producer has last begun with this id, or ended a transaction; empty if unknown. Not written down.
     var owner = ""
 
-    /// A transactional id that nobody has used before.
-    init(producerID: ProducerID, timeout: Int32, at now: Timestamp) {
-        self.producerID = producerID
-        self.timeout = timeout
-        updated = now
-    }
-
     /// The last epoch that a client is given; one more is left, to shut it out.
     static let lastEpoch = ProducerEpoch.max - 1
 
@@ -164,7 +157,7 @@ extension Transaction {
         guard let state = State(rawValue: value.transactionStatus) else { return nil }
         self.init(
             producerID: value.producerID, timeout: value.transactionTimeoutMs,
-            at: Timestamp(value.transactionLastUpdateTimestampMs))
+            updated: Timestamp(value.transactionLastUpdateTimestampMs))
         self.state = state
         epoch = value.producerEpoch
         previousProducerID = value.previousProducerID

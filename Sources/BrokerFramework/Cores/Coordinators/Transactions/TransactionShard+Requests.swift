@@ -41,7 +41,7 @@ extension TransactionShard {
         }
         if mustWait(for: id, .begin(request, fresh: fresh, call)) { return }
         let known =
-            transactions[id] ?? Transaction(producerID: fresh, timeout: request.transactionTimeoutMs, at: now.wall)
+            transactions[id] ?? Transaction(producerID: fresh, timeout: request.transactionTimeoutMs, updated: now.wall)
         guard transactions[id] != nil || memory.hasRoom(for: known.byteCount(as: id), .small) else {
             return refuse(call, .policyViolation)
         }

@@ -11,10 +11,8 @@ package struct LeaderEpochs: Hashable, Sendable {
 
     package private(set) var entries: [Entry] = []
 
-    package init() {}
-
     /// Reads entries in order; those that do not grow win over the ones before, as when they are assigned.
-    package init(_ entries: [Entry]) {
+    package init(_ entries: [Entry] = []) {
         for entry in entries { assign(entry.epoch, startOffset: entry.startOffset) }
     }
 

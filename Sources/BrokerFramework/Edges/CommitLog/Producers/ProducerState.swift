@@ -30,8 +30,6 @@ package struct ProducerState: Hashable, Sendable {
     /// How many sequence numbers up to the last have come here without a gap, as far as is known: no snapshot has this.
     private(set) var unbrokenCount: Int32 = 0
 
-    init(producerID: ProducerID) { self.producerID = producerID }
-
     var isForgettable: Bool { transactionStart == nil && !RouterProducerID.contains(producerID) }
     package var lastSequence: Int32 { batches.last?.lastSequence ?? -1 }
     package var lastOffset: Offset { batches.last?.lastOffset ?? -1 }
