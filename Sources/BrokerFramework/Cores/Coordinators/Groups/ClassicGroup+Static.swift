@@ -9,7 +9,7 @@ extension ClassicGroup {
         guard let previous = members[oldID] else { return }
         let memberID = join.newMemberID
         refuseCalls(of: previous, .fencedInstanceId, &context)
-        swap(previous, for: memberID)
+        seat(previous, as: memberID, inPlaceOf: oldID)
         context.cancel(.member(oldID), of: id)
         park(join, at: memberID, &context)
         if let member = members[memberID] { keepAlive(member, &context) }
@@ -37,12 +37,12 @@ extension ClassicGroup {
     }
 
     /// Gives `member` another id, and with it everything the old one had: its place, its assignment, the lead.
-    private mutating func swap(_ member: ClassicMember, for memberID: String) {
+    private mutating func seat(_ member: ClassicMember, as memberID: String, inPlaceOf oldID: String) {
         var renamed = member
         (renamed.id, renamed.isNew, renamed.join, renamed.sync) = (memberID, false, nil, nil)
-        let wasLeader = leader == member.id
-        let awaitsSync = pendingSyncs.contains(member.id)
-        remove(member.id)
+        let wasLeader = leader == oldID
+        let awaitsSync = pendingSyncs.contains(oldID)
+        remove(oldID)
         add(renamed)
         if wasLeader { leader = memberID }
         if awaitsSync { pendingSyncs.insert(memberID) }
@@ -56,15 +56,9 @@ extension ClassicGroup {
         guard members[memberID]?.join?.call == join.call else { return }
         let isLeader = leader == memberID
         if let failure {
-            var old = previous
-            old.join = nil
-            old.sync = nil
-            if pendingSyncs.contains(memberID) { pendingSyncs.insert(old.id) }
-            remove(memberID)
-            add(old)
-            if isLeader { leader = old.id }
+            seat(previous, as: previous.id, inPlaceOf: memberID)
             context.cancel(.member(memberID), of: id)
-            keepAlive(old, &context)
+            keepAlive(previous, &context)
             return refuse(join, failure, memberID: memberID, &context)
         }
         update(memberID) { $0.join = nil }
