@@ -63,11 +63,12 @@ extension RaftReplica {
 
     private mutating func pollLeader() {
         guard case .leader(let leader) = role else { return }
-        if let deadline = leader.checkQuorumDeadline, deadline <= now { return becomeResigned(after: leader) }
+        if let deadline = leader.checkQuorumDeadline, deadline <= now { return resignIfLeader() }
         advanceLeaderHighWatermark()
         completeParkedFetches()
         introduceLeader()
-        resignIfRemoved()
+        // A leader that was removed goes when that is committed, and not before: nobody else might know of it.
+        if !isVoter, !voterHistory.changes(from: highWatermark) { resignIfLeader() }
     }
 
     /// Tells voters that are silent who leads.

@@ -31,7 +31,7 @@ extension RaftReplica {
     mutating func beginShutdown(timeoutMilliseconds: Int64) {
         guard shutdownDeadline == nil else { return }
         shutdownDeadline = now.addingReportingOverflow(max(0, timeoutMilliseconds)).partialValue
-        if case .leader(let leader) = role { becomeResigned(after: leader) }
+        resignIfLeader()
     }
 
     /// Ends the replica once nobody needs it: all know that it leads no more, or time is up.

@@ -99,7 +99,8 @@ extension RaftReplica {
         flushLog()
     }
 
-    mutating func becomeResigned(after leader: Leader) {
+    mutating func resignIfLeader() {
+        guard case .leader(let leader) = role else { return }
         become(
             .resigned(
                 Resigned(
@@ -115,11 +116,6 @@ extension RaftReplica {
             return nil
         }
         return epoch + 1
-    }
-
-    mutating func resign(epoch: Int32) {
-        guard case .leader(let leader) = role, leader.epoch == epoch else { return }
-        becomeResigned(after: leader)
     }
 }
 

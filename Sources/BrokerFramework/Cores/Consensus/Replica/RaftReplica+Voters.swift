@@ -45,10 +45,4 @@ extension RaftReplica {
 
     /// Begins anew in this epoch: the voters have said no, or are others now.
     mutating func waitForElection() { become(newUnattached(votedFor: election.votedFor)) }
-
-    /// A leader that was removed goes when that is committed, and not before: nobody else might know of it.
-    mutating func resignIfRemoved() {
-        guard case .leader(let leader) = role, !isVoter, !voterHistory.changes(from: highWatermark) else { return }
-        becomeResigned(after: leader)
-    }
 }

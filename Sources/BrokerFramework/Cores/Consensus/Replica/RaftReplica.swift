@@ -99,7 +99,7 @@ package struct RaftReplica: Sendable {
         case .requestFailed(let correlation, let isGone): failed(correlation, isGone: isGone)
         case .nodeIsGone(let node): leaderIsGone(node)
         case .appended(let epoch, let recordCount): appended(recordCount, epoch: epoch)
-        case .resignationRequested(let epoch): resign(epoch: epoch)
+        case .resignationRequested(let epoch): if epoch == self.epoch { resignIfLeader() }
         case .votersAppended(let epoch, let voters): votersAppended(voters, epoch: epoch)
         case .votersRead(let voters, let offset): votersRead(voters, at: offset)
         case .logFlushed(let token): flushes.complete(token)
