@@ -10,14 +10,8 @@ enum Invariant: String {
     case startsOnce
 
     /// Stops the process if `holds` is false; in release builds too.
-    @inline(__always)
     func require(_ holds: Bool, _ detail: @autoclosure () -> String = "") {
-        if !holds { fail(detail()) }
-    }
-
-    @inline(never)
-    private func fail(_ detail: String) -> Never {
-        preconditionFailure("Raft invariant \(rawValue) does not hold. \(detail)")
+        if !holds { preconditionFailure("Raft invariant \(rawValue) does not hold. \(detail())") }
     }
 }
 

@@ -57,7 +57,10 @@ extension RaftReplica {
     private mutating func requestVotes(_ ballots: Ballots, isPreVote: Bool) {
         for voter in voters.voters
         where voter.key.id != local.id && ballots.isWaitingFor(voter.key.id) && outbound.isReady(voter.key.id) {
-            send(voteRequest(to: voter, isPreVote: isPreVote), to: voter.key.id, endpoints: voter.endpoints)
+            let request = VoteRequest(
+                clusterID: clusterID, voterID: voter.key.id, voterDirectoryID: voter.key.directoryID, candidate: local,
+                epoch: epoch, logEnd: log.end, isPreVote: isPreVote)
+            send(.vote(request), to: voter.key.id, endpoints: voter.endpoints)
         }
     }
 

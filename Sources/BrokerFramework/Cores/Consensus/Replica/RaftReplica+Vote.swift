@@ -124,11 +124,4 @@ extension RaftReplica {
     }
 
     static var electionBackoffBaseMilliseconds: Int64 { 100 }
-
-    func voteRequest(to voter: Voter, isPreVote: Bool) -> RaftRequest {
-        .vote(
-            VoteRequest(
-                clusterID: clusterID, voterID: voter.key.id, voterDirectoryID: voter.key.directoryID, candidate: local,
-                epoch: epoch, logEnd: log.end, isPreVote: isPreVote))
-    }
 }

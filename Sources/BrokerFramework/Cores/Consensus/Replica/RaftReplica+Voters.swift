@@ -18,10 +18,8 @@ extension RaftReplica {
     mutating func votersAppended(_ next: VoterSet, epoch: Int32) {
         Invariant.appendsWhatItMay.require(refusal(toChangeTo: next, epoch: epoch) == nil)
         let offset = log.endOffset
-        log.append(BatchSpan(baseOffset: offset, endOffset: offset + Int64(Self.votersRecordCount), epoch: epoch))
-        voterHistory.add(next, at: offset)
-        votersChanged(at: offset)
-        flushLog()
+        appended(Self.votersRecordCount, epoch: epoch)
+        votersRead(next, at: offset)
     }
 
     mutating func votersRead(_ next: VoterSet, at offset: Int64) {
