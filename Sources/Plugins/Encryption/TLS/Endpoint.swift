@@ -47,8 +47,7 @@ struct Endpoint: TLSEndpoint {
             let name = isUntold ? nil : host.map { $0.hasSuffix(".") ? String($0.dropLast()) : $0 }
             let handler = try trusted.client(contexts.next(), name: name, checksName: settings.checksHost)
             try pipeline.addHandler(handler)
-            try pipeline.addHandler(HandshakeProblem())
-            return try pipeline.addHandler(CertificateCheck(handler))
+            return try pipeline.addHandler(HandshakeCheck(handler))
         }
         let note = RequestedHost()
         let reader = ByteToMessageHandler(
@@ -57,8 +56,7 @@ struct Endpoint: TLSEndpoint {
                 return loop.makeCompletedFuture {
                     let handler = try trusted.server(contexts.next())
                     try pipeline.addHandler(handler, position: .after(note))
-                    try pipeline.addHandlers(
-                        [HandshakeProblem(), CertificateCheck(handler)], position: .after(handler))
+                    try pipeline.addHandler(HandshakeCheck(handler), position: .after(handler))
                 }
             })
         try pipeline.addHandlers([reader, note])

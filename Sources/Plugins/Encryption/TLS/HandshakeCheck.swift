@@ -1,11 +1,32 @@
 import BrokerPluginAPI
 import NIOCore
 import NIOSSL
+import NIOTLS
 
-/// Says in an administrator's words why two sides do not come together: BoringSSL's have numbers and lines of C.
-final class HandshakeProblem: ChannelInboundHandler {
+#if canImport(Glibc)
+    import Glibc
+#elseif canImport(Musl)
+    import Musl
+#else
+    import Darwin
+#endif
+
+/// Ends a connection whose other side has shown a certificate that BoringSSL is content with, and should not be.
+final class HandshakeCheck: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
+    private let handler: NIOSSLHandler
 
+    init(_ handler: NIOSSLHandler) { self.handler = handler }
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        // Only a whole handshake looks at that, not one that resumes a session.
+        if event is TLSUserEvent, let flaw = handler.peerCertificate?.flaw {
+            return context.fireErrorCaught(PluginError.reject("its certificate \(flaw)"))
+        }
+        context.fireUserInboundEventTriggered(event)
+    }
+
+    /// Says in an administrator's words why two sides do not come together: BoringSSL's have numbers and lines of C.
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         context.fireErrorCaught(Self.words(for: error).map { PluginError.reject($0) } ?? error)
     }
@@ -41,4 +62,10 @@ final class HandshakeProblem: ChannelInboundHandler {
             }
         return words.map { "\($0) (\(reason))" } ?? reason
     }
+}
+
+extension NIOSSLCertificate {
+    /// Why peers refuse it, as the rest of a sentence.
+    var flaw: String? { notValidAfter < time(nil) ? "has expired" : CertificateFields(self)?.weakness }
+    var isEarly: Bool { notValidBefore > time(nil) }
 }
