@@ -36,16 +36,14 @@ struct Material {
             )
         }
         let bytes = try FileBytes.read(path, for: "ssl.keystore.location")
-        switch try StoreFormat(bytes, at: path) {
-        case .pem:
-            return (try certificates(bytes, path), try key(bytes, store.keyPassword ?? store.password, path))
-        case .pkcs12:
-            let file = try pkcs12(bytes, store, path, "ssl.keystore.password")
-            guard let key = file.key, !file.certificates.isEmpty else {
-                throw .reject("\(path) has no private key, or no certificate for it.")
-            }
-            return (file.chain, key)
+        if try isPEM(bytes, at: path) {
+            return (try certificates(bytes, path), try Self.key(bytes, store.keyPassword ?? store.password, path))
         }
+        let file = try pkcs12(bytes, store, path, "ssl.keystore.password")
+        guard let key = file.key, !file.certificates.isEmpty else {
+            throw .reject("\(path) has no private key, or no certificate for it.")
+        }
+        return (file.chain, key)
     }
 
     private static func authorities(
@@ -55,14 +53,23 @@ struct Material {
             return try certificates(pem(store.certificates ?? ""), "ssl.truststore.certificates")
         }
         let bytes = try FileBytes.read(path, for: "ssl.truststore.location")
-        switch try StoreFormat(bytes, at: path) {
-        case .pem: return try certificates(bytes, path)
-        case .pkcs12:
-            let file = try pkcs12(bytes, store, path, "ssl.truststore.password")
-            let found = withIssuers ? file.certificates : file.trusted
-            guard !found.isEmpty else { throw .reject("There is no certificate in \(path).") }
-            return found
+        if try isPEM(bytes, at: path) { return try certificates(bytes, path) }
+        let file = try pkcs12(bytes, store, path, "ssl.truststore.password")
+        let found = withIssuers ? file.certificates : file.trusted
+        guard !found.isEmpty else { throw .reject("There is no certificate in \(path).") }
+        return found
+    }
+
+    /// Whether a file is PEM and not PKCS #12, by its bytes: `ssl.keystore.type` is often wrong, and Java does not mind.
+    private static func isPEM(_ bytes: [UInt8], at path: String) throws(PluginError) -> Bool {
+        if bytes.starts(with: [0xfe, 0xed, 0xfe, 0xed]) {
+            throw .reject(
+                "\(path) is a JKS file, which only Java can read. Convert it: keytool -importkeystore -srckeystore \(path) "
+                    + "-destkeystore store.p12 -deststoretype PKCS12")
         }
+        if bytes.first == 0x30 { return false }
+        if bytes.firstRange(of: Array("-----BEGIN ".utf8)) != nil { return true }
+        throw .reject("\(path) is neither PEM nor PKCS #12.")
     }
 
     /// With the lines that BoringSSL wants: in a file of properties, or in the environment, they are joined or indented.
