@@ -40,6 +40,24 @@ func status(_ path: String, followsLinks: Bool = true) throws(StorageError) -> s
     throw storageError("stat", path)
 }
 
+struct FileIdentity: Equatable {
+    var device: dev_t
+    var inode: ino_t
+}
+
+func identity(of path: String) throws(StorageError) -> FileIdentity? {
+    try status(path).map { FileIdentity(device: $0.st_dev, inode: $0.st_ino) }
+}
+
+func makeMissingDirectories(_ path: String) throws(StorageError) {
+    if mkdir(path, 0o755) == 0 || errno == EEXIST { return }
+    guard errno == ENOENT, let slash = path.lastIndex(of: "/"), slash != path.startIndex else {
+        throw storageError("mkdir", path)
+    }
+    try makeMissingDirectories(String(path[..<slash]))
+    if mkdir(path, 0o755) != 0 && errno != EEXIST { throw storageError("mkdir", path) }
+}
+
 func renameFile(_ path: String, to newPath: String) throws(StorageError) {
     guard rename(path, newPath) == 0 else { throw storageError("rename", path) }
 }
