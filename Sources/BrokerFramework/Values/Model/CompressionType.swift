@@ -33,10 +33,7 @@ public enum CompressionType: UInt8, Sendable {
 
     /// The type that has that name in Kafka's configurations; `uncompressed` is Kafka's other word for `none`.
     public init?(name: String) {
-        if name == "uncompressed" {
-            self = .none
-            return
-        }
+        let name = name == "uncompressed" ? "none" : name
         guard let type = Self.standard.first(where: { $0.name == name }) else { return nil }
         self = type
     }

@@ -16,13 +16,8 @@ public enum ControlRecordType: Int16, Sendable, CaseIterable {
         self.init(rawValue: type)
     }
 
-    /// A control record's key: version 0 and the type.
-    public var key: ByteBuffer {
-        var key = ByteBuffer()
-        key.writeInteger(Int16(0))
-        key.writeInteger(rawValue)
-        return key
-    }
+    /// A control record's key: version 0 and the type, in two bytes each.
+    public var key: ByteBuffer { ByteBuffer(integer: Int32(rawValue)) }
 }
 
 /// The end of a transaction in a partition's log: the body of a commit or abort marker.

@@ -51,7 +51,10 @@ public final class ClusterAcls: AclAuthorizer, Plugin {
     }
 
     private static func superUsers(_ text: String) -> [String] {
-        text.split(separator: ";").map { String($0.trimmingBlanks) }.filter { !$0.isEmpty }
+        text.split(separator: ";").compactMap { (user: Substring) -> String? in
+            guard let last = user.lastIndex(where: { !$0.isWhitespace }) else { return nil }
+            return String(user[...last].drop(while: \.isWhitespace))
+        }
     }
 
     public func aclsChanged(adding added: [AccessControlEntry], removing removed: [AccessControlEntry]) {
@@ -86,14 +89,5 @@ public final class ClusterAcls: AclAuthorizer, Plugin {
         let any = AuthorizableAction(operation, on: resource, named: "\0")
         if allows(any, context, index) { return .allowed }
         return index.allowsSome(operation, resource, of: context.principal, at: context.host) ? .allowed : .denied
-    }
-}
-
-extension Substring {
-    fileprivate var trimmingBlanks: Substring {
-        var text = self
-        while text.first?.isWhitespace == true { text.removeFirst() }
-        while text.last?.isWhitespace == true { text.removeLast() }
-        return text
     }
 }

@@ -31,14 +31,12 @@ package final class LogDirectory: Sendable {
 
         /// Nil for files that are no checkpoints.
         package init?(fileName: String) {
-            if let known = [Self.recoveryPoint, .highWatermark, .logStart].first(where: { $0.fileName == fileName }) {
-                self = known
-                return
-            }
-            guard fileName.hasPrefix(Self.cleanerFileName), !fileName.contains(".") else { return nil }
-            let rest = fileName.dropFirst(Self.cleanerFileName.count)
-            guard rest.isEmpty || rest.first == "-" else { return nil }
-            self = .cleaner(rest.isEmpty ? Self.kafkasPolicy : String(rest.dropFirst()))
+            let policy = String(fileName.dropFirst(Self.cleanerFileName.count + 1))
+            let all: [Self] = [
+                .recoveryPoint, .highWatermark, .logStart, .cleaner(Self.kafkasPolicy), .cleaner(policy),
+            ]
+            guard !fileName.contains("."), let known = all.first(where: { $0.fileName == fileName }) else { return nil }
+            self = known
         }
     }
 
