@@ -351,8 +351,6 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     var owner: String { peer?.owner ?? session.facts.host }
 
-    var isOpen: Bool { !isClosing }
-
     func takeTurn(_ work: @escaping @Sendable () -> Void) { turns.wait(of: owner, work) }
 
     func runUnlessCrowded(_ work: @escaping @Sendable () -> Void) {
@@ -406,12 +404,10 @@ final class ConnectionHandler: ChannelInboundHandler {
     /// Sees to it that a large frame does not come to a standstill halfway while others want to be read.
     private func watchHalfReadFrame() {
         guard !isClosing, halfRead.beginsWatch() else { return }
-        _ = after(milliseconds: HalfReadFrame.watchMilliseconds) { $0.lookAtHalfReadFrame() }
-    }
-
-    private func lookAtHalfReadFrame() {
-        guard halfRead.endsWatch() else { return watchHalfReadFrame() }
-        context?.close(promise: nil)
+        _ = after(milliseconds: HalfReadFrame.watchMilliseconds) {
+            guard $0.halfRead.endsWatch() else { return $0.watchHalfReadFrame() }
+            $0.context?.close(promise: nil)
+        }
     }
 
     // MARK: Pauses

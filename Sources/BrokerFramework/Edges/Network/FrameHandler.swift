@@ -128,7 +128,7 @@ package struct Reply: Sendable {
     package func close() { complete(.close, 0) }
 
     /// Whether the client can still be answered. On the connection's event loop.
-    package var isWanted: Bool { connection.value.isOpen }
+    package var isWanted: Bool { !connection.value.isClosing }
 
     /// Whether the system knows that the client has left. On the connection's event loop.
     package var isHungUp: Bool { connection.value.context.map { PlainSocket($0.channel)?.isHungUp == true } ?? true }

@@ -21,13 +21,12 @@ final class OutboundLink: Sendable {
         private static let keepAliveSecondsOption = TCP_KEEPALIVE
     #endif
 
-    private init(
-        address: String, channel: any Channel, handler: NIOLoopBound<OutboundHandler>,
-        configuration: OutboundConfiguration
-    ) {
+    /// On the channel's event loop.
+    private init(address: String, channel: any Channel, configuration: OutboundConfiguration) throws {
+        let handler = try channel.pipeline.syncOperations.handler(type: OutboundHandler.self)
         self.address = address
         self.channel = channel
-        self.handler = handler
+        self.handler = NIOLoopBound(handler, eventLoop: channel.eventLoop)
         self.configuration = configuration
     }
 
@@ -75,10 +74,7 @@ final class OutboundLink: Sendable {
                 }
             }
         bootstrap.connect(name: host, port: port, on: loop).flatMapThrowing { channel in
-            let handler = try channel.pipeline.syncOperations.handler(type: OutboundHandler.self)
-            return OutboundLink(
-                address: address, channel: channel, handler: NIOLoopBound(handler, eventLoop: channel.eventLoop),
-                configuration: configuration)
+            try OutboundLink(address: address, channel: channel, configuration: configuration)
         }.whenComplete { (result: Result<OutboundLink, any Error>) in
             if configuration.followsNames, (try? SocketAddress(ipAddress: host, port: port)) == nil {
                 try? result.get().follow(host)
