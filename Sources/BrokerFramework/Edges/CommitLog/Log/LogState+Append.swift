@@ -32,7 +32,9 @@ extension LogState {
         var position = 0
         while position < records.readableBytes {
             var header = try Self.header(in: records, at: position)
-            try checkSize(header, origin: origin)
+            if origin.limitsSize, header.totalByteCount > configuration.maxMessageBytes {
+                throw .messageTooLarge(byteCount: header.totalByteCount, limit: configuration.maxMessageBytes)
+            }
             if header.hasProducerID, let duplicate = duplicate(of: header, origin: origin) {
                 try checkTransaction(of: header, repeating: duplicate)
                 return duplicate
@@ -178,11 +180,6 @@ extension LogState {
             header.baseOffset <= Offset.max - Offset(Int32.max) - 1
         else { throw .invalidBatch(.badLastOffsetDelta(header.lastOffsetDelta)) }
         return header
-    }
-
-    private func checkSize(_ header: RecordBatchHeader, origin: AppendOrigin) throws(LogError) {
-        guard origin.limitsSize, header.totalByteCount > configuration.maxMessageBytes else { return }
-        throw .messageTooLarge(byteCount: header.totalByteCount, limit: configuration.maxMessageBytes)
     }
 
     /// The answer for a batch that was appended before; nil for a new one.

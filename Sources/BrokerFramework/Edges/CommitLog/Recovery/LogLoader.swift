@@ -162,7 +162,6 @@ struct LogLoader: ~Copyable {
                     || offset >= facts.recoveryPoint && (isAside || !isDamage(hasMore: sound != nil || next != nil))
             else {
                 skipDamage(broken, in: &scan, size: segment.size, sound: sound, next: next)
-                if scan.segment.size == segment.size { break }
                 continue
             }
             if let sound, isAside {

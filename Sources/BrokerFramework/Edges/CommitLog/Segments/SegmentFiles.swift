@@ -27,7 +27,28 @@ struct SegmentFiles: Sendable {
         snapshots: [Offset]
     ) throws(StorageError) -> Segment {
         if let loaded = try readIndexes(of: segment) { return try withoutRemains(loaded) }
-        return try rebuildIndexes(of: segment, behind: earlier, configuration: configuration, snapshots: snapshots)
+        let base = segment.baseOffset
+        let file = log(of: segment)
+        var producers = ProducerStateTable()
+        // Without a snapshot this reads all earlier segments, and only markers need it.
+        if try mayHaveMarkers(file, size: segment.size) {
+            // As `LogState.continuedSnapshots`, which would cost every segment that is loaded a look at all.
+            let earlier = earlier()
+            let continued = snapshots.filter { $0 >= earlier.first?.baseOffset ?? base }
+            producers = try ProducerReplay(files: self, configuration: configuration, now: nil).run(
+                fromSnapshotUpTo: base, snapshots: continued, pending: [], segments: earlier
+            ).producers
+        }
+        var scan = SegmentScan(
+            configuration: configuration, verifiesChecksums: false,
+            segment: Segment(baseOffset: base, created: segment.created), producers: producers, producersFrom: base)
+        // What cannot be read is found again, and reported, by the read that needs it.
+        try scan.runPastDamage(file, of: segment)
+        var rebuilt = segment
+        if scan.segment.nextOffset == segment.nextOffset { rebuilt.size = scan.segment.size }
+        scan.segment.seal(nextOffset: segment.nextOffset)
+        rebuilt.takeIndexes(of: scan.segment)
+        return rebuilt
     }
 
     /// The segment without what a failed write may have left behind its last batch (row Q of `LogRecoveryRow`).
@@ -88,33 +109,6 @@ struct SegmentFiles: Sendable {
             }
         }
         return true
-    }
-
-    private func rebuildIndexes(
-        of segment: Segment, behind earlier: () -> [Segment], configuration: LogConfiguration, snapshots: [Offset]
-    ) throws(StorageError) -> Segment {
-        let base = segment.baseOffset
-        let file = log(of: segment)
-        var producers = ProducerStateTable()
-        // Without a snapshot this reads all earlier segments, and only markers need it.
-        if try mayHaveMarkers(file, size: segment.size) {
-            // As `LogState.continuedSnapshots`, which would cost every segment that is loaded a look at all.
-            let earlier = earlier()
-            let continued = snapshots.filter { $0 >= earlier.first?.baseOffset ?? base }
-            producers = try ProducerReplay(files: self, configuration: configuration, now: nil).run(
-                fromSnapshotUpTo: base, snapshots: continued, pending: [], segments: earlier
-            ).producers
-        }
-        var scan = SegmentScan(
-            configuration: configuration, verifiesChecksums: false,
-            segment: Segment(baseOffset: base, created: segment.created), producers: producers, producersFrom: base)
-        // What cannot be read is found again, and reported, by the read that needs it.
-        try scan.runPastDamage(file, of: segment)
-        var rebuilt = segment
-        if scan.segment.nextOffset == segment.nextOffset { rebuilt.size = scan.segment.size }
-        scan.segment.seal(nextOffset: segment.nextOffset)
-        rebuilt.takeIndexes(of: scan.segment)
-        return rebuilt
     }
 
     private func mayHaveMarkers(_ file: any StorageFile, size: Int) throws(StorageError) -> Bool {
