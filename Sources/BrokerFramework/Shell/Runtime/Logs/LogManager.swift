@@ -47,8 +47,6 @@ package final class LogManager: Sendable {
     private let owner: MetaProperties
     private let metadata: MetadataCache
     private let containment: PluginContainment
-    private let world: World
-    private let logger: Logger
     private let places = UnfairMutex<[String: Result<DirectoryLogs, LogError>]>([:])
     /// Held by whoever opens a storage.
     private let openings: [String: DirectoryLogs.Turn]
@@ -60,7 +58,7 @@ package final class LogManager: Sendable {
         main = DirectoryLogs(opened: own.opened, world: basis.world, logger: basis.logger)
         choice = Choice(standard: standard, isPersistent: isPersistent, providers: providers)
         directory = own.isEphemeral ? path : Machine.absolutePath(path)
-        (owner, containment, world, logger) = (own.owner, own.containment, basis.world, basis.logger)
+        (owner, containment) = (own.owner, own.containment)
         self.metadata = metadata
         openings = Dictionary(uniqueKeysWithValues: providers.names.map { ($0, DirectoryLogs.Turn()) })
     }
@@ -85,7 +83,7 @@ package final class LogManager: Sendable {
             if let place = places.withLock({ $0[name] }) { return try place.get() }
             let place: Result<DirectoryLogs, LogError>
             do throws(StorageError) { place = .success(try open(name)) } catch {
-                logger.error(
+                main.logger.error(
                     "a storage cannot be opened; its topics answer with KAFKA_STORAGE_ERROR until the broker starts again",
                     metadata: ["storage": "\(name)", "path": "\(path(of: name))", "error": "\(error)"])
                 place = .failure(.offline(error))
@@ -101,7 +99,7 @@ package final class LogManager: Sendable {
         try claim(storage)
         let manager = DirectoryLogs(
             opened: try LogDirectory.open(storage), storage: name, threads: containment.threads(ofStorage: name),
-            world: world, logger: logger)
+            world: main.world, logger: main.logger)
         manager.sweep(metadata.image) { self.chosen(by: $0) == name && self.isReplica($1) }
         return manager
     }
@@ -109,11 +107,9 @@ package final class LogManager: Sendable {
     /// Sees to it that the storage is this broker's: what another has written must not be taken for ours.
     private func claim(_ storage: any StorageBackend) throws(StorageError) {
         guard let bytes = try storage.readWhole(MetaProperties.fileName, limit: 1 << 16) else {
-            return try LogDirectory.format(
-                storage,
-                MetaProperties(
-                    clusterID: owner.clusterID, nodeID: owner.nodeID,
-                    directoryID: world.randomID()))
+            var own = owner
+            own.directoryID = main.world.randomID()
+            return try LogDirectory.format(storage, own)
         }
         guard let meta = MetaProperties(bytes) else {
             throw StorageError(.failed, "\(MetaProperties.fileName) is damaged; restore it")
@@ -158,7 +154,7 @@ package final class LogManager: Sendable {
         guard !failed.isEmpty else { return 0 }
         return metadata.image.topics.all.reduce(0) { count, topic in
             guard chosen(by: topic).map(failed.contains) == true else { return count }
-            return count + topic.partitions.count { $0.replicas.contains(owner.nodeID) }
+            return count + topic.partitions.count(where: isReplica)
         }
     }
 
