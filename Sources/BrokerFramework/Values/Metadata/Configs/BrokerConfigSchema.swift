@@ -17,7 +17,7 @@ extension ConfigSchema {
             twin.updateMode = isFixed ? .readOnly : .clusterWide
             let last = position == definition.synonyms.count - 1
             if definition.synonyms.count > 1 {
-                twin.standard = last ? standard(of: definition, by: synonym) : nil
+                twin.standard = last ? Int64(definition.standard ?? "").map { String($0 / synonym.factor) } : nil
                 if synonym.factor > 1 { twin.type = .int }
                 if case .range(let range) = definition.rule, synonym.factor > 1 {
                     twin.rule = .range(range.lowerBound...Int64(Int32.max))
@@ -32,11 +32,6 @@ extension ConfigSchema {
             twin.documentation += " The default of the topic config \(definition.name)."
             return twin
         }
-    }
-
-    private static func standard(of definition: ConfigDefinition, by synonym: ConfigSynonym) -> String? {
-        guard let value = definition.standard.flatMap(Int64.init) else { return definition.standard }
-        return String(value / synonym.factor)
     }
 }
 

@@ -15,9 +15,10 @@ public struct ConfigSchemas: Sendable {
 
     public init(_ plugins: PluginSet) {
         self.plugins = plugins
+        let ofTopics = plugins.registrations.filter { $0.kind.isPerTopic }.flatMap(\.definitions)
+        let ofBroker = plugins.registrations.filter { !$0.kind.isPerTopic }.flatMap(\.definitions)
         let added =
-            Self.choices(plugins) + Self.interceptors(plugins) + Self.customCompression(plugins)
-            + Self.options(plugins) { $0.isPerTopic }
+            Self.choices(plugins) + Self.interceptors(plugins) + Self.customCompression(plugins) + ofTopics
         topic = ConfigSchema(
             ConfigSchema.topic.definitions.map { Self.withPlugins($0, plugins) }
                 + added.map { definition in
@@ -34,7 +35,7 @@ public struct ConfigSchemas: Sendable {
                     twin.documentation += " The default of the topic config \(definition.name)."
                     return twin
                 } + Self.brokerChoices(plugins)
-                + Self.options(plugins) { !$0.isPerTopic }.map { definition in
+                + ofBroker.map { definition in
                     var definition = definition
                     // The broker has one instance, which it makes when it starts.
                     definition.updateMode = .readOnly
@@ -154,12 +155,6 @@ public struct ConfigSchemas: Sendable {
         return kinds.flatMap { kind, takesSeveral, what in
             choosing(kind.prefix, among: plugins.all(kind), takesSeveral: takesSeveral, updateMode: .readOnly, what)
         }
-    }
-
-    private static func options(
-        _ plugins: PluginSet, where isWanted: (PluginKind) -> Bool
-    ) -> [ConfigDefinition] {
-        plugins.registrations.filter { isWanted($0.kind) }.flatMap(\.definitions)
     }
 }
 
