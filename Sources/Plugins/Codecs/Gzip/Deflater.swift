@@ -14,8 +14,6 @@ final class Deflater: CodecContext, @unchecked Sendable {
     private let stream: UnsafeMutablePointer<z_stream>
     private var level: Int32 = Z_DEFAULT_COMPRESSION
 
-    var isWorthKeeping: Bool { true }
-
     init() throws(CodecError) {
         stream = .allocate(capacity: 1)
         stream.initialize(to: z_stream())

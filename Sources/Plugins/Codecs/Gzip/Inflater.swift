@@ -14,8 +14,6 @@ final class Inflater: CodecContext, @unchecked Sendable {
 
     private let stream: UnsafeMutablePointer<z_stream>
 
-    var isWorthKeeping: Bool { true }
-
     init() throws(CodecError) {
         stream = .allocate(capacity: 1)
         stream.initialize(to: z_stream())

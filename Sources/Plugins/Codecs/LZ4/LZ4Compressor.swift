@@ -12,8 +12,6 @@ final class LZ4Compressor: CodecContext, @unchecked Sendable {
 
     private let context: OpaquePointer
 
-    var isWorthKeeping: Bool { true }
-
     init() throws(CodecError) {
         var context: OpaquePointer?
         let status = LZ4F_createCompressionContext(&context, UInt32(LZ4F_VERSION))

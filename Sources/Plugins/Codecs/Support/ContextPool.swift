@@ -7,6 +7,10 @@ public protocol CodecContext: AnyObject, Sendable {
     var isWorthKeeping: Bool { get }
 }
 
+extension CodecContext {
+    public var isWorthKeeping: Bool { true }
+}
+
 /// Lends contexts of a C library, so that a batch does not pay for making one.
 ///
 /// Each context has one holder at a time. At most `capacity` idle ones are kept; what is beyond that is freed when it

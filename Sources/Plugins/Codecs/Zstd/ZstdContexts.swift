@@ -42,8 +42,6 @@ final class ZstdCompressor: CodecContext, @unchecked Sendable {
 final class ZstdDecompressor: CodecContext, @unchecked Sendable {
     private let context: OpaquePointer
 
-    var isWorthKeeping: Bool { true }
-
     init() throws(CodecError) {
         guard let context = ZSTD_createDCtx() else { throw .failed("zstd has no memory to decompress") }
         self.context = context
