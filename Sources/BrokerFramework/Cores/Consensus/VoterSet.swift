@@ -12,6 +12,9 @@ package struct ReplicaKey: Hashable, Sendable, Comparable {
         self.directoryID = directoryID
     }
 
+    /// Whether it means that replica: by the id alone, where it knows no directory.
+    func names(_ other: ReplicaKey) -> Bool { self == other || self == ReplicaKey(id: other.id) }
+
     package static func < (left: ReplicaKey, right: ReplicaKey) -> Bool {
         (left.id, left.directoryID) < (right.id, right.directoryID)
     }
@@ -48,10 +51,7 @@ package struct VoterSet: Hashable, Sendable {
     package subscript(id: Int32) -> Voter? { voters.first { $0.key.id == id } }
 
     /// Whether `key` is a member: the id is, and the directory is the one registered, where one is.
-    package func contains(_ key: ReplicaKey) -> Bool {
-        guard let voter = self[key.id] else { return false }
-        return voter.key.directoryID == .zero || voter.key.directoryID == key.directoryID
-    }
+    package func contains(_ key: ReplicaKey) -> Bool { self[key.id]?.key.names(key) == true }
 
     /// Whether every majority of one has a member in common with every majority of the other (Raft, 4.1): at most one member
     /// comes or goes.

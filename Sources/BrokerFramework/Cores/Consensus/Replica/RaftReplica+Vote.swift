@@ -5,8 +5,7 @@ extension RaftReplica {
 
     /// Whether a request that names its receiver means this replica, with this directory.
     func isMeantForUs(voterID: Int32?, directoryID: KafkaUUID) -> Bool {
-        guard let voterID else { return true }
-        return voterID == local.id && (directoryID == .zero || directoryID == local.directoryID)
+        voterID.map { ReplicaKey(id: $0, directoryID: directoryID).names(local) } ?? true
     }
 
     /// Whether there can have been so many elections since this replica last heard of one. Who took over any number that a stranger names
@@ -60,12 +59,12 @@ extension RaftReplica {
     private mutating func castVote(for candidate: ReplicaKey, isUpToDate: Bool) -> Bool {
         switch role {
         case .unattached(let unattached):
-            if let vote = unattached.votedFor { return isSame(vote, candidate) }
+            if let vote = unattached.votedFor { return vote.names(candidate) }
             guard unattached.leaderID == nil, isUpToDate else { return false }
             become(newUnattached(votedFor: candidate))
             return true
         case .prospective(var prospective):
-            if let vote = prospective.votedFor { return isSame(vote, candidate) }
+            if let vote = prospective.votedFor { return vote.names(candidate) }
             guard prospective.leader == nil, isUpToDate else { return false }
             prospective.votedFor = candidate
             become(.prospective(prospective))
@@ -73,10 +72,6 @@ extension RaftReplica {
         case .candidate, .leader, .follower, .resigned:
             return false
         }
-    }
-
-    private func isSame(_ vote: ReplicaKey, _ candidate: ReplicaKey) -> Bool {
-        vote.id == candidate.id && (vote.directoryID == .zero || vote.directoryID == candidate.directoryID)
     }
 
     mutating func received(_ response: VoteResponse, from node: Int32) {
