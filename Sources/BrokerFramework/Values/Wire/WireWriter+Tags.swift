@@ -68,12 +68,10 @@ extension WireWriter {
         guard Int64(field.tag) > tags.previous else {
             throw WireError(.tagOutOfOrder(field.tag), field: "tagged fields")
         }
-        tags.previous = Int64(field.tag)
-        tags.count += 1
         tags.unknownCount += 1
-        unsignedVarint(field.tag)
-        unsignedVarint(UInt32(field.bytes.readableBytes))
+        let mark = beginTag(field.tag, &tags)
         field.bytes.withUnsafeReadableBytes { raw($0) }
+        endTag(mark)
     }
 
     /// Replaces the one byte at `position` by a number that may need more room; what follows moves.
