@@ -50,11 +50,13 @@ extension ClassicGroup {
         for member in members.values where member.join == nil && member.instanceID == nil {
             dismiss(member.id, &context)
         }
-        guard electJoinedLeader() || isEmpty else {
+        guard joinedCount > 0 || isEmpty else {
             // Only static members are left, and none of them has joined: until their sessions end they are waited for.
             let wait = max(rebalanceTimeout, GroupSettings.shortestWaitForStaticMembers)
             return context.set(.join, of: id, in: wait)
         }
+        // The leader stays if it has joined; otherwise the first who has leads.
+        if leader.flatMap({ members[$0]?.join }) == nil { leader = members.values.first { $0.join != nil }?.id }
         beginGeneration(at: context.now)
         context.rebalanceCount += 1
         guard !isEmpty else {
@@ -74,14 +76,6 @@ extension ClassicGroup {
             pendingSyncs.insert(member.id)
         }
         context.set(.sync, of: id, in: rebalanceTimeout)
-    }
-
-    /// The leader stays if it has joined; otherwise the first who has leads.
-    private mutating func electJoinedLeader() -> Bool {
-        if let leader, members[leader]?.join != nil { return true }
-        guard let joined = members.values.first(where: { $0.join != nil }) else { return false }
-        leader = joined.id
-        return true
     }
 
     /// Members that were told of the generation and have not asked for their assignment in time are dropped.

@@ -166,7 +166,7 @@ package struct ClassicGroup: Sendable {
     mutating func beginGeneration(at now: CoordinatorTime) {
         generation = generation == .max ? 1 : generation + 1
         pendingSyncs = []
-        protocolName = members.isEmpty ? nil : electedProtocol()
+        protocolName = electedProtocol()
         noteSubscriptions()
         move(to: members.isEmpty ? .empty : .completingRebalance, at: now.wall)
     }
