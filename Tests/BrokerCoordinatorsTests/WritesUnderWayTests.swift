@@ -100,17 +100,17 @@ struct WritesUnderWayTests {
     }
 
     @Test(arguments: [false, true])
-    func `who waits in such a group asks again where those before have come to nothing`(writeFails: Bool) {
+    func `who waits in such a group lets others go first where those before have come to nothing`(writeFails: Bool) {
         let (bench, topics) = (GroupBench(), BenchTopics(["t": 1]))
-        var consumers = (0..<4).map { BenchConsumer(id: "\($0)", assignor: $0 < 2 || writeFails ? nil : "none") }
+        var consumers = (0..<10).map { BenchConsumer(id: "\($0)", assignor: $0 < 2 || writeFails ? nil : "none") }
         consumers[0].topics = (0..<70_000).map(String.init)
         for index in consumers.indices {
             bench.heartbeat(&consumers[index], topics)
             bench.holdsWrites = true
         }
-        bench.decide(writeFails ? .coordinatorNotAvailable : nil)
-        bench.hear(&consumers[3])
-        #expect(consumers[3].refusal == .coordinatorLoadInProgress && bench.held.isEmpty)
+        while !bench.held.isEmpty { bench.decide(writeFails ? .coordinatorNotAvailable : nil) }
+        bench.hear(&consumers[9])
+        #expect(consumers[9].call != nil && bench.shard.nextDeadline == bench.now.monotonic)
     }
 
     @Test("Whoever joins while the group is being deleted is in a group")
@@ -255,27 +255,23 @@ struct WritesUnderWayTests {
         #expect(bench.shard.committed("g", "t", 0)?.offset == 1)
     }
 
-    @Test func `of heartbeats that have waited one step takes half a million partitions, and the rest ask again`() {
+    @Test func `those who have waited for a group are served in several steps where that takes long`() {
         let (bench, topics) = (GroupBench(), BenchTopics(["t": 1]))
         var (first, second) = (BenchConsumer(id: "a"), BenchConsumer(id: "b"))
         bench.heartbeat(&first, topics)
         bench.holdsWrites = true
         bench.heartbeat(&second, topics)
         var request = ConsumerGroupHeartbeatRequest(groupID: "g", memberID: "a", memberEpoch: 99)
-        request.subscribedTopicNames = ["t"]
-        request.topicPartitions = [.init(topicID: .zero, partitions: Array(repeating: 0, count: 250_000))]
+        request.topicPartitions = [.init(topicID: .zero, partitions: Array(repeating: 0, count: 450_000))]
         let heartbeat = ConsumerHeartbeat(
             request: request, client: GroupClient(id: "c", address: ""), topics: topics.now, newID: "",
             sessionTimeout: 45_000, interval: 5_000)
         let calls = (0..<3).map { _ in bench.call() }
         for call in calls { bench.shard.heartbeat(heartbeat, call, at: bench.now) }
         release(bench)
-        let refusals = calls.map { call in
-            first.call = call
-            bench.hear(&first)
-            return first.refusal
-        }
-        #expect(refusals == [.fencedMemberEpoch, .fencedMemberEpoch, .coordinatorLoadInProgress])
+        #expect(calls.map { bench.replies[$0] != nil } == [true, true, false])
+        bench.advance(0)
+        #expect(bench.replies[calls[2]] != nil && bench.answeredTwice.isEmpty)
     }
 
     @Test func `a pattern from the log is compiled by its first search`() throws {

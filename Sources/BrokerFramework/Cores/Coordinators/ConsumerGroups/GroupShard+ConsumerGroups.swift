@@ -38,10 +38,6 @@ extension GroupShard {
         var group: ConsumerGroup?
         /// Roughly, of their records. Sharing out counts, too: other groups wait meanwhile.
         var byteCount = 0
-        /// How many came to nothing: that takes as long, and no write ends it.
-        var futileCount = 0
-        /// How many partitions and topics they name.
-        var itemCount = 0
         /// Well within a batch, which is written whole or not at all.
         static let maximumByteCount = 256 << 10
 
@@ -69,13 +65,12 @@ extension GroupShard {
         let nameByteCount = heartbeat.request.subscribedTopicNames?.reduce(0) { $0 + $1.utf8.count + 50 } ?? 0
         if draft.byteCount + nameByteCount > Draft.maximumByteCount { write(&draft) }
         guard !context.isChanging(id) else { return context.wait(for: id, .heartbeat(heartbeat, call)) }
-        let isLeaving = heartbeat.request.memberEpoch < 0
-        if !isLeaving, let owned = heartbeat.owned { consumerGroups[id]?.confirm(owned, of: heartbeat.memberID) }
-        draft.itemCount += heartbeat.itemCount
+        if let owned = heartbeat.owned { consumerGroups[id]?.confirm(owned, of: heartbeat.memberID) }
         var group = draft.outcome(at: now.monotonic) ?? consumerGroups[id] ?? ConsumerGroup(id: id)
         var change = GroupContext.Change(heartbeat: heartbeat)
         var isConverted = false
         do throws(KafkaError) {
+            let isLeaving = heartbeat.request.memberEpoch < 0
             let conversion = try upgrade(of: id, joins: heartbeat.request.memberEpoch == 0, heartbeat.topics)
             for record in conversion { group.apply(record) }
             group.take(heartbeat.matchers)
@@ -90,7 +85,6 @@ extension GroupShard {
             change.answer = (.heartbeat(decision.response), call)
             isConverted = consumerGroups[id] == nil || change.records.count > decision.records.count
             if !isLeaving {
-                if change.records.isEmpty, group.checkedVersion != heartbeat.topics.version { draft.futileCount += 1 }
                 consumerGroups[id]?.take(heartbeat.matchers)
                 consumerGroups[id]?.checkedVersion = heartbeat.topics.version
                 group.checkedVersion = heartbeat.topics.version
@@ -98,7 +92,6 @@ extension GroupShard {
             if draft.group != nil || !change.records.isEmpty { draft.group = group }
         } catch {
             change.answer = (.heartbeat(.init(error)), call)
-            draft.futileCount += 1
         }
         // An answer that goes by a draft waits for it, too.
         guard draft.group != nil else { return context.answer([change], nil) }
@@ -186,29 +179,25 @@ extension GroupShard {
         context.change(id, by: [.init(records: turnedBack(group, by: group.removal(of: members)))])
     }
 
-    /// The change is over, whether it counts or not: whoever has waited is served. Where that comes to nothing the rest ask
-    /// again, since other groups wait meanwhile; but not who leaves.
-    mutating func goOn(with id: String, hasFailed: Bool) {
+    /// The change is over, whether it counts or not: whoever has waited is served. Each may cost as much as the group is large, so
+    /// other groups get their turns in between.
+    mutating func goOn(with id: String) {
         measure(id)
         var draft = Draft()
-        let width =
-            consumerGroups[id].map {
-                $0.members.count + $0.topicCounts.count + $0.partitionCount + $0.nameByteCount / 50
-            } ?? 0
-        let waiters = context.endChange(of: id)
-        if hasFailed { draft.futileCount = waiters.count }
-        for waiting in waiters {
-            let isFutile = draft.futileCount * width > 50_000 || draft.itemCount > 500_000
+        for waiting in context.endChange(of: id) {
+            if context.needsPause {
+                write(&draft)
+                context.pause(id)
+            } else if !context.isChanging(id) {
+                context.workByteCount += workByteCount(of: id)
+                if case .heartbeat(let heartbeat, _) = waiting { context.workByteCount += 150 * heartbeat.itemCount }
+            }
             switch waiting {
-            case .heartbeat(let heartbeat, _) where isFutile && heartbeat.request.memberEpoch >= 0:
-                context.refuse(waiting, .coordinatorLoadInProgress)
-            case .join where isFutile: context.refuse(waiting, .coordinatorLoadInProgress)
             case .dismissal(let members): dismiss(members.sorted(byName: \.self), of: id)
             case .heartbeat(let heartbeat, let call): decide(heartbeat, call, &draft)
             case .join(let join):
                 write(&draft)
                 self.join(join, at: context.now)
-                if !context.isChanging(id) { draft.futileCount += 1 }
             case .leave(let member, let call):
                 write(&draft)
                 remove([member], from: id, call, at: context.now)

@@ -19,6 +19,8 @@ struct GroupContext: Sendable {
             case consumer(String)
             /// The time that such a member has to let go of partitions.
             case revocation(String)
+            /// Others have had their turns, and those who wait for the group go on.
+            case pause
             /// The time to look for offsets to forget; of no group.
             case retention
         }
@@ -82,6 +84,10 @@ struct GroupContext: Sendable {
     /// How many rebalances were completed, for the metrics.
     var rebalanceCount = 0
     private var nextWrite: UInt64 = 1
+    /// How much of groups was gone through for those who had waited, since the last step of the timers.
+    var workByteCount = 0
+    /// Whether that may have taken half a second.
+    var needsPause: Bool { workByteCount > 128 << 20 }
 
     init(settings: GroupSettings) { self.settings = settings }
 
@@ -103,6 +109,13 @@ struct GroupContext: Sendable {
     mutating func change(_ group: String, by changes: [Change]) {
         changing[group] = []
         write(changes.flatMap(\.records), for: .change(group: group, changes))
+    }
+
+    /// Lets a group's requests wait as for a change, until the next step of the timers.
+    mutating func pause(_ group: String) {
+        guard !isChanging(group) else { return }
+        changing[group] = []
+        timers.set(TimerKey(group: group, purpose: .pause), at: now.monotonic)
     }
 
     mutating func answer(_ changes: [Change], _ failure: ErrorCode?) {
@@ -154,7 +167,7 @@ struct GroupContext: Sendable {
         return write
     }
 
-    mutating func refuse(_ waiting: Waiting, _ code: ErrorCode) {
+    private mutating func refuse(_ waiting: Waiting, _ code: ErrorCode) {
         switch waiting {
         case .dismissal: break
         case .leave(let member, let call): reply(call, .left([member.answer(code)]))
