@@ -321,4 +321,12 @@ import Testing
         #expect(bench.shard.transactions["a"]?.epoch == 0)
         #expect(bench.code(bench.begin(as: (first.id, .max - 1))) == .producerFenced)
     }
+
+    @Test func `a producer whose epochs are used up may miss the answer more than once`() throws {
+        let bench = TransactionBench()
+        var old = try #require(bench.producer(bench.begin()))
+        while old.epoch < .max - 1 { old = try #require(bench.producer(bench.begin(as: old))) }
+        let ids = (0..<3).map { _ in bench.producer(bench.begin(as: old))?.id }
+        #expect(Set(ids).count == 1 && ids[0] != nil && ids[0] != old.id)
+    }
 }

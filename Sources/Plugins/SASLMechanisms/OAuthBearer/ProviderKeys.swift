@@ -139,7 +139,9 @@ actor ProviderKeys {
             // Those who have left wait, too.
             guard waiting?.count ?? 0 < 1000 else { return nil }
             // A key may be newer than the last search, which a stranger may have asked for: its client is to try again.
-            guard waiting != nil || time - searchedAt >= Self.millisecondsBetweenSearches else { return nil }
+            guard waiting != nil || (time - searchedAt).magnitude >= Self.millisecondsBetweenSearches else {
+                return nil
+            }
             await search(at: time)
         }
         return keys

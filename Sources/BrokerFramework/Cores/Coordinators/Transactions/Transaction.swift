@@ -79,7 +79,8 @@ package struct Transaction: Hashable, Sendable {
     {
         var next = self
         (next.state, next.connection) = (.empty, 0)
-        next.previousProducerID = producerID
+        // Not for a repeat, which may come once more.
+        if (producer.id, producer.epoch) != (producerID, epoch) { next.previousProducerID = producerID }
         (next.producerID, next.epoch, next.previousEpoch) = producer
         next.timeout = timeout
         next.partitions = []

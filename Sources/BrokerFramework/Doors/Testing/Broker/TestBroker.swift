@@ -130,7 +130,7 @@ public final class TestBroker: Sendable {
     /// What Kafka clients call `bootstrap.servers`: `127.0.0.1:` and the port, of each node.
     public var bootstrapServers: String { nodes.map { "127.0.0.1:\($0.port)" }.joined(separator: ",") }
 
-    /// The brokers of the cluster, this one first. Each can be stopped and started, and has faults and a log of requests of its own.
+    /// This broker, and those that it has started. Each can be stopped and started, and has faults and a log of requests of its own.
     public var nodes: [TestBroker] { [self] + state.withLock { $0.others } }
 
     /// The time that passes when the test says so.
