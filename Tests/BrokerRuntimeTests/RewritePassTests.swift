@@ -240,4 +240,14 @@ private struct Chosen: RecordFilter {
         let left = pass.left(of: bad)
         #expect(left == bad.buffer)
     }
+
+    @Test(arguments: [CompressionType.none, .lz4])
+    func `a pass ends at a batch for which the broker has no memory`(_ codec: CompressionType) throws {
+        var pass = pass(Chosen(kept: []))
+        pass.largestByteCount = 1_500
+        let batches = try [batch(0, 2, codec), batch(2, 100, codec)]
+        let goesOn = batches.map { pass.observe($0) }
+        let left = batches.map { pass.left(of: $0) }
+        #expect(goesOn == [true, false] && pass.isBlocked && left == [nil, batches[1].buffer])
+    }
 }

@@ -149,6 +149,11 @@ package struct Cleaner: Sendable {
             case (var pass, let chosen)? = try observe(range, of: partition, view, policy, filter),
             let last = chosen.last
         else { return }
+        if pass.isBlocked {
+            logger.warning(
+                "compaction ends at a batch that is damaged, or decompresses to more than an eighth of the memory",
+                metadata: ["partition": "\(partition.topic)", "offset": "\(pass.end)"])
+        }
         // It ended early, where the last one did: there is nothing new to go by.
         guard pass.end > view.firstUncleanedOffset || pass.end >= last.nextOffset else { return }
         // Also the markers that it goes by: a power cut could abort the transaction whose records replace older ones.

@@ -1,6 +1,7 @@
 package import BrokerCommitLog
 package import BrokerModel
 package import BrokerPluginAPI
+internal import BrokerWorld
 package import NIOCore
 
 /// What a record filter leaves of batches, as batches: offsets, sequences and epochs stay what they were.
@@ -26,6 +27,10 @@ package struct RewritePass {
     package var keepsTombstones = false
     /// By how many bytes the batches may still grow. Compressed anew they can be many times as large as their producer made them.
     package var room = Int(Int32.max)
+    /// The most that it lets a batch decompress to: another broker may have had the memory for more, or this one before.
+    package var largestByteCount = Machine.usableByteCount / 8
+    /// Whether it has ended at a batch that is larger, or does not decompress.
+    package private(set) var isBlocked = false
     private var isFull = false
 
     /// The offset after what the filter has judged, as far as is known; from there on everything stays.
@@ -142,15 +147,20 @@ package struct RewritePass {
     /// Of all passes one works on a large batch at a time: it has that in memory three times over.
     private static let largeBatchLock = UnfairMutex(())
 
-    /// Hands `body` a batch's records; nil if they do not decompress.
+    /// Hands `body` a batch's records; nil if they cannot be had.
     private mutating func withRecords<Result>(
         of batch: RecordBatch, _ body: (inout RewritePass, RecordSequence?) -> Result
     ) -> Result {
         let admission = BatchAdmission(codecs: codecs)
-        if let payload = try? admission.decompressed(batch, within: 4 << 20) {
-            return body(&self, batch.records(from: payload))
+        func records(within room: Int) -> RecordSequence? {
+            guard batch.payload.readableBytes <= room else { return nil }
+            return try? batch.records(from: admission.decompressed(batch, within: room))
         }
-        return Self.largeBatchLock.withLock { _ in body(&self, admission.decompressed(batch).map(batch.records(from:)))
+        if let small = records(within: min(largestByteCount, 4 << 20)) { return body(&self, small) }
+        return Self.largeBatchLock.withLock { _ in
+            let large = records(within: largestByteCount)
+            if large == nil { isBlocked = true }
+            return body(&self, large)
         }
     }
 
