@@ -23,7 +23,7 @@ from prometheus_client.parser import text_string_to_metric_families as parse
 from broker import Broker, free_port, until
 from clients import LIBRARIES, Confluent, Message, named
 from conftest import create_topic
-from messages import FETCH, METADATA
+from messages import DELETE_TOPICS, FETCH, METADATA
 from records import Record, batch
 from talk import fetch, place, produce
 
@@ -358,3 +358,21 @@ def test_who_waits_for_the_port_finds_a_broker_there(start_broker):
         begun = time.monotonic()
         broker.launch()
         assert until(first_answer, 30, 0).brokers or time.monotonic() - begun > 2, "only after two seconds it answers as it can"
+
+
+def test_a_log_that_nobody_reads_stops_nothing_and_says_what_it_has_lost(executable, tmp_path):
+    os.mkfifo(tmp_path / "log")
+    broker = Broker(executable, overrides={"authorizer": "acl", "super.users": "User:ANONYMOUS"})
+    broker.prefix = ("sh", "-c", f'exec "$@" --log-format json 2>{tmp_path}/log', "sh")
+    with contextlib.ExitStack() as ends, open(os.open(tmp_path / "log", os.O_RDONLY | os.O_NONBLOCK)) as log:
+        ends.callback(broker.discard)
+        with broker.start().connect(timeout=30) as wire:
+            # Each twenty names are a line of the audit.
+            for _ in range(25):
+                wire.call(DELETE_TOPICS, 5, names=[str(number).ljust(249, "x") for number in range(2000)])
+            assert produce(wire, create_topic(broker)).error == 0
+        os.set_blocking(log.fileno(), True)
+        written = 0
+        while "lines" not in (line := json.loads(log.readline())):
+            written += line.get("audit") == "DeleteTopics"
+    assert 0 < written < 2500 <= written + int(line["lines"]) < 2520

@@ -2,11 +2,12 @@ internal import BrokerPrimitives
 internal import BrokerWorld
 internal import Logging
 
-/// Writes log lines to stderr as one JSON object each.
+/// Writes log lines as one JSON object each.
 struct JSONLogHandler: LogHandler {
     var logLevel: Logger.Level = .info
     var metadata: Logger.Metadata = [:]
     let label: String
+    let stream: LogStream
 
     subscript(metadataKey key: String) -> Logger.Metadata.Value? {
         get { metadata[key] }
@@ -21,6 +22,6 @@ struct JSONLogHandler: LogHandler {
         ]
         let merged = metadata.merging(event.metadata ?? [:]) { _, new in new }
         members += merged.sorted { $0.key < $1.key }.map { .init(name: $0.key, value: .string($0.value.description)) }
-        Output.standardError(JSONValue.object(members).description)
+        stream.write(JSONValue.object(members).description + "\n")
     }
 }

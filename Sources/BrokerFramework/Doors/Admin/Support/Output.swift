@@ -129,8 +129,10 @@ struct Output: ~Copyable {
         standardErrorPiece(text + "\n")
     }
 
-    static func standardErrorPiece(_ text: String) {
-        Array(text.utf8).withUnsafeBytes { _ = writeAll($0, to: STDERR_FILENO) }
+    static func standardErrorPiece(_ text: String) { standardErrorPiece(Array(text.utf8)[...]) }
+
+    static func standardErrorPiece(_ bytes: ArraySlice<UInt8>) {
+        bytes.withUnsafeBytes { _ = writeAll($0, to: STDERR_FILENO) }
     }
 }
 
