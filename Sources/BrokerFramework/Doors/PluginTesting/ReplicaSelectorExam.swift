@@ -18,10 +18,10 @@ public struct ReplicaSelectorExam {
         var chance = SeededChance(seed: 1)
         for count in 1...6 {
             for _ in 0..<20 {
-                let replicas = (0..<count).map { number in
-                    ReadableReplica(
-                        id: NodeID(number * 7 + 1), rack: chance.next() % 4 == 0 ? nil : "r\(chance.next() % 3)",
-                        logEndOffset: number == 0 ? 110 : Offset(100 + chance.next() % 10))
+                let replicas = (0..<count).map { (number: Int) in
+                    let rack: String? = chance.next().isMultiple(of: 4) ? nil : "r\(chance.next() % 3)"
+                    let end: UInt64 = number == 0 ? 110 : 100 + chance.next() % 10
+                    return ReadableReplica(id: NodeID(number * 7 + 1), rack: rack, logEndOffset: Offset(end))
                 }
                 let request = SelectionRequest(
                     topic: "exam", partition: 0, offset: 100, rack: "r\(chance.next() % 4)", client: client,

@@ -15,8 +15,11 @@ enum LegacyMessage {
     }
 
     private static func checksum(_ bytes: ByteBuffer) -> UInt32 {
-        ~bytes.readableBytesView.reduce(UInt32.max) { sum, byte in
-            (0..<8).reduce(sum ^ UInt32(byte)) { sum, _ in sum & 1 == 1 ? sum >> 1 ^ 0xEDB8_8320 : sum >> 1 }
+        var sum = UInt32.max
+        for byte in bytes.readableBytesView {
+            sum ^= UInt32(byte)
+            for _ in 0..<8 { sum = sum.isMultiple(of: 2) ? sum >> 1 : sum >> 1 ^ 0xEDB8_8320 }
         }
+        return ~sum
     }
 }
