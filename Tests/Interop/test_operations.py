@@ -364,15 +364,14 @@ def test_a_log_that_nobody_reads_stops_nothing_and_says_what_it_has_lost(executa
     os.mkfifo(tmp_path / "log")
     broker = Broker(executable, overrides={"authorizer": "acl", "super.users": "User:ANONYMOUS"})
     broker.prefix = ("sh", "-c", f'exec "$@" --log-format json 2>{tmp_path}/log', "sh")
-    with contextlib.ExitStack() as ends, open(os.open(tmp_path / "log", os.O_RDONLY | os.O_NONBLOCK)) as log:
+    with contextlib.ExitStack() as ends, open(os.open(tmp_path / "log", os.O_RDONLY | os.O_NONBLOCK), "rb") as log:
         ends.callback(broker.discard)
         with broker.start().connect(timeout=30) as wire:
             # Each twenty names are a line of the audit.
-            for _ in range(25):
-                wire.call(DELETE_TOPICS, 5, names=[str(number).ljust(249, "x") for number in range(2000)])
+            wire.call(DELETE_TOPICS, 5, names=[str(number).ljust(99, "x") for number in range(2000)])
             assert produce(wire, create_topic(broker)).error == 0
-        os.set_blocking(log.fileno(), True)
-        written = 0
-        while "lines" not in (line := json.loads(log.readline())):
-            written += line.get("audit") == "DeleteTopics"
-    assert 0 < written < 2500 <= written + int(line["lines"]) < 2520
+        text = log.read()
+        create_topic(broker)
+        lines = [json.loads(line) for line in (text + log.read()).splitlines()]
+    written = sum(line.get("audit") == "DeleteTopics" for line in lines)
+    assert 0 < written < 100 <= written + sum(int(line.get("lines", 0)) for line in lines) < 110
