@@ -90,13 +90,12 @@ import Testing
         #expect(count.withLock { $0 } == 1)
     }
 
-    @Test func `the members of a group name a million topics at most`() {
+    @Test(arguments: [(200_000, ErrorCode.invalidRequest), (1_000_000, .groupMaxSizeReached)])
+    func `a member names eight megabytes of topics at most, and a group a million`(count: Int, refusal: ErrorCode) {
         let bench = GroupBench()
-        var consumers = [
-            BenchConsumer(id: "a"), BenchConsumer(id: "b", topics: .init(repeating: "t", count: 1_000_000)),
-        ]
+        var consumers = [BenchConsumer(id: "a"), BenchConsumer(id: "b", topics: .init(repeating: "t", count: count))]
         for index in consumers.indices { bench.heartbeat(&consumers[index], topics) }
-        #expect(consumers.map(\.refusal) == [nil, .groupMaxSizeReached])
+        #expect(consumers.map(\.refusal) == [nil, refusal])
     }
 
     @Test func `who leaves, or is not heard of, leaves its partitions to the others`() throws {

@@ -50,6 +50,7 @@ final class GroupBench {
 
     init(
         assignors: GroupAssignors = GroupAssignors(), room: Int = .max,
+        stopwatch: @escaping @Sendable () -> Int64 = { 0 },
         _ change: (inout GroupSettings) -> Void = { _ in }
     ) {
         self.room = room
@@ -57,7 +58,8 @@ final class GroupBench {
         settings.initialRebalanceDelay = 0
         change(&settings)
         self.settings = settings
-        shard = GroupShard(settings: settings, assignors: assignors, memory: MemoryShare(limit: room))
+        shard = GroupShard(
+            settings: settings, assignors: assignors, memory: MemoryShare(limit: room), stopwatch: stopwatch)
         shard.loaded(at: now)
     }
 

@@ -4,6 +4,7 @@ import BrokerPrimitives
 import BrokerTestKit
 import BrokerWire
 import NIOCore
+import Synchronization
 import Testing
 
 /// What happens between a decision and the disk's answer, where the topic waits for its disk.
@@ -101,7 +102,7 @@ struct WritesUnderWayTests {
 
     @Test(arguments: [false, true])
     func `who waits in such a group lets others go first where those before have come to nothing`(writeFails: Bool) {
-        let (bench, topics) = (GroupBench(), BenchTopics(["t": 1]))
+        let (bench, topics) = (GroupBench(stopwatch: slowStopwatch()), BenchTopics(["t": 1]))
         var consumers = (0..<10).map { BenchConsumer(id: "\($0)", assignor: $0 < 2 || writeFails ? nil : "none") }
         consumers[0].topics = (0..<70_000).map(String.init)
         for index in consumers.indices {
@@ -255,14 +256,19 @@ struct WritesUnderWayTests {
         #expect(bench.shard.committed("g", "t", 0)?.offset == 1)
     }
 
+    /// By which everything takes 60 ms.
+    private func slowStopwatch() -> @Sendable () -> Int64 {
+        let time = Atomic<Int64>(0)
+        return { time.add(60_000_000, ordering: .relaxed).newValue }
+    }
+
     @Test func `those who have waited for a group are served in several steps where that takes long`() {
-        let (bench, topics) = (GroupBench(), BenchTopics(["t": 1]))
+        let (bench, topics) = (GroupBench(stopwatch: slowStopwatch()), BenchTopics(["t": 1]))
         var (first, second) = (BenchConsumer(id: "a"), BenchConsumer(id: "b"))
         bench.heartbeat(&first, topics)
         bench.holdsWrites = true
         bench.heartbeat(&second, topics)
-        var request = ConsumerGroupHeartbeatRequest(groupID: "g", memberID: "a", memberEpoch: 99)
-        request.topicPartitions = [.init(topicID: .zero, partitions: Array(repeating: 0, count: 450_000))]
+        let request = ConsumerGroupHeartbeatRequest(groupID: "g", memberID: "a", memberEpoch: 99)
         let heartbeat = ConsumerHeartbeat(
             request: request, client: GroupClient(id: "c", address: ""), topics: topics.now, newID: "",
             sessionTimeout: 45_000, interval: 5_000)

@@ -120,11 +120,16 @@ extension ConsumerGroup {
         var sum = count(request.subscribedTopicNames ?? member.topics, request.subscribedTopicRegex ?? member.pattern)
         for matcher in patterns.values { sum += matcher.names.count }
         for other in members.values where other.id != member.id { sum += count(other.topics, other.pattern) }
-        guard sum > Self.maximumNameCount else { return }
-        throw KafkaError(
-            .groupMaxSizeReached,
-            "Together the members would subscribe to more than \(Self.maximumNameCount) topics. "
-                + "Let all of them subscribe by one pattern, or split the group.")
+        guard sum <= Self.maximumNameCount else {
+            throw KafkaError(
+                .groupMaxSizeReached,
+                "Together the members would subscribe to more than \(Self.maximumNameCount) topics. "
+                    + "Let all of them subscribe by one pattern, or split the group.")
+        }
+        // No record would hold it, which would only show after seconds of work.
+        guard request.nameByteCount <= 8 << 20 else {
+            throw KafkaError(.invalidRequest, "The member names too many topics. Let it subscribe by a pattern.")
+        }
     }
 
     /// The topics that a member subscribes to, as far as they are there.

@@ -39,13 +39,6 @@ package struct ConsumerHeartbeat: Sendable {
         request.topicPartitions.map { Set(byTopic: $0.map { ($0.topicID, $0.partitions) }) }
     }
 
-    /// How many partitions and topics it names.
-    var itemCount: Int {
-        (request.topicPartitions ?? []).reduce(request.subscribedTopicNames?.count ?? 0) {
-            $0 + 1 + $1.partitions.count
-        }
-    }
-
     /// Whether the client tells everything about itself, as it does when it is not sure what the group knows.
     var isFull: Bool {
         request.rebalanceTimeoutMs != -1 && request.topicPartitions != nil
@@ -78,4 +71,9 @@ package struct GroupAssignors: Sendable {
         }
         return answer
     }
+}
+
+extension ConsumerGroupHeartbeatRequest {
+    /// About how much memory the names of its topics take.
+    var nameByteCount: Int { subscribedTopicNames?.reduce(0) { $0 + $1.utf8.count + 50 } ?? 0 }
 }

@@ -62,7 +62,7 @@ extension GroupShard {
             // Also while it waits: it is there.
             context.set(.consumer(heartbeat.memberID), of: id, in: heartbeat.sessionTimeout)
         }
-        let nameByteCount = heartbeat.request.subscribedTopicNames?.reduce(0) { $0 + $1.utf8.count + 50 } ?? 0
+        let nameByteCount = heartbeat.request.nameByteCount
         if draft.byteCount + nameByteCount > Draft.maximumByteCount { write(&draft) }
         guard !context.isChanging(id) else { return context.wait(for: id, .heartbeat(heartbeat, call)) }
         if let owned = heartbeat.owned { consumerGroups[id]?.confirm(owned, of: heartbeat.memberID) }
@@ -188,10 +188,9 @@ extension GroupShard {
             if context.needsPause {
                 write(&draft)
                 context.pause(id)
-            } else if !context.isChanging(id) {
-                context.workByteCount += workByteCount(of: id)
-                if case .heartbeat(let heartbeat, _) = waiting { context.workByteCount += 150 * heartbeat.itemCount }
             }
+            let begun = stopwatch()
+            defer { context.servingNanoseconds += stopwatch() - begun }
             switch waiting {
             case .dismissal(let members): dismiss(members.sorted(byName: \.self), of: id)
             case .heartbeat(let heartbeat, let call): decide(heartbeat, call, &draft)

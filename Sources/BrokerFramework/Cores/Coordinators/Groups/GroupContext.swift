@@ -77,17 +77,17 @@ struct GroupContext: Sendable {
     private var writes: [WriteToken: Write] = [:]
     /// The groups of the newer protocol that a change is under way for, and who waits for its end.
     private var changing: [String: [Waiting]] = [:]
-    /// How many commits of each group are under way.
+    /// How many commits of each group are under way: outside of transactions, and in them.
     private var commitCounts: [String: Int] = [:]
+    private var transactionalCommitCounts: [String: Int] = [:]
     /// The groups with offsets whose deletion is under way.
     private(set) var deleting: Set<String> = []
     /// How many rebalances were completed, for the metrics.
     var rebalanceCount = 0
     private var nextWrite: UInt64 = 1
-    /// How much of groups was gone through for those who had waited, since the last step of the timers.
-    var workByteCount = 0
-    /// Whether that may have taken half a second.
-    var needsPause: Bool { workByteCount > 128 << 20 }
+    /// How long it has taken to serve those who had waited, since the last step of the timers.
+    var servingNanoseconds: Int64 = 0
+    var needsPause: Bool { servingNanoseconds > 100_000_000 }
 
     init(settings: GroupSettings) { self.settings = settings }
 
@@ -98,6 +98,7 @@ struct GroupContext: Sendable {
     ) {
         let token = begin(write)
         if case .commit(let group, _, _, _) = write { commitCounts[group, default: 0] += 1 }
+        if case .transactionalCommit(let group, _, _, _, _) = write { transactionalCommitCounts.add(1, to: group) }
         if let group = write.deleted { deleting.insert(group) }
         effects.append(.write(records, transaction, token))
     }
@@ -163,6 +164,7 @@ struct GroupContext: Sendable {
     mutating func finish(_ token: WriteToken) -> Write? {
         let write = writes.removeValue(forKey: token)
         if case .commit(let group, _, _, _)? = write { commitCounts.add(-1, to: group) }
+        if case .transactionalCommit(let group, _, _, _, _)? = write { transactionalCommitCounts.add(-1, to: group) }
         if let group = write?.deleted { deleting.remove(group) }
         return write
     }
@@ -181,7 +183,7 @@ struct GroupContext: Sendable {
         for waiting in changing.values.joined() { refuse(waiting, .notCoordinator) }
         for write in writes.values { answerCalls(of: write, code) }
         writes = [:]
-        commitCounts = [:]
+        (commitCounts, transactionalCommitCounts) = ([:], [:])
         deleting = []
         changing = [:]
     }
@@ -199,15 +201,11 @@ struct GroupContext: Sendable {
     func hasCommitUnderWay(of group: String) -> Bool { commitCounts[group] != nil }
 
     /// The groups that have offsets on their way to the log in transactions.
-    var groupsWithTransactionalOffsetsUnderWay: [String] {
-        writes.values.compactMap { write in
-            guard case .transactionalCommit(let group, _, _, _, _) = write else { return nil }
-            return group
-        }
-    }
+    var groupsWithTransactionalOffsetsUnderWay: [String] { Array(transactionalCommitCounts.keys) }
 
     /// The partitions for which offsets of a group are on their way to the log in transactions.
     func transactionalOffsetsUnderWay(of group: String) -> [TopicPartition] {
+        guard transactionalCommitCounts[group] != nil else { return [] }
         var partitions: [TopicPartition] = []
         for case .transactionalCommit(let id, _, let records, _, _) in writes.values where id == group {
             for case .offsetCommit(let key, _) in records {

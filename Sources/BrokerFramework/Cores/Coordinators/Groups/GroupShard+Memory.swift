@@ -30,19 +30,12 @@ extension GroupShard {
     mutating func reserve(_ byteCount: Int, for id: String) throws(KafkaError) {
         guard byteCount > rooms[id, default: 0] else { return }
         if let code = refusal(of: byteCount, for: id) {
-            // What it would have become has been worked out.
-            context.workByteCount += byteCount
             throw KafkaError(
                 code,
                 "The groups of this broker would take too much memory. "
                     + "Subscribe to less, delete other groups, or raise coordinator.memory.max.bytes.")
         }
         setRoom(byteCount, of: id)
-    }
-
-    /// How much a request may have to go through. Most of a member's room is only kept; a topic is looked up several times.
-    func workByteCount(of id: String) -> Int {
-        rooms[id, default: 0] + (consumerGroups[id].map { 300 * $0.topicCounts.count - 900 * $0.members.count } ?? 0)
     }
 
     /// Notes what a group has become, or that it is gone.

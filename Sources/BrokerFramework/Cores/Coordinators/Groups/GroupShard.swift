@@ -28,13 +28,17 @@ package struct GroupShard: CoordinatorShard {
     var rooms: [String: Int] = [:]
 
     let assignors: GroupAssignors
+    let stopwatch: @Sendable () -> Int64
 
+    /// - Parameter stopwatch: tells how long work takes, in nanoseconds. It decides where a step ends, and never an answer.
     package init(
-        settings: GroupSettings, assignors: GroupAssignors = GroupAssignors(), memory: MemoryShare = MemoryShare()
+        settings: GroupSettings, assignors: GroupAssignors = GroupAssignors(), memory: MemoryShare = MemoryShare(),
+        stopwatch: @escaping @Sendable () -> Int64 = { 0 }
     ) {
         context = GroupContext(settings: settings)
         self.memory = memory
         self.assignors = assignors
+        self.stopwatch = stopwatch
     }
 
     package var nextDeadline: Int64? { context.timers.nextDeadline }
@@ -211,7 +215,7 @@ package struct GroupShard: CoordinatorShard {
 
     package mutating func passed(to now: CoordinatorTime, isAwaited: (String, Int64) -> Bool = { _, _ in false }) {
         context.now = now
-        context.workByteCount = 0
+        context.servingNanoseconds = 0
         var missing: OrderedDictionary<String, OrderedSet<String>> = [:]
         // A timer can cost as much as its group is large. After one group and a megabyte the rest stay due, and others have their turns.
         var (touched, byteCount) = (Set<String>(), 0)

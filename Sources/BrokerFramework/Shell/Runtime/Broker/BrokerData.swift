@@ -3,6 +3,7 @@ import BrokerMetadata
 import BrokerModel
 import BrokerNetwork
 import BrokerPluginAPI
+import BrokerWorld
 import Synchronization
 
 /// What requests work on: the cluster's metadata as this broker knows it, its partitions, and what stands on them.
@@ -58,7 +59,10 @@ struct BrokerData: Sendable {
             partitions: partitions,
             threads: threads.groups, workers: threads.workers, world: world, timers: threads.timers,
             logger: logger
-        ) { [groupMemory] in GroupShard(settings: groupSettings, assignors: assignors, memory: groupMemory.makeShare())
+        ) { [groupMemory] in
+            GroupShard(
+                settings: groupSettings, assignors: assignors, memory: groupMemory.makeShare(),
+                stopwatch: world.monotonicNanoseconds)
         }
         groupLags = GroupLags(groups: groups, partitions: partitions, channels: channels)
         transactionEnds = TransactionEnds(partitions: partitions, groups: groups)
