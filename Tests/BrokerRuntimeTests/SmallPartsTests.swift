@@ -105,7 +105,6 @@ struct RightsTests {
         #expect(actions.allSatisfy { rights.allows($0) })
         #expect(!rights.allows(.topic(.read, "b")) && !rights.allows(.topic(.delete, "a")))
         #expect(!Rights([], []).allows(.cluster(.create)))
-        #expect(!rights.covers(.topic(.read, "b")) && actions.allSatisfy(Rights(actions, []).covers))
         #expect(Rights.everything.allows(.topic(.read, "b")))
     }
 

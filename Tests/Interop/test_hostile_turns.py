@@ -7,13 +7,16 @@ import time
 import pytest
 
 from conftest import create_topic
-from messages import CREATE_TOPICS, DESCRIBE_QUORUM, METADATA
+from groups import Member, fresh, serving, subscription
+from messages import CREATE_TOPICS, DESCRIBE_GROUPS, DESCRIBE_QUORUM, METADATA, OFFSET_FETCH
 from records import Record, batch
 from talk import produce
 from wire import Api, Connection, framed, request_bytes
 
 pytestmark = pytest.mark.alone
 PLAN_CLEANUP = Api("PlanCleanup", 1000, 0, "topic:string index:i32 configs:[name:string value:string]", "")
+CONSUMER_HEARTBEAT = Api("ConsumerGroupHeartbeat", 68, 0, """group:string member:string epoch:i32 instance:string? rack:string?
+    rebalance:i32=1000 topics:*string assignor:string? owned:[id:uuid partitions:*i32]""", "")
 
 
 @contextlib.contextmanager
@@ -92,3 +95,23 @@ def test_owners_take_turns_at_measuring_logs(start_broker, storage):
             wire.send(api, 2, topics=[])
             wire.frame()
             assert unanswered() > before / 4
+
+
+@pytest.mark.parametrize("api, version", [(DESCRIBE_GROUPS, 5), (OFFSET_FETCH, 8)], ids=["describe", "offsets"])
+def test_a_question_about_many_groups_waits_for_a_busy_shard_once(start_broker, api, version):
+    broker = start_broker({"offsets.topic.num.partitions": 1, "group.initial.rebalance.delay.ms": 0})
+    name, group = create_topic(broker), serving(broker, fresh())
+    ids = [f"other-{number}" for number in range(20_000)]
+    wanted = ids if api is DESCRIBE_GROUPS else [{"group": id, "topics": None} for id in ids]
+    question = framed(request_bytes(api, version, 1, {"groups": wanted}))
+    owning = subscription(name, owned=[{"topic": name, "partitions": list(range(100_000))}])
+    with Member(broker, group, [("range", owning)], session=60_000) as member, broker.connect() as wire:
+        member.join()
+        member.sync()
+        # Each has the whole group converted, and is refused then.
+        with asking(broker, 15, CONSUMER_HEARTBEAT, 0, group=group, topics=[name], assignor="none") as unanswered:
+            before = unanswered(60)
+            wire.write(question)
+            assert select.select([wire.socket], [], [], 120)[0]
+            assert before - unanswered() < 10 < before
+            broker.kill()

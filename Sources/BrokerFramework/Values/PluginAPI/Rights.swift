@@ -18,11 +18,6 @@ package enum Rights: Sendable {
         self = .known(Dictionary(answers) { $0 && $1 })
     }
 
-    /// False for an action that is denied only because the authorizer was not asked about it.
-    package func covers(_ action: AuthorizableAction) -> Bool {
-        if case .known(let answers) = self { answers[action] != nil } else { true }
-    }
-
     /// Whether rights are needed, and none of them is there.
     ///
     /// - Parameter actions: not asked for when everything is allowed.

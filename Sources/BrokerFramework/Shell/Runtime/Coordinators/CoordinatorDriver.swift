@@ -129,7 +129,37 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         try ask(slot(of: key), about: key, body)
     }
 
-    /// The same on any thread, for what takes no time however large the shard is; nil if that has something else to do, or `body` says so.
+    /// Looks something up for each of many keys, and waits for each shard once: key by key it would wait for as many steps.
+    ///
+    /// - Parameter key: of an item; or why that is not looked for.
+    func look<Item, Value>(
+        for items: [Item], key: (Item) throws(KafkaError) -> String, _ body: (Shard, Item) -> Value
+    ) -> [(item: Item, found: Result<Value, KafkaError>)] {
+        var results = [Result<Value, KafkaError>](repeating: .failure(.init(.notCoordinator)), count: items.count)
+        var wanted: [ObjectIdentifier: (slot: Slot, keys: [(index: Int, key: String)])] = [:]
+        for (index, item) in items.enumerated() {
+            do throws(KafkaError) {
+                let key = try key(item)
+                let slot = try slot(of: key)
+                wanted[ObjectIdentifier(slot), default: (slot, [])].keys.append((index, key))
+            } catch { results[index] = .failure(error) }
+        }
+        for (slot, keys) in wanted.values.sorted(by: { $0.slot.number < $1.slot.number }) {
+            do throws(KafkaError) {
+                try ask(slot) { shard, _ in
+                    for (index, key) in keys {
+                        results[index] = Result { () throws(KafkaError) in
+                            try shard.checkSpelling(of: key)
+                            return body(shard, items[index])
+                        }
+                    }
+                }
+            } catch { for (index, _) in keys { results[index] = .failure(error) } }
+        }
+        return zip(items, results).map { ($0, $1) }
+    }
+
+    /// As `ask`, on any thread, for what takes no time however large the shard is; nil if that has something else to do, or `body` says so.
     ///
     /// - Parameter question: handed to `body`: what that captures is copied three times.
     package func askUnlessBusy<Question, Result>(

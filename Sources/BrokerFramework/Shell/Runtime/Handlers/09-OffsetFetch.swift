@@ -12,6 +12,9 @@ struct OffsetFetchHandler: APIHandler {
     private typealias Group = OffsetFetchResponse.OffsetFetchResponseGroup
     private typealias Topic = OffsetFetchResponse.OffsetFetchResponseTopics
     private typealias Partition = OffsetFetchResponse.OffsetFetchResponsePartitions
+    private typealias Known = (
+        stored: GroupOffsets?, isUndecided: (@Sendable (TopicPartition) -> Bool)?, refusal: ErrorCode?
+    )
 
     let groups: GroupCoordinator
     let partitions: ReplicaManager
@@ -27,10 +30,7 @@ struct OffsetFetchHandler: APIHandler {
         // The version is not known here: what it does not have is empty.
         for group in request.groups.once(by: \.groupID) + [request.single] {
             actions.append(.group(.describe, group.groupID))
-            let names =
-                group.topics.map { topics in topics.compactMap { name(of: $0, image) } }
-                ?? storedTopics(of: group.groupID)
-            actions += names.map { .topic(.describe, $0) }
+            actions += (group.topics ?? []).compactMap { name(of: $0, image) }.map { .topic(.describe, $0) }
         }
         return actions
     }
@@ -65,7 +65,17 @@ struct OffsetFetchHandler: APIHandler {
         to request: OffsetFetchRequest, _ wanted: [OffsetFetchRequest.OffsetFetchRequestGroup],
         _ call: Call<OffsetFetchRequest>, refusal: KafkaError? = nil
     ) {
-        let answers = wanted.map { answer($0, call, isStable: request.requireStable, refusal) }
+        func key(_ group: OffsetFetchRequest.OffsetFetchRequestGroup) throws(KafkaError) -> String {
+            let id = try call.rights.describable(group: group.groupID)
+            if let refusal { throw refusal }
+            return id
+        }
+        let answers = groups.look(for: wanted, key: key) { shard, group -> Known in
+            (
+                shard.offsets[group.groupID], request.requireStable ? shard.isUndecided(in: group.groupID) : nil,
+                shard.refusalToFetch(group.groupID, memberID: group.memberID, epoch: group.memberEpoch)
+            )
+        }.map { answer($0, $1, call) }
         var response = OffsetFetchResponse()
         guard call.version < 8, let only = answers.first else {
             response.groups = answers
@@ -95,26 +105,13 @@ struct OffsetFetchHandler: APIHandler {
     }
 
     private func answer(
-        _ wanted: OffsetFetchRequest.OffsetFetchRequestGroup, _ call: Call<OffsetFetchRequest>, isStable: Bool,
-        _ failure: KafkaError?
+        _ wanted: OffsetFetchRequest.OffsetFetchRequestGroup, _ found: Result<Known, KafkaError>,
+        _ call: Call<OffsetFetchRequest>
     ) -> Group {
         var answer = Group(groupID: wanted.groupID)
         do throws(KafkaError) {
-            try call.rights.check(.group(.describe, wanted.groupID))
-            if let failure { throw failure }
-            let (stored, isUndecided, refusal) = try groups.ask(wanted.groupID) { shard, _ in
-                (
-                    shard.offsets[wanted.groupID], isStable ? shard.isUndecided(in: wanted.groupID) : nil,
-                    shard.refusalToFetch(wanted.groupID, memberID: wanted.memberID, epoch: wanted.memberEpoch)
-                )
-            }
+            let (stored, isUndecided, refusal) = try found.get()
             if let refusal { throw KafkaError(refusal) }
-            // Offsets that were loaded or committed since the authorizer was asked would seem not to be there.
-            if wanted.topics == nil,
-                stored?.topicNames.allSatisfy({ call.rights.covers(.topic(.describe, $0)) }) == false
-            {
-                throw KafkaError(.coordinatorLoadInProgress)
-            }
             let image = metadata.image
             answer.topics = wanted.topics.map { topics($0, stored, image, call) } ?? all(stored, image, call)
             if let isUndecided { answer.hide(isUndecided, image, from: call.peer) }
@@ -156,9 +153,11 @@ struct OffsetFetchHandler: APIHandler {
 
     /// Every offset of the group, of topics that the client may know of.
     private func all(_ stored: GroupOffsets?, _ image: MetadataImage, _ call: Call<OffsetFetchRequest>) -> [Topic] {
-        (stored?.topicNames ?? []).compactMap { name in
+        let names = stored?.topicNames ?? []
+        let rights = call.rights { names.map { .topic(.describe, $0) } }
+        return names.compactMap { name in
             // One that was deleted while the group had no coordinator has left its offsets.
-            guard let id = image.topics[name]?.id, call.rights.allows(.topic(.describe, name)) else { return nil }
+            guard let id = image.topics[name]?.id, rights.allows(.topic(.describe, name)) else { return nil }
             return Topic(
                 name: name, topicID: id,
                 partitions: (stored?.partitions(of: name) ?? []).compactMap { number, _ in
@@ -169,10 +168,6 @@ struct OffsetFetchHandler: APIHandler {
 
     private func name(of topic: OffsetFetchRequest.OffsetFetchRequestTopics, _ image: MetadataImage) -> String? {
         topic.topicID == .zero ? (topic.name.isEmpty ? nil : topic.name) : image.topics[topic.topicID]?.name
-    }
-
-    private func storedTopics(of group: String) -> [String] {
-        (try? groups.ask(group) { shard, _ in shard.offsets[group]?.topicNames ?? [] }) ?? []
     }
 }
 

@@ -20,12 +20,12 @@ struct DescribeGroupsHandler: APIHandler {
 
     func handle(_ request: DescribeGroupsRequest, _ call: Call<DescribeGroupsRequest>) {
         var response = DescribeGroupsResponse()
-        response.groups = request.groups.once { $0 }.map { id in
+        let all = groups.look(for: request.groups.once { $0 }, key: call.rights.describable(group:)) { $0.describe($1) }
+        response.groups = all.map { id, found in
             var described: Described
-            do throws(KafkaError) {
-                try call.rights.check(.group(.describe, id))
-                described = try groups.ask(id) { shard, _ in shard.describe(id) } ?? missing(id, call.version)
-            } catch { return Described(errorCode: error.code, groupID: id) }
+            do throws(KafkaError) { described = try found.get() ?? missing(id, call.version) } catch {
+                return Described(errorCode: error.code, groupID: id)
+            }
             if request.includeAuthorizedOperations, described.errorCode == .none {
                 described.authorizedOperations = call.rights.bits(of: AuthorizedOperations.actions(onGroup: id))
             }

@@ -17,18 +17,19 @@ struct DescribeTransactionsHandler: APIHandler {
     }
 
     func handle(_ request: DescribeTransactionsRequest, _ call: Call<DescribeTransactionsRequest>) {
-        call.respond(
-            DescribeTransactionsResponse(
-                transactionStates: request.transactionalIDs.once { $0 }.map { id in
-                    do throws(KafkaError) {
-                        try call.rights.check(.transaction(.describe, id))
-                        guard !id.isEmpty else { throw KafkaError(.invalidRequest) }
-                        guard let known = try coordinator.ask(id, { shard, _ in shard.transactions[id] }) else {
-                            throw KafkaError(.transactionalIdNotFound)
-                        }
-                        return describe(known, id, call.rights { known.partitions.map { .topic(.describe, $0.topic) } })
-                    } catch { return Described(errorCode: error.code, transactionalID: id) }
-                }))
+        func key(_ id: String) throws(KafkaError) -> String {
+            try call.rights.check(.transaction(.describe, id))
+            guard !id.isEmpty else { throw KafkaError(.invalidRequest) }
+            return id
+        }
+        let all = coordinator.look(for: request.transactionalIDs.once { $0 }, key: key) { $0.transactions[$1] }
+        let states = all.map { id, found in
+            do throws(KafkaError) {
+                guard let known = try found.get() else { throw KafkaError(.transactionalIdNotFound) }
+                return describe(known, id, call.rights { known.partitions.map { .topic(.describe, $0.topic) } })
+            } catch { return Described(errorCode: error.code, transactionalID: id) }
+        }
+        call.respond(DescribeTransactionsResponse(transactionStates: states))
     }
 
     private func describe(_ transaction: Transaction, _ id: String, _ rights: Rights) -> Described {

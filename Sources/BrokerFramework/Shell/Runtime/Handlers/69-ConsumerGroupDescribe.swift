@@ -23,12 +23,14 @@ struct ConsumerGroupDescribeHandler: APIHandler {
 
     func handle(_ request: ConsumerGroupDescribeRequest, _ call: Call<ConsumerGroupDescribeRequest>) {
         var response = ConsumerGroupDescribeResponse()
-        response.groups = request.groupIDs.once { $0 }.map { id in
+        let all = groups.look(for: request.groupIDs.once { $0 }, key: call.rights.describable(group:)) { shard, id in
+            (shard.consumerGroup(id), shard.groups[id] != nil)
+        }
+        response.groups = all.map { id, found in
             var described = Described(groupID: id)
             do throws(KafkaError) {
-                try call.rights.check(.group(.describe, id))
-                guard let (group, assignor) = try groups.ask(id, { shard, _ in shard.consumerGroup(id) }) else {
-                    let isClassic = try groups.ask(id) { shard, _ in shard.groups[id] != nil }
+                let (known, isClassic) = try found.get()
+                guard let (group, assignor) = known else {
                     let why = isClassic ? "is not a consumer group" : "not found"
                     throw KafkaError(.groupIdNotFound, "Group \(id.excerpt) \(why).")
                 }

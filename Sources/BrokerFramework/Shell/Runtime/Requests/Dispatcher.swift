@@ -181,11 +181,14 @@ package final class Dispatcher: FrameHandler {
         if handler.isLong(request) { return runLong(watched(work, waiting, Handler.Request.apiKey), of: waiting) }
         // A heartbeat that waits behind thousands of clients gets its broker fenced. Who only claims to be a node waits as they do.
         if handler.isFromNode(request), mayBeNode(waiting) { return threads.runFirst(work) }
-        threads.run(for: owner(of: waiting, Handler.Request.apiKey), work)
+        threads.run(for: owner(of: waiting, Handler.Request.apiKey, waitsForShards: Handler.waitsForShards), work)
     }
 
-    /// Users, hosts and APIs take turns, however many connections each has.
-    private func owner(of arrival: Arrival, _ key: APIKey) -> String { "\(key.rawValue) \(arrival.peer.owner)" }
+    /// Users, hosts and APIs take turns, however many connections each has. APIs that wait for shards count as one: an owner's busy
+    /// shard holds up them all.
+    private func owner(of arrival: Arrival, _ key: APIKey, waitsForShards: Bool) -> String {
+        "\(waitsForShards ? -1 : key.rawValue) \(arrival.peer.owner)"
+    }
 
     private func setAside(_ arrival: Arrival, _ key: APIKey) {
         arrival.reply.holdNext()
@@ -254,7 +257,8 @@ package final class Dispatcher: FrameHandler {
         _ work: @escaping @Sendable () -> Void, of arrival: Arrival, _ key: APIKey, waitsForShards: Bool = false
     ) {
         if arrival.byteCount > 256 << 10 { return runLong(work, of: arrival) }
-        largeRequests.hand(work, of: owner(of: arrival, key), to: (waitsForShards ? inquiries : side).runLong)
+        let owner = owner(of: arrival, key, waitsForShards: waitsForShards)
+        largeRequests.hand(work, of: owner, to: (waitsForShards ? inquiries : side).runLong)
     }
 
     /// An owner has one thread for what may take seconds, whatever it asks for.

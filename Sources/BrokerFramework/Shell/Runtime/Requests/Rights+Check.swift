@@ -16,4 +16,10 @@ extension Rights {
     func checkTopic(_ operation: AclOperation, _ name: String) throws(PartitionError) {
         guard allows(.topic(operation, name)) else { throw PartitionError(.topicAuthorizationFailed) }
     }
+
+    /// The id, if the client may describe that group.
+    func describable(group id: String) throws(KafkaError) -> String {
+        try check(.group(.describe, id))
+        return id
+    }
 }
