@@ -55,6 +55,12 @@ import Testing
         #expect(failure(HeartbeatRequest(groupID: long), 4)?.field == "GroupId")
     }
 
+    @Test func `an answer that is just longer than librdkafka takes is refused`() {
+        let long = SaslHandshakeResponse(
+            mechanisms: .init(repeating: String(repeating: "x", count: 10_000), count: 10_000))
+        #expect(throws: WireError.self) { try FrameEncoder.response(long, version: 1, correlationID: 1) }
+    }
+
     @Test(arguments: ["x", "é", "\u{301}"])
     func `an error message that is too long is cut between two letters`(letter: String) throws {
         let long = String(repeating: letter, count: 40_000)

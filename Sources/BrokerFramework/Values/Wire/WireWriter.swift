@@ -123,7 +123,9 @@ public struct WireWriter: ~Copyable {
             count = start
             if capacity - count >= byteCount { return }
         }
-        let larger = max(capacity * 2, count + byteCount)
+        // No room beyond the limit: only who comes here is held against it.
+        let most = frameStart.map { $0 + Self.frameByteCountLimit } ?? .max
+        let larger = max(min(capacity * 2, most), count + byteCount)
         let new = UnsafeMutableRawPointer.allocate(byteCount: larger, alignment: 16)
         new.copyMemory(from: memory, byteCount: count)
         if ownsMemory { memory.deallocate() }
