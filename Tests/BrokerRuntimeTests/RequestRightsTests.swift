@@ -224,11 +224,11 @@ struct RequestRightsTests {
         Need(UnregisterBrokerRequest(brokerID: 77), 0, needs: [cluster(.alter)]),
         Need(AddRaftVoterRequest(voterID: 77), 0, needs: [cluster(.alter)]),
         Need(RemoveRaftVoterRequest(voterID: 77), 0, needs: [cluster(.alter)]),
-        Need(PlanCleanupRequest(topicName: t), 0, needs: [.topic(.describeConfigs, t)]),
+        Need(PlanCleanupRequest(topicName: t), 0, needs: [.topic(.describeConfigs, t), .topic(.describe, t)]),
         Need(SearchRecordsRequest(topicName: t), 0, needs: [.topic(.read, t)]),
         Need(PlaceRecordsRequest(), 0, needs: [.cluster(.clusterAction)]),
         Need(ExplainCleanupRequest(topicName: t), 0, needs: [.topic(.describeConfigs, t), .topic(.read, t)]),
-        Need(RunCleanupRequest(topicName: t), 0, needs: [.topic(.alter, t)]),
+        Need(RunCleanupRequest(topicName: t), 0, needs: [.topic(.alter, t), .topic(.describe, t)]),
     ]
 
     /// What needs no right, or shows of everything what its client may see; tokens want that their client has logged in.

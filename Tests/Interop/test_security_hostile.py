@@ -435,6 +435,8 @@ def test_who_may_not_read_records_does_not_hear_what_policies_say_of_them(secure
         for _ in range(4):
             assert produce(admin, "t", batch([Record(bytes(600_000), key=b"k")])).error == 0
         assert "same key" in until(lambda: admin.call(plan, 0, topic="t").policies[0].samples, what="a plan")[0].reason
+        assert bob.call(plan, 0, topic="t").error == REFUSED
+        allow(admin, "bob", TOPIC, "t", operation=8)  # Describe
         assert {sample.reason for sample in bob.call(plan, 0, topic="t").policies[0].samples} == {None}
 
 

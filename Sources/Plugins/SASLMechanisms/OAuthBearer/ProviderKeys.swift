@@ -101,6 +101,9 @@ actor ProviderKeys {
 
     func read() async throws {
         guard let url = URL(string: url) else { throw PluginError.reject("it is no address") }
+        if url.isFileURL, !FileManager.default.isReadableFile(atPath: url.path) {
+            throw PluginError.reject("the file is not there, or may not be read")
+        }
         let text =
             url.isFileURL
             ? try Data(contentsOf: url)

@@ -16,16 +16,17 @@ struct CleanupRequestHandler<Request: CleanupRequest>: APIHandler {
     let turns: TurnsByName
 
     func actions(for request: Request) -> [AuthorizableAction] {
-        [.topic(request.operation, request.topicName), .topic(.read, request.topicName)]
+        [request.operation, .describe, .read].map { .topic($0, request.topicName) }
     }
 
     func handle(_ request: Request, _ call: Call<Request>) {
-        // What plug-ins say of one record, or under configs of one's own choice, tells what is in records.
+        // What plug-ins say of one record, or under configs of one's own choice, tells what is in records. The rest
+        // tells offsets and times.
         let reads = request is ExplainCleanupRequest || !request.tried.isEmpty
         @Sendable func refuse(_ error: PartitionError) { call.respond(Request.Response(KafkaError(error))) }
         do throws(PartitionError) {
             try call.rights.checkTopic(request.operation, request.topicName)
-            if reads { try call.rights.checkTopic(.read, request.topicName) }
+            try call.rights.checkTopic(reads ? .read : .describe, request.topicName)
             try partitions.place(of: request.topicName, request.partitionIndex).run(for: .asTheyAre) { result in
                 do throws(PartitionError) { try wait(with: request, result.get(), call) } catch { refuse(error) }
             }
