@@ -3,6 +3,7 @@ import BrokerModel
 import BrokerPrimitives
 import BrokerWire
 import NIOCore
+import Synchronization
 import Testing
 
 /// A shard with a log and a clock of its own: writes are committed at once, or held back and decided by the test.
@@ -48,9 +49,10 @@ final class GroupBench {
     private var nextCall: UInt64 = 1
     private var nextMember = 1
 
+    /// - Parameter stepMilliseconds: how long it takes to serve one who has waited.
     init(
         assignors: GroupAssignors = GroupAssignors(), room: Int = .max,
-        stopwatch: @escaping @Sendable () -> Int64 = { 0 },
+        stepMilliseconds: Int64 = 0,
         _ change: (inout GroupSettings) -> Void = { _ in }
     ) {
         self.room = room
@@ -58,8 +60,10 @@ final class GroupBench {
         settings.initialRebalanceDelay = 0
         change(&settings)
         self.settings = settings
-        shard = GroupShard(
-            settings: settings, assignors: assignors, memory: MemoryShare(limit: room), stopwatch: stopwatch)
+        let time = Atomic<Int64>(0)
+        shard = GroupShard(settings: settings, assignors: assignors, memory: MemoryShare(limit: room)) {
+            time.add(stepMilliseconds * 1_000_000, ordering: .relaxed).newValue
+        }
         shard.loaded(at: now)
     }
 

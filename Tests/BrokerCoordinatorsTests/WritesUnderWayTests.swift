@@ -4,7 +4,6 @@ import BrokerPrimitives
 import BrokerTestKit
 import BrokerWire
 import NIOCore
-import Synchronization
 import Testing
 
 /// What happens between a decision and the disk's answer, where the topic waits for its disk.
@@ -102,7 +101,7 @@ struct WritesUnderWayTests {
 
     @Test(arguments: [false, true])
     func `who waits in such a group lets others go first where those before have come to nothing`(writeFails: Bool) {
-        let (bench, topics) = (GroupBench(stopwatch: slowStopwatch()), BenchTopics(["t": 1]))
+        let (bench, topics) = (GroupBench(stepMilliseconds: 60), BenchTopics(["t": 1]))
         var consumers = (0..<10).map { BenchConsumer(id: "\($0)", assignor: $0 < 2 || writeFails ? nil : "none") }
         consumers[0].topics = (0..<70_000).map(String.init)
         for index in consumers.indices {
@@ -256,14 +255,33 @@ struct WritesUnderWayTests {
         #expect(bench.shard.committed("g", "t", 0)?.offset == 1)
     }
 
-    /// By which everything takes 60 ms.
-    private func slowStopwatch() -> @Sendable () -> Int64 {
-        let time = Atomic<Int64>(0)
-        return { time.add(60_000_000, ordering: .relaxed).newValue }
+    @Test func `owners take turns at their paused groups, however many each has`() {
+        let (bench, topics) = (GroupBench(stepMilliseconds: 200), BenchTopics(["t": 1]))
+        bench.holdsWrites = true
+        var last: [CallToken] = []
+        for number in 0..<10 {
+            for epoch: Int32 in [0, 99, 99] {
+                var request = ConsumerGroupHeartbeatRequest(groupID: "g\(number)", memberID: "a", memberEpoch: epoch)
+                request.subscribedTopicNames = ["t"]
+                let heartbeat = ConsumerHeartbeat(
+                    request: request, client: GroupClient(id: "c", address: ""), topics: topics.now, newID: "",
+                    sessionTimeout: 45_000, interval: 5_000)
+                last = last.suffix(1) + [bench.call()]
+                bench.shard.heartbeat(heartbeat, last[last.count - 1], at: bench.now)
+            }
+            bench.settle()
+        }
+        for number in 0..<10 {
+            bench.shard.memory.owner = number < 9 ? "greedy" : "other"
+            bench.decide(nil)
+        }
+        for _ in 0..<4 { bench.shard.passed(to: bench.now) }
+        bench.settle()
+        #expect(last.allSatisfy { bench.replies[$0] != nil } && bench.replies.count == 10 + 1 + 4)
     }
 
     @Test func `those who have waited for a group are served in several steps where that takes long`() {
-        let (bench, topics) = (GroupBench(stopwatch: slowStopwatch()), BenchTopics(["t": 1]))
+        let (bench, topics) = (GroupBench(stepMilliseconds: 60), BenchTopics(["t": 1]))
         var (first, second) = (BenchConsumer(id: "a"), BenchConsumer(id: "b"))
         bench.heartbeat(&first, topics)
         bench.holdsWrites = true

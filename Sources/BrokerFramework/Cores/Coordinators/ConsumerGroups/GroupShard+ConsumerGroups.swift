@@ -1,4 +1,5 @@
 internal import NIOCore
+internal import OrderedCollections
 internal import BrokerPluginAPI
 package import BrokerPrimitives
 package import BrokerWire
@@ -187,7 +188,7 @@ extension GroupShard {
         for waiting in context.endChange(of: id) {
             if context.needsPause {
                 write(&draft)
-                context.pause(id)
+                context.pause(id, of: memory.owner)
             }
             let begun = stopwatch()
             defer { context.servingNanoseconds += stopwatch() - begun }
@@ -203,6 +204,18 @@ extension GroupShard {
             }
         }
         write(&draft)
+    }
+
+    /// Goes on with the groups of the owner whose turn it is. The rest of the step, with its writes, counts as that one's.
+    mutating func goOnWithPaused() {
+        context.servingNanoseconds = 0
+        guard !context.paused.isEmpty else { return }
+        let (owner, ids) = context.paused.removeFirst()
+        memory.owner = owner
+        var rest = ids[...]
+        while !context.needsPause, let id = rest.popFirst() { goOn(with: id) }
+        if !rest.isEmpty { context.paused[owner, default: []].insert(contentsOf: rest, at: 0) }
+        context.expectPaused()
     }
 
     /// Takes members out of a group of either protocol; answers later, with `.left`.

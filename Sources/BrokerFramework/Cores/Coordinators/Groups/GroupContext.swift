@@ -1,6 +1,7 @@
 internal import BrokerModel
 internal import BrokerPrimitives
 internal import BrokerWire
+internal import OrderedCollections
 
 /// What all groups of a shard share while they decide: the time, the settings, timers, and what they ask for.
 struct GroupContext: Sendable {
@@ -19,7 +20,7 @@ struct GroupContext: Sendable {
             case consumer(String)
             /// The time that such a member has to let go of partitions.
             case revocation(String)
-            /// Others have had their turns, and those who wait for the group go on.
+            /// Others have had their turns, and groups that were paused go on; of no group.
             case pause
             /// The time to look for offsets to forget; of no group.
             case retention
@@ -77,6 +78,8 @@ struct GroupContext: Sendable {
     private var writes: [WriteToken: Write] = [:]
     /// The groups of the newer protocol that a change is under way for, and who waits for its end.
     private var changing: [String: [Waiting]] = [:]
+    /// The groups whose waiters go on in a later step, by the owner whose step has paused them, in the order of the owners' turns.
+    var paused: OrderedDictionary<String, [String]> = [:]
     /// How many commits of each group are under way: outside of transactions, and in them.
     private var commitCounts: [String: Int] = [:]
     private var transactionalCommitCounts: [String: Int] = [:]
@@ -112,11 +115,16 @@ struct GroupContext: Sendable {
         write(changes.flatMap(\.records), for: .change(group: group, changes))
     }
 
-    /// Lets a group's requests wait as for a change, until the next step of the timers.
-    mutating func pause(_ group: String) {
+    /// Lets a group's requests wait as for a change, until a step of the timers is the owner's turn.
+    mutating func pause(_ group: String, of owner: String) {
         guard !isChanging(group) else { return }
         changing[group] = []
-        timers.set(TimerKey(group: group, purpose: .pause), at: now.monotonic)
+        paused[owner, default: []].append(group)
+        expectPaused()
+    }
+
+    mutating func expectPaused() {
+        if !paused.isEmpty { timers.set(TimerKey(group: "", purpose: .pause), at: now.monotonic) }
     }
 
     mutating func answer(_ changes: [Change], _ failure: ErrorCode?) {
@@ -185,7 +193,7 @@ struct GroupContext: Sendable {
         writes = [:]
         (commitCounts, transactionalCommitCounts) = ([:], [:])
         deleting = []
-        changing = [:]
+        (changing, paused) = ([:], [:])
     }
 
     /// Whether a group of the older protocol is on its way to the log.

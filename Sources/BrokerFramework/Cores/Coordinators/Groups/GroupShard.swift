@@ -215,13 +215,11 @@ package struct GroupShard: CoordinatorShard {
 
     package mutating func passed(to now: CoordinatorTime, isAwaited: (String, Int64) -> Bool = { _, _ in false }) {
         context.now = now
-        context.servingNanoseconds = 0
+        defer { goOnWithPaused() }
         var missing: OrderedDictionary<String, OrderedSet<String>> = [:]
         // A timer can cost as much as its group is large. After one group and a megabyte the rest stay due, and others have their turns.
         var (touched, byteCount) = (Set<String>(), 0)
-        while byteCount < 1 << 20, !context.needsPause,
-            let key = context.timers.popDue(now.monotonic, unless: { isAwaited($0.group, $1) })
-        {
+        while byteCount < 1 << 20, let key = context.timers.popDue(now.monotonic, unless: { isAwaited($0.group, $1) }) {
             if touched.insert(key.group).inserted, touched.count > 1 { byteCount += rooms[key.group] ?? 0 }
             switch key.purpose {
             case .join: with(key.group) { $0.joinTimeIsOver(&$1) }
@@ -234,7 +232,7 @@ package struct GroupShard: CoordinatorShard {
                 // Until it is written down that the member is gone, that is still to be done.
                 context.set(key.purpose, of: key.group, in: 100)
                 missing[key.group, default: []].append(id)
-            case .pause: goOn(with: key.group)
+            case .pause: break
             case .retention:
                 forgetExpiredOffsets()
                 context.set(.retention, of: "", in: context.settings.retentionCheckInterval)

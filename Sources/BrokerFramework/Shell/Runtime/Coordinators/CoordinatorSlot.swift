@@ -156,6 +156,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         try state.withLock { state throws(KafkaError) in
             try checkPhase()
             if state.armed == deadline { state.armed = nil }
+            defer { state.shard.memory.owner = "" }
             state.shard.passed(to: now) { key, time in
                 arrivals.withLock { $0[Array(key.utf8)]?.first ?? .max <= time }
             }
