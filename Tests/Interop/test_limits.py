@@ -321,3 +321,11 @@ def test_a_marker_whose_sender_has_given_up_is_not_written(start_broker, resets)
     with broker.connect() as node:
         node.call(WRITE_TXN_MARKERS, 1, markers=markers)
         assert end_offset(node, name) == 2
+
+
+def test_markers_beyond_the_bound_are_to_be_sent_again(start_broker):
+    markers = [{"producer_id": 7, "topics": [{"name": "missing", "partitions": list(range(30_000))}] * 2}]
+    with start_broker().connect(timeout=60) as node:
+        for _ in range(2):
+            topics = node.call(WRITE_TXN_MARKERS, 1, markers=markers).markers[0].topics
+            assert [row.error for topic in topics for row in topic.partitions] == [3] * 50_000 + [7] * 10_000

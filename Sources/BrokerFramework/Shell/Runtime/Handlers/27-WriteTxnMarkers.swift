@@ -8,9 +8,13 @@ import BrokerWorld
 import Synchronization
 
 /// Writes the ends of transactions whose coordinator is another broker.
-struct WriteTxnMarkersHandler: APIHandler {
-    let ends: TransactionEnds
+final class WriteTxnMarkersHandler: APIHandler {
+    private let ends: TransactionEnds
     private let lostCounts = HighestSeen<Int64, Int64>()
+    /// How many more markers may be under way. Each takes memory and is looked at every second; a request gets a few all the same.
+    private let room = Mutex(50_000)
+
+    init(ends: TransactionEnds) { self.ends = ends }
 
     func isFromNode(_ request: WriteTxnMarkersRequest) -> Bool { true }
 
@@ -26,9 +30,8 @@ struct WriteTxnMarkersHandler: APIHandler {
         // Administrators end transactions that hang.
         let isOfNode = call.rights.allows(.cluster(.clusterAction))
         let isAllowed = isOfNode || call.rights.allows(.cluster(.alter))
-        let response = request.response(with: .clusterAuthorizationFailed)
-        let count = request.partitionCount
-        guard isAllowed, count > 0 else { return call.respond(response) }
+        let wanted = request.partitionCount
+        guard isAllowed, wanted > 0 else { return call.respond(request.response(with: .clusterAuthorizationFailed)) }
         // One that the network has held up until it was sent again would end the next transaction of a producer that keeps its epoch.
         guard lostCounts.note(request.lostCount, of: request.senderID) else {
             return call.respond(request.response(with: .requestTimedOut))
@@ -40,25 +43,33 @@ struct WriteTxnMarkersHandler: APIHandler {
         {
             return call.respond(request.response(with: .transactionCoordinatorFenced))
         }
-        let gathering = Gathering(response, left: count)
+        let count = room.withLock { room in
+            let count = min(wanted, max(room, 32))
+            room -= count
+            return count
+        }
+        // Coordinators send the rest again, Kafka's too.
+        let gathering = Gathering(request.response(with: .requestTimedOut), left: count)
         // One timer for all: to cancel one takes a search among all others.
         let looks = Mutex<[@Sendable () -> Void]?>([])
         let watch = ends.partitions.timers.every(milliseconds: 1_000) {
             for look in looks.withLock({ $0 }) ?? [] { look() }
         }
+        var left = count
         for (number, marker) in request.markers.enumerated() {
             let end = TransactionEnd(
                 producerID: marker.producerID, epoch: marker.producerEpoch, commits: marker.transactionResult,
                 coordinatorEpoch: marker.coordinatorEpoch, version: Int16(marker.transactionVersion))
             for (topicIndex, topic) in marker.topics.enumerated() {
-                for (index, partition) in topic.partitionIndexes.enumerated() {
+                for (index, partition) in topic.partitionIndexes.prefix(left).enumerated() {
+                    left -= 1
                     let name = TopicPartition(topic: topic.name, partition: partition)
-                    let look = ends.write(end, to: name, for: call.peer) {
-                        code in
+                    let look = ends.write(end, to: name, for: call.peer) { [self] code in
                         let done = gathering.settle {
                             $0.markers[number].topics[topicIndex].partitions[index].errorCode = code
                         }
                         if let done {
+                            room.withLock { $0 += count }
                             watch.cancel()
                             // They and the timer hold each other.
                             looks.withLock { $0 = nil }
