@@ -24,6 +24,13 @@ struct MemoryStorageTests {
         #expect(try storage.space().usable == 800)
     }
 
+    @Test(arguments: [(Int.max, 1 << 30), (512 << 20, 256 << 20)])
+    func `it leaves half of the memory to the rest of the broker`(memory: Int, capacity: Int) throws {
+        var context = PluginContext()
+        context.memoryByteCount = memory
+        #expect(try MemoryStorage(in: context).open("").space().total == Int64(capacity))
+    }
+
     @Test func `neither a handle nor what was read keeps a file that is removed`() throws {
         let storage = MemoryStorageBackend()
         let file = storage.file("a")

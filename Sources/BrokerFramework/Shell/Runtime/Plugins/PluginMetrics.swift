@@ -1,5 +1,6 @@
 internal import BrokerMetrics
 internal import BrokerPluginAPI
+internal import BrokerWorld
 internal import CoreMetrics
 internal import Logging
 
@@ -27,7 +28,10 @@ package final class PluginMetrics: Sendable {
         if let topic { logger[metadataKey: "topic"] = "\(topic)" }
         var dimensions = [("plugin", name)]
         if let topic { dimensions.append(("topic", topic)) }
-        return PluginContext(logger: logger, metrics: PluginMetricsFactory(metrics: self, dimensions: dimensions))
+        let metrics = PluginMetricsFactory(metrics: self, dimensions: dimensions)
+        var context = PluginContext(logger: logger, metrics: metrics)
+        context.memoryByteCount = Machine.usableByteCount
+        return context
     }
 
     /// Lets go of what was told for a topic that is gone.

@@ -35,6 +35,8 @@ public struct PluginContext: Sendable {
     /// Keeps counters, gauges and timers for `/metrics`: the counter `refused` is `plugin_refused_total` there, with the
     /// plug-in's name and topic as labels. A new instance goes on with the counters of the old one.
     public var metrics: any MetricsFactory
+    /// The memory that the whole process may have, in bytes: the machine's, or its container's. `Int.max` outside a broker.
+    public var memoryByteCount = Int.max
 
     /// - Parameters: without them nothing is written and nothing is kept.
     public init(
