@@ -85,3 +85,7 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations: {summary: "Acknowledged records on {{ $labels.instance }} do not reach their partitions; see its log."}
+      - alert: CertificateExpires
+        expr: broker_certificate_remaining_seconds < 7 * 86400
+        labels: {severity: warning}
+        annotations: {summary: "A certificate of {{ $labels.listener }} on {{ $labels.instance }} expires within a week, or has."}

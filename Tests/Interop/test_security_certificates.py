@@ -7,6 +7,7 @@ import pytest
 from broker import until
 from certificates import openssl
 from messages import API_VERSIONS
+from test_operations import Door
 from test_security_hostile import authority, secure, signed  # noqa: F401 — fixtures
 from wire import Closed, Connection
 
@@ -105,3 +106,16 @@ def test_as_many_authorities_as_a_system_has_are_named_to_clients(secure, author
     broker = secure(ssl_truststore_location=tmp_path / "trusted", ssl_client_auth="required")
     told = subprocess.run(["openssl", "s_client", "-connect", f"127.0.0.1:{broker.ports['SSL']}"], input=b"", capture_output=True)
     assert b"Acceptable client certificate CA names" in told.stdout
+
+
+def test_the_metrics_tell_how_long_the_certificate_in_use_lasts(secure, authority):
+    file = authority.issue("short", "/CN=localhost", days=1)
+    door = Door.of(secure(ssl_keystore_location=file))
+
+    def hours(listener):
+        seconds = door.value("broker_certificate_remaining_seconds", listener=listener)
+        return seconds and round(seconds / 3600)
+
+    assert (hours("SSL"), hours("PLAINTEXT")) == (24, None)
+    authority.issue("long", "/CN=localhost", days=30).replace(file)
+    until(lambda: hours("SSL") == 48, 30, 0.5, "the end of the authority, which comes first now")

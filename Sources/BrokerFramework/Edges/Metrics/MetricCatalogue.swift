@@ -231,8 +231,11 @@ extension Metric {
     package static let connectionsMade = Metric(
         "kafka_server_socket_server_metrics_connection_creation_total", .counter,
         "Connections of clients accepted.")
+    package static let certificateLifetime = Metric(
+        "broker_certificate_remaining_seconds", .gauge, labels: ["listener"], unit: "seconds",
+        "Time until the first certificate of a listener's own chain expires; negative when one has.")
 
-    private static let network = [connectionCount, connectionsMade]
+    private static let network = [connectionCount, connectionsMade, certificateLifetime]
 
     // MARK: The quorum
 

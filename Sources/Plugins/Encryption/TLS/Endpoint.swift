@@ -12,12 +12,14 @@ struct Endpoint: TLSEndpoint {
     private let trusted: TrustStore
     /// What the files said.
     private let files: [[UInt8]]
+    let expiry: Timestamp?
 
     init(_ settings: TLSSettings, isServer: Bool) throws(PluginError) {
         self.settings = settings
         self.isServer = isServer
         files = try Self.files(settings)
         let material = try Material(settings)
+        expiry = material.chain.map { Timestamp(Int64($0.notValidAfter) * 1000) }.min()
         trusted = TrustStore(material.authorities, isPinned: settings.isPinned)
         let configuration = try material.configuration(settings, isServer: isServer)
         // To make one takes as long as there are authorities.

@@ -37,6 +37,7 @@ struct BrokerAssembly {
         let listeners = try ListenerPlan(config)
         for warning in config.warnings + config.warnings(exceptOf: listeners.names) { logger.warning("\(warning)") }
         let security = try NodeSecurity(config, plugins, listeners: listeners.names, world: world, logger: logger)
+        operations.watch(security.encryptions)
 
         var clusterID = hooks.clusterID
         if clusterID == nil, !isEphemeral, formatsEmptyDirectories {

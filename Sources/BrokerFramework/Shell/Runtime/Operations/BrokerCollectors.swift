@@ -207,13 +207,17 @@ struct BrokerCollectors: Sendable {
 }
 
 extension Operations {
-    /// The metrics that are there before any other part of the broker: its state, its recovery, its process.
+    /// The metrics that are there before any other part of the broker: its state, its recovery, its certificates, its process.
     func collectOwn(into page: inout MetricsPage) {
         let now = progress.snapshot
         page.add(.brokerState, now.phase.kafkaState)
         page.add(.remainingLogs, now.partitionCount - now.recoveredCount)
         page.add(.recoveredBytes, now.recoveredByteCount)
         page.add(.buildInfo, of: [BrokerRelease.version, BrokerRelease.kafkaVersion], 1)
+        for (listener, encryption) in encryptions.sorted(by: { $0.key < $1.key }) {
+            guard let expiry = encryption.endpoint.expiry else { continue }
+            page.add(.certificateLifetime, of: [listener], (expiry - world.wallTime()) / 1000)
+        }
         let usage = ProcessUsage.current
         page.add(.residentMemory, usage.residentByteCount)
         page.add(.virtualMemory, usage.virtualByteCount)

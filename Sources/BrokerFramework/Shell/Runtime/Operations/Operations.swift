@@ -16,6 +16,7 @@ package final class Operations: Sendable {
         var standing: (@Sendable () -> HealthReport.Standing)?
         var collectors: BrokerCollectors?
         var console: ConsoleDoor?
+        var encryptions: [String: Encryption] = [:]
     }
 
     private let state = Mutex(State())
@@ -27,6 +28,11 @@ package final class Operations: Sendable {
         let pulse = ThreadPulse(name, eventLoop, limitMilliseconds: limitMilliseconds, world: world)
         state.withLock { $0.pulses.append(pulse) }
     }
+
+    /// From now on the metrics tell when the certificates of these listeners expire.
+    func watch(_ encryptions: [String: Encryption]) { state.withLock { $0.encryptions.merge(encryptions) { $1 } } }
+
+    var encryptions: [String: Encryption] { state.withLock { $0.encryptions } }
 
     /// Watches nobody any more: the threads are about to end.
     package func unwatch() { state.withLock { $0.pulses = [] } }

@@ -23,6 +23,7 @@ struct OperationsServer: Sendable {
         guard let first = plan.endpoints.first else { return nil }
         let page = SharedPage(operations)
         let encryption = plan.isEncrypted ? Encryption(try encryption(config, tls)) : nil
+        if let encryption { operations.watch(["HTTP": encryption]) }
         let rules = AccessRules(token: config.text("http.token"), listener: first)
         let door = WebSocketDoor { request in
             request.path == "/console/kafka" && operations.console.map { rules.admit(request, to: $0) } ?? false

@@ -16,7 +16,10 @@ struct NodeSecurity: Sendable {
     private let plugins: BrokerPlugins
     /// By listener.
     private let servers: [String: Encryption]
-    private let clients: [Encryption]
+    private let clients: [(listener: String, encryption: Encryption)]
+
+    /// One of each listener that this node has or connects to: both sides show the same certificates.
+    var encryptions: [String: Encryption] { servers.merging(clients.map { ($0, $1) }) { server, _ in server } }
 
     /// Reads keys and certificates.
     ///
@@ -45,7 +48,7 @@ struct NodeSecurity: Sendable {
                 }
             }
             self.servers = servers
-            var clients: [Encryption] = []
+            var clients: [(listener: String, encryption: Encryption)] = []
             var brokers = try Self.outbound(
                 config.interBrokerListener ?? listeners.first { !config.controllerListeners.contains($0) },
                 "sasl.mechanism.inter.broker.protocol", config, plugins, &clients)
@@ -109,14 +112,14 @@ struct NodeSecurity: Sendable {
 
     private static func outbound(
         _ listener: String?, _ mechanismKey: String, _ config: BrokerConfig, _ plugins: BrokerPlugins,
-        _ clients: inout [Encryption]
+        _ clients: inout [(listener: String, encryption: Encryption)]
     ) throws(PluginError) -> OutboundSecurity {
         var security = OutboundSecurity()
         guard let listener else { return security }
         let kind = try config.securityProtocol(of: listener)
         if kind.usesTLS {
             let encryption = Encryption(try provider(plugins, listener).client(config.tlsSettings(of: listener)))
-            clients.append(encryption)
+            clients.append((listener, encryption))
             security.encryption = { encryption.endpoint }
         }
         if kind.usesSASL {
@@ -154,7 +157,7 @@ struct NodeSecurity: Sendable {
     ///
     /// - Parameter others: are renewed, too.
     func renewCertificates(and others: [Encryption?], _ logger: Logger) {
-        for encryption in Array(servers.values) + clients + others.compactMap(\.self) {
+        for encryption in Array(servers.values) + clients.map(\.encryption) + others.compactMap(\.self) {
             do throws(PluginError) {
                 if try encryption.renew() { logger.notice("new keys and certificates are in use") }
             } catch {

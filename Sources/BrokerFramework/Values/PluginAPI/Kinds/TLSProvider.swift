@@ -1,3 +1,4 @@
+public import BrokerModel
 public import NIOCore
 
 /// Encrypts connections with TLS: those of listeners, and those to other nodes. A broker uses the first one it has.
@@ -32,6 +33,13 @@ public protocol TLSEndpoint: Sendable {
 
     /// What the other side has shown. On the channel's event loop, once it has agreed.
     func peer(of channel: any Channel) -> TLSPeer
+
+    /// When the first of the certificates that it shows expires; nil if it shows none, or does not tell.
+    var expiry: Timestamp? { get }
+}
+
+extension TLSEndpoint {
+    public var expiry: Timestamp? { nil }
 }
 
 /// What is known of the other side of an encrypted connection.
