@@ -61,6 +61,19 @@ import Testing
         #expect(bench.shard.consumerGroups["g"]?.state == .stable && crowd.owned.reduce(0, +) == 6)
     }
 
+    @Test func `a converted group has few partitions that the broker does not know`() throws {
+        let bench = GroupBench()
+        var old = ClassicConsumer(isCooperative: true)
+        while !old.isStable {
+            old.act(in: bench, BenchTopics(["t": 5_000]))
+            bench.advance(200)
+        }
+        var new = BenchConsumer(id: "a")
+        bench.heartbeat(&new, topics)
+        let member = try #require(bench.shard.consumerGroups["g"]?.members[old.id])
+        #expect(member.partitions.count + member.revoked.count == 1_006)
+    }
+
     @Test(arguments: [false, true])
     func `a classic member that was expelled within a rebalance comes back as another`(forgetsID: Bool) {
         let bench = GroupBench()

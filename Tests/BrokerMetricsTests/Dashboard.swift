@@ -101,6 +101,7 @@ extension Metric {
         let rate = "rate(\(name)\(chosen)[$__rate_interval])"
         return switch kind {
         case .counter: "topk(10, sum by (\(key)) (\(rate)))"
+        case .gauge where name.hasSuffix("remaining_seconds"): "bottomk(10, min by (\(key)) (\(name)\(chosen)))"
         case .gauge where unit == "seconds": "topk(10, max by (\(key)) (\(name)\(chosen)))"
         case .gauge: "topk(10, sum by (\(key)) (\(name)\(chosen)))"
         case .histogram:

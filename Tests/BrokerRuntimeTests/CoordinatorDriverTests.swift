@@ -227,4 +227,25 @@ struct CoordinatorDriverTests {
         #expect(loaded > 0 && loaded < 100)
         await broker.stop()
     }
+
+    @Test(arguments: 0..<4) func `after a flush that lacked a descriptor a shard knows what its log has`(call: Int) async throws {
+        let storage = CrashStorage()
+        let broker = try await TestBroker(storage: storage).start(world: clock.world, timers: clock.timers)
+        try await TestClient(broker).create("t", configs: [("flush.messages", "1")])
+        let first = load(broker)
+        func settle() async {
+            await broker.partitions.finishFlushes()
+            await broker.settle()
+        }
+        try begin("one", at: first)
+        await settle()
+        storage.inject(.fail(at: call, .tooManyOpenFiles))
+        try begin("two", at: first)
+        await settle()
+        storage.inject(nil)
+        await settle()
+        let known = try first.ask("") { shard, _ in shard.transactions.count }
+        #expect(try load(broker).ask("") { shard, _ in shard.transactions.count } == known)
+        await broker.stop()
+    }
 }

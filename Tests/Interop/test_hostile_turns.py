@@ -100,16 +100,16 @@ def test_owners_take_turns_at_measuring_logs(start_broker, storage):
 @pytest.mark.parametrize("api, version", [(DESCRIBE_GROUPS, 5), (OFFSET_FETCH, 8)], ids=["describe", "offsets"])
 def test_a_question_about_many_groups_waits_for_a_busy_shard_once(start_broker, api, version):
     broker = start_broker({"offsets.topic.num.partitions": 1, "group.initial.rebalance.delay.ms": 0})
-    name, group = create_topic(broker), serving(broker, fresh())
+    names, group = [create_topic(broker, partitions=10_000) for _ in range(6)], serving(broker, fresh())
     ids = [f"other-{number}" for number in range(20_000)]
     wanted = ids if api is DESCRIBE_GROUPS else [{"group": id, "topics": None} for id in ids]
     question = framed(request_bytes(api, version, 1, {"groups": wanted}))
-    owning = subscription(name, owned=[{"topic": name, "partitions": list(range(100_000))}])
+    owning = subscription(*names, owned=[{"topic": name, "partitions": list(range(10_000))} for name in names])
     with Member(broker, group, [("range", owning)], session=60_000) as member, broker.connect() as wire:
         member.join()
         member.sync()
         # Each has the whole group converted, and is refused then.
-        with asking(broker, 15, CONSUMER_HEARTBEAT, 0, group=group, topics=[name], assignor="none") as unanswered:
+        with asking(broker, 15, CONSUMER_HEARTBEAT, 0, group=group, topics=names, assignor="none") as unanswered:
             before = unanswered(60)
             wire.write(question)
             assert select.select([wire.socket], [], [], 120)[0]

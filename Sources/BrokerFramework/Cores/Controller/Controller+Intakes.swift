@@ -35,8 +35,10 @@ extension Controller {
             return topic.partitions.count > had
         }
         // Before the records are made, which can take a second.
-        guard growing.isEmpty || count <= Self.maximumPartitionCount else { throw Self.tooWide }
-        if !growing.isEmpty { try checkMemory(routing: Set(growing.map(\.id))) }
+        if !growing.isEmpty {
+            try checkRoom(partitionCount: count, topicCount: image.topics.count)
+            try checkMemory(routing: Set(growing.map(\.id)))
+        }
         for topic in growing {
             let name = TopicName.intake(of: topic.id)
             let intake = image.topics[name]

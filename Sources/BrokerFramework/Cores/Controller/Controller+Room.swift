@@ -4,10 +4,24 @@ package import BrokerPrimitives
 package import BrokerWire
 
 extension Controller {
-    /// The most partitions of a cluster: a broker's crash may change all of them, which must fit into one change of the metadata.
-    package static let maximumPartitionCount = 400_000
-    static let tooWide = KafkaError(
-        .policyViolation, "A cluster can have \(maximumPartitionCount) partitions: delete topics to make room.")
+    /// Throws if there would be more partitions than a cluster can have, and more than now.
+    ///
+    /// - Parameter spare: so many more are allowed.
+    func checkRoom(partitionCount: Int, topicCount: Int, spare: Int = 0) throws(KafkaError) {
+        guard partitionCount > image.topics.partitionCount else { return }
+        // A broker's crash may change all of them, which must fit into one change of the metadata.
+        guard partitionCount <= 400_000 + spare else {
+            throw KafkaError(.policyViolation, "A cluster can have 400000 partitions: delete topics to make room.")
+        }
+        // A quarter of the memory: a partition that is used takes 2.5 KiB, and its topic three times as much.
+        let most = settings.memoryByteCount / (10 << 10)
+        guard partitionCount + 3 * topicCount <= most + spare else {
+            throw KafkaError(
+                .policyViolation,
+                "The controller's memory is enough for \(most) partitions, each topic counting for three more: "
+                    + "delete topics, or give the nodes more memory.")
+        }
+    }
 
     /// Throws if a change makes the metadata grow beyond its bounds: every node holds it in memory, and a snapshot beside.
     package func checkRoom(for records: [MetadataRecord], leadingTo next: MetadataImage) throws(KafkaError) {
@@ -15,16 +29,23 @@ extension Controller {
         let makesCoordinator = [TopicName.consumerOffsets, TopicName.transactionState].contains { (name: String) in
             image.topics[name] == nil && next.topics[name] != nil
         }
-        let most = Self.maximumPartitionCount + (makesCoordinator ? 1000 : 0)
-        guard next.topics.partitionCount <= max(most, image.topics.partitionCount) else { throw Self.tooWide }
-        var room = 128 << 20
-        for case .config(let config) in records where config.resourceType == ConfigResource.Kind.group.rawValue {
-            room = 64 << 20
-        }
-        guard next.configByteCount <= max(room, image.configByteCount) else {
+        try checkRoom(
+            partitionCount: next.topics.partitionCount, topicCount: next.topics.count,
+            spare: makesCoordinator ? 1000 : 0)
+        let room = min(128 << 20, settings.memoryByteCount / 16)
+        func check(_ what: String, _ byteCount: (MetadataImage) -> Int, half: Bool) throws(KafkaError) {
+            let most = half ? room / 2 : room
+            guard byteCount(next) > max(most, byteCount(image)) else { return }
             throw KafkaError(
-                .policyViolation,
-                "All configs together can take 128 MiB, and groups get no more beyond 64: delete some to make room.")
+                .policyViolation, "\(what) together can take \(most >> 20) MiB for this: delete some to make room.")
         }
+        // What ordinary users can make leaves room for what only operators can.
+        var (isOfGroup, isToken) = (false, false)
+        for case .config(let config) in records where config.resourceType == ConfigResource.Kind.group.rawValue {
+            isOfGroup = true
+        }
+        for case .delegationToken in records { isToken = true }
+        try check("All configs", \.configByteCount, half: isOfGroup)
+        try check("ACLs, quotas, users and tokens", \.securityByteCount, half: isToken)
     }
 }

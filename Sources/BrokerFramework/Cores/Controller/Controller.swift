@@ -41,6 +41,8 @@ package struct Controller: Sendable {
         package var clusterID: String?
         /// The level of the feature kraft.version, which is not in the metadata but in the quorum's records.
         package var kraftVersion: Int16 = 0
+        /// How much memory the node has, in bytes; all others are taken to have as much.
+        package var memoryByteCount = Int.max
         /// Chooses the brokers of new partitions; nil stripes them over the racks.
         package var placer: (any ReplicaPlacer)?
 

@@ -197,8 +197,20 @@ extension ConsumerMember {
 }
 
 extension SubscribableTopics {
-    /// The partitions of those topics that are there.
+    /// The partitions that are there, and up to a thousand more of their topics, of which this broker may not have heard yet. A
+    /// member can name as many as it likes, and each costs the group's every step.
     fileprivate func partitions(_ named: [(topic: String, partitions: [PartitionIndex])]) -> Set<AssignablePartition> {
-        Set(byTopic: named.compactMap { name, numbers in find(name).map { ($0.id, numbers) } })
+        var (partitions, unheardCount) = (Set<AssignablePartition>(), 0)
+        for (name, numbers) in named {
+            guard let (id, count) = find(name) else { continue }
+            for number in numbers {
+                if number < 0 || number >= count {
+                    guard unheardCount < 1_000 else { continue }
+                    unheardCount += 1
+                }
+                partitions.insert(.init(topicID: id, partition: number))
+            }
+        }
+        return partitions
     }
 }

@@ -120,6 +120,7 @@ struct BrokerQuorum: Sendable {
                 ContainedReplicaPlacer(placer: $0, use: basis.use(of: .replicaPlacer))
             })
         settings.clusterID = basis.cluster.clusterID
+        settings.memoryByteCount = Machine.usableByteCount
         settings.keepsAcls = basis.keepsAcls
         settings.scram = { [mechanisms = plugins.mechanisms] in mechanisms[$0.mechanism] as? any ScramMechanism }
         settings.tokenSecrets = plugins.tokenSecrets

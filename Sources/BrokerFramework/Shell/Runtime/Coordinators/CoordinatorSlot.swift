@@ -19,7 +19,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         var awaited: Offset?
         /// When the shard wants to be told of time, if no timer is set for as early; and which of its timers that is.
         var deadline: (time: Int64, number: UInt64)?
-        /// Whether the log has a part of a write, of which the shard was told that nothing counts.
+        /// Whether the log has something of a write that the shard does not count.
         var isTorn = false
     }
 
@@ -166,7 +166,9 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
 
     /// The log is committed below `end`, or `failure` keeps it from that.
     func committed(below end: Offset, _ failure: ErrorCode?, at now: CoordinatorTime) -> FollowUp {
-        state.withLock { state in
+        // A flush has failed, and the next may not.
+        if failure == .kafkaStorageError { return FollowUp(isTorn: true) }
+        return state.withLock { state in
             defer { state.shard.memory.owner = "" }
             for write in state.uncommitted.decided(below: end) {
                 state.shard.memory.owner = write.owner

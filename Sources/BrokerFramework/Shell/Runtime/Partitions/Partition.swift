@@ -46,8 +46,6 @@ package final class Partition: Sendable {
         var isSettling: Bool
         /// Brings what clients send here to other partitions, where the topic wants that.
         var router: Router?
-        /// See `sendBackOnce`.
-        var sentBack: Set<SIMD2<Int64>> = []
         /// Of an intake: the one router that decides on its records, for as long as this broker leads it.
         weak var reader: Router?
         /// Counted here because the lock is taken anyway; what is sent is counted in `bytesOut`.

@@ -57,6 +57,7 @@ package final class ReplicaManager: Sendable {
     let containment: PluginContainment
     let codecs: CodecRegistry
     let flusher: Flusher
+    let sentBack = Mutex(SentBack())
     let world: World
     /// How long requests wait for partitions.
     let timers: Timers

@@ -13,27 +13,6 @@ extension Partition {
         return settings.hasIntake && !settings.placesNoMore ? try? router().intake.log : log
     }
 
-    /// Refuses a batch that may have overtaken another, the first time: what is sent again comes in order.
-    func sendBackOnce(_ header: RecordBatchHeader) throws(PartitionError) {
-        let isFirst = state.withLock { state in
-            if state.sentBack.count >= 3_000 { state.sentBack = [] }
-            return state.sentBack.insert(Self.name(of: header, header.baseSequence)).inserted
-        }
-        if isFirst {
-            throw PartitionError(.notEnoughReplicas, "A batch of the producer before this one may be missing.")
-        }
-    }
-
-    /// A batch is refused: the next may overtake it anew, however many requests later.
-    func sendBackAgain(behind header: RecordBatchHeader) {
-        let next = Self.name(of: header, RecordBatchHeader.sequence(header.lastSequence, advancedBy: 1))
-        state.withLock { _ = $0.sentBack.remove(next) }
-    }
-
-    private static func name(of header: RecordBatchHeader, _ sequence: Int32) -> SIMD2<Int64> {
-        SIMD2(header.producerID, Int64(header.producerEpoch) << 32 | Int64(sequence))
-    }
-
     /// Hands over what a client sent to whom it may concern: the topic's partitioner.
     func route(_ admitted: BatchAdmission.Admitted, of sender: any Sender) throws(PartitionError) -> AppendedBatch {
         let router = try router()

@@ -30,6 +30,10 @@ public struct MetadataImage: Sendable {
     public private(set) var acls = AclsImage()
     public private(set) var scram = ScramImage()
     package private(set) var delegationTokens = DelegationTokensImage()
+    /// About what the last four take in memory.
+    package var securityByteCount: Int {
+        quotas.byteCount + acls.byteCount + scram.byteCount + delegationTokens.byteCount
+    }
     /// The first producer id that has not been given to any broker.
     public private(set) var nextProducerID: ProducerID = 0
     private var kept = KeptRecords()

@@ -8,6 +8,7 @@ public struct ClientQuotasImage: Sendable {
     public private(set) var all: TreeDictionary<ClientQuotaEntity, [String: Double]> = [:]
     /// How many entities there are of each shape, so that a look-up asks only for those that there are.
     private var shapes: [Shape: Int] = [:]
+    private(set) var byteCount = 0
 
     public init() {}
 
@@ -24,6 +25,10 @@ public struct ClientQuotasImage: Sendable {
         let old = all[entity]
         var quotas = old ?? [:]
         quotas[record.key] = record.remove ? nil : record.value
+        // As it was first spelled; each record repeats the names.
+        let known = all.index(forKey: entity).map { all[$0].key } ?? entity
+        let size = [known.user, known.clientID].reduce(256) { $0 + ($1?.text?.utf8.count ?? 0) }
+        byteCount += size * (quotas.count - (old?.count ?? 0))
         all[entity] = quotas.isEmpty ? nil : quotas
         let change = (quotas.isEmpty ? 0 : 1) - (old == nil ? 0 : 1)
         if change != 0 { shapes[Shape.of(entity), default: 0] += change }

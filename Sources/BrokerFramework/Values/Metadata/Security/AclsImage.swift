@@ -10,6 +10,7 @@ public struct AclsImage: Sendable {
     private var ids: TreeDictionary<AccessControlEntry, [KafkaUUID]> = [:]
     /// How many records name the address of a client.
     package private(set) var countWithHost = 0
+    private(set) var byteCount = 0
 
     public var count: Int { ids.count }
 
@@ -24,17 +25,22 @@ public struct AclsImage: Sendable {
     mutating func insert(_ entry: AccessControlEntry, id: KafkaUUID) -> Bool {
         guard byID.updateValue(entry, forKey: id) == nil else { return false }
         ids[entry, default: []].append(id)
-        if entry.host != "*" { countWithHost += 1 }
+        count(entry, by: 1)
         return ids[entry]?.count == 1
     }
 
     /// Answers the ACL if no other record says the same.
     mutating func remove(_ id: KafkaUUID) -> AccessControlEntry? {
         guard let entry = byID.removeValue(forKey: id) else { return nil }
-        if entry.host != "*" { countWithHost -= 1 }
+        count(entry, by: -1)
         let others = ids(of: entry).filter { $0 != id }
         ids[entry] = others.isEmpty ? nil : others
         return others.isEmpty ? entry : nil
+    }
+
+    private mutating func count(_ entry: AccessControlEntry, by change: Int) {
+        if entry.host != "*" { countWithHost += change }
+        byteCount += change * (256 + entry.name.utf8.count + entry.principal.utf8.count + entry.host.utf8.count)
     }
 
     /// The records that make it, always in the same order.

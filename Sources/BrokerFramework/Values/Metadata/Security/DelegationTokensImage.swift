@@ -7,6 +7,7 @@ internal import HashTreeCollections
 /// The delegation tokens that there are, and those that are over and not yet taken away (KIP-48).
 package struct DelegationTokensImage: Sendable {
     private var tokens: TreeDictionary<String, DelegationTokenRecord> = [:]
+    private(set) var byteCount = 0
 
     package subscript(id: String) -> DelegationTokenRecord? { tokens[id] }
 
@@ -15,7 +16,13 @@ package struct DelegationTokensImage: Sendable {
     /// In no order.
     package var all: some Collection<DelegationTokenRecord> { tokens.values }
 
-    mutating func set(_ token: DelegationTokenRecord?, id: String) { tokens[id] = token }
+    mutating func set(_ token: DelegationTokenRecord?, id: String) {
+        func size(_ token: DelegationTokenRecord?) -> Int {
+            token.map { ($0.renewers + [$0.owner, $0.requester]).reduce(256) { $0 + 32 + $1.utf8.count } } ?? 0
+        }
+        byteCount += size(token) - size(tokens[id])
+        tokens[id] = token
+    }
 
     /// The records that make it, always in the same order.
     var records: [DelegationTokenRecord] { tokens.values.sorted { $0.tokenID < $1.tokenID } }

@@ -26,6 +26,7 @@ public enum ScramHash: Int8, Sendable, CaseIterable, Comparable {
 public struct ScramImage: Equatable, Sendable {
     /// By their names' bytes: Kafka may have made two that are one `String`.
     private var users: TreeDictionary<[UInt8], [ScramHash: ScramCredential]> = [:]
+    private(set) var byteCount = 0
 
     public subscript(user: String, hash: ScramHash) -> ScramCredential? { users[Array(user.utf8)]?[hash] }
 
@@ -41,6 +42,8 @@ public struct ScramImage: Equatable, Sendable {
 
     mutating func set(_ credential: ScramCredential?, of user: String, _ hash: ScramHash) {
         var own = users[Array(user.utf8)] ?? [:]
+        let size = { (kept: ScramCredential?) in kept.map { 512 + user.utf8.count + $0.salt.count } ?? 0 }
+        byteCount += size(credential) - size(own[hash])
         own[hash] = credential
         users[Array(user.utf8)] = own.isEmpty ? nil : own
     }

@@ -1,0 +1,72 @@
+import BrokerController
+import BrokerMetadata
+import BrokerPluginAPI
+import BrokerPrimitives
+import BrokerWire
+import NIOCore
+import Testing
+
+/// What the metadata may grow to on nodes with 16 MiB of memory.
+struct RoomTests {
+    private var cluster: Cluster
+
+    init() throws {
+        cluster = try Cluster(brokers: 1)
+        var settings = cluster.controller.settings
+        settings.memoryByteCount = 16 << 20
+        cluster.controller = Controller(image: cluster.controller.image, settings: settings)
+    }
+
+    /// Commits the records if there is room for them.
+    private mutating func fits(_ records: [MetadataRecord]) throws -> Bool {
+        var next = cluster
+        try next.commit(records)
+        do { try cluster.controller.checkRoom(for: records, leadingTo: next.controller.image) } catch { return false }
+        cluster = next
+        return true
+    }
+
+    @Test(arguments: [(1, 409), (97, 16)])
+    mutating func `topics and their partitions fit into a quarter of the memory`(width: Int32, most: Int) throws {
+        for number in 0...most {
+            let request = CreateTopicsRequest(topics: [.automatic("t\(number)", partitions: width)])
+            let records = cluster.controller.createTopics(request, for: .asker(), generator: &cluster.generator).records
+            #expect(try fits(records) == (number < most))
+        }
+    }
+
+    /// A record with a long name in it, and the one that takes it away.
+    private static func records(of kind: String, _ number: UInt64) -> (add: MetadataRecord, remove: MetadataRecord) {
+        let name = String(repeating: "n", count: 32_000) + "\(number)"
+        switch kind {
+        case "quota":
+            let entity = ClientQuotaEntity(user: .exactly(name))
+            return (
+                .clientQuota(.setting("producer_byte_rate", to: 1, of: entity)),
+                .clientQuota(.setting("producer_byte_rate", to: nil, of: entity))
+            )
+        case "acl":
+            let acl = AccessControlEntryRecord(
+                id: id(number), resourceType: 2, resourceName: name, patternType: 3, principal: "User:a", host: "*",
+                operation: 3, permissionType: 3)
+            return (.accessControlEntry(acl), .removeAccessControlEntry(.init(id: id(number))))
+        case "user":
+            return (
+                .userScramCredential(.init(name: "\(number)", mechanism: 1, salt: ByteBuffer(string: name))),
+                .removeUserScramCredential(.init(name: "\(number)", mechanism: 1))
+            )
+        default:
+            return (
+                .delegationToken(.init(renewers: [name], tokenID: "\(number)")),
+                .removeDelegationToken(.init(tokenID: "\(number)"))
+            )
+        }
+    }
+
+    @Test(arguments: [("quota", 32), ("acl", 32), ("user", 32), ("token", 16)])
+    mutating func `rules and credentials fit into a sixteenth, and give their room back`(kind: String, most: UInt64) throws {
+        for number in 0...most { #expect(try fits([Self.records(of: kind, number).add]) == (number < most)) }
+        #expect(try fits([Self.records(of: kind, 0).remove]))
+        #expect(try fits([Self.records(of: kind, most).add]))
+    }
+}
