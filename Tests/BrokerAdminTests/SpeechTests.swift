@@ -46,18 +46,12 @@ import Testing
 
     @Test(
         arguments: [
-            (["topcs", "list"], "Did you mean 'root topics'?"),
-            (["topics", "lst"], "Did you mean 'root topics list'?"),
+            (["topcs", "list"], "Did you mean 'broker topics'?"),
+            (["topics", "lst"], "Did you mean 'broker topics list'?"),
             (["topics", "list", "extra"], nil), (["--flag", "topcs"], nil), (["zzzzzzzz"], nil), ([], nil),
         ] as [([String], String?)])
     func `a misspelt command is met with the one that was meant`(arguments: [String], advice: String?) {
-        #expect(CommandRunner.advice(Root.self, arguments) == advice)
-    }
-
-    private struct Root: ParsableCommand {
-        static var configuration: CommandConfiguration {
-            CommandConfiguration(commandName: "root", subcommands: AdminCommands.all)
-        }
+        #expect(CommandRunner.advice(BrokerCommand.self, arguments) == advice)
     }
 
     @Test func `a table is as wide as it must be, and nothing stands as a dash`() {

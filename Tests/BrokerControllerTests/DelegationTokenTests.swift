@@ -38,7 +38,7 @@ struct DelegationTokenTests {
             let context = ControllerRequestContext(
                 version: version,
                 client: RequestContext(principal: "User:\(user)", host: "", listener: "", clientID: nil),
-                rights: Rights { allowed.contains($0) }
+                rights: .asked { allowed.contains($0) }
             ) { _, _ in nil }
             return try cluster.decide { request.decide(DecisionInput($0, context), using: &$1) }
         }

@@ -84,6 +84,6 @@ extension ControllerRequestContext {
         version: Int16 = .max, may: @escaping @Sendable (AuthorizableAction) -> Bool = { _ in true },
         charge: @escaping @Sendable (String, Int) -> KafkaError? = { _, _ in nil }
     ) -> Self {
-        ControllerRequestContext(version: version, client: nil, rights: Rights(asking: may), charge: charge)
+        ControllerRequestContext(version: version, client: nil, rights: .asked(may), charge: charge)
     }
 }

@@ -11,8 +11,8 @@ struct JaasConfigTests {
     }
 
     @Test func `a user in a comment is not taken for an option, nor a password for a comment`() throws {
-        #expect(throws: JaasConfigError.self) { try JaasConfig(#"M required /*user_x="y" user_old="z"*/;"#) }
-        #expect(throws: JaasConfigError.self) { try JaasConfig(#"M required user_x="y"// user_old="z";"#) }
+        #expect(throws: PluginError.self) { try JaasConfig(#"M required /*user_x="y" user_old="z"*/;"#) }
+        #expect(throws: PluginError.self) { try JaasConfig(#"M required user_x="y"// user_old="z";"#) }
         #expect(try JaasConfig(#"M required user_a="/*//";"#).options == ["user_a": "/*//"])
     }
 
@@ -21,7 +21,7 @@ struct JaasConfigTests {
     }
 
     @Test func `no password is cut at a semicolon`() throws {
-        #expect(throws: JaasConfigError.self) { try JaasConfig("M required user_a=x;y;") }
+        #expect(throws: PluginError.self) { try JaasConfig("M required user_a=x;y;") }
         #expect(try JaasConfig(#"M required user_a="x;y"; // ours"#).options == ["user_a": "x;y"])
     }
 }

@@ -66,8 +66,7 @@ public struct ClientSecurity: Sendable {
                 "sasl.jaas.config is missing, which has the user's name and password: "
                     + #"LoginModule required username="alice" password="secret";"#)
         }
-        let options: [String: String]
-        do throws(JaasConfigError) { options = try JaasConfig(text).options } catch { throw .reject(error.message) }
+        let options = try JaasConfig(text).options
         let mechanism = mechanisms[index]
         _ = try mechanism.client(options)
         return .init(mechanism: wanted) { () throws(PluginError) in try mechanism.client(options) }

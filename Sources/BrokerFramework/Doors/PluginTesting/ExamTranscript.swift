@@ -14,11 +14,6 @@ public final class ExamTranscript: Sendable {
     public var promises: [String] { noted.withLock { $0 } }
 
     /// Runs `body`, and takes note of what the exams in it look at.
-    public func recording<Answer>(_ body: () throws -> Answer) rethrows -> Answer {
-        try Self.$current.withValue(self, operation: body)
-    }
-
-    /// Runs `body`, and takes note of what the exams in it look at.
     public func recording<Answer: Sendable>(_ body: () async throws -> Answer) async rethrows -> Answer {
         try await Self.$current.withValue(self, operation: body)
     }

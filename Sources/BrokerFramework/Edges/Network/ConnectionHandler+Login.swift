@@ -43,19 +43,19 @@ extension ConnectionHandler {
         }
         // Those of the usual size must always get through.
         let weight = frame.readableBytes > 20 << 10 ? 2 * frame.readableBytes : 0
-        guard weight == 0 || !strangerBudget.isExhausted else {
+        guard weight == 0 || !budgets.strangers.isExhausted else {
             endLargeLogin(context)
             return true
         }
-        strangerBudget.take(weight)
+        budgets.strangers.take(weight)
         let number = replies.open(byteCount: 0)
         hold(until: number)
         let (facts, handler, progress) = (session.facts, login.handler, login.progress)
-        handler.threads.run(for: context.remoteAddress?.stranger ?? "") { [channel = context.channel, strangerBudget] in
+        handler.threads.run(for: context.remoteAddress?.stranger ?? "") { [channel = context.channel, budgets] in
             var progress = progress
             // No limit holds for connections that are gone.
             let step = channel.isActive ? await handler.answer(frame, from: facts, &progress) : .refusal(nil)
-            strangerBudget.release(weight)
+            budgets.strangers.release(weight)
             bound.eventLoop.execute { [progress] in bound.value.loginAnswered(number, step, progress) }
         }
         return true

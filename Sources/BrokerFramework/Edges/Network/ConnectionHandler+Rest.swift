@@ -23,7 +23,7 @@ extension ConnectionHandler {
         }
         halfRead.count(max(accumulator.heldByteCount, accumulator.reservedByteCount))
         turns.note(timers.now() - begun)
-        if halfReadBudget.isExhausted { return endRest() }
+        if budgets.halfRead.isExhausted { return endRest() }
         if heldFor == nil { turns.wait { bound.value.handleRest() } }
     }
 

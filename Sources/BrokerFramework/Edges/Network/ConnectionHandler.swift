@@ -1,5 +1,6 @@
 import BrokerCLibrary
 import BrokerPluginAPI
+import BrokerWire
 import BrokerWorld
 import NIOCore
 import NIOTLS
@@ -15,23 +16,19 @@ final class ConnectionHandler: ChannelInboundHandler {
     let id: UInt64
     var session: Session
     private let encryption: (any TLSEndpoint)?
-    private let isEncrypted: Bool
     let turnedAway: (String, AuthenticationContext) -> Void
     /// There on a listener whose clients log in.
     let login: ConnectionLogin?
     /// Whether the client was refused, and nothing it has sent counts any more.
     var isTurnedAway = false
     var arrivalCheck: Timers.Timer?
-    /// What half-read frames of clients count against that are served.
-    let halfReadBudget: InFlightBudget
-    /// The same for the others, and for large messages of logins.
-    let strangerBudget: InFlightBudget
+    let budgets: ConnectionBudgets
     private let identify: (AuthenticationContext) -> String?
     /// Who is served; nil until the client has shown who it is.
     var peer: Peer?
     let handler: any FrameHandler
     private let limits: ConnectionLimits
-    let budget: InFlightBudget
+    var budget: InFlightBudget { budgets.inHand }
     let turns: LoopTurns
     var context: ChannelHandlerContext?
     /// This handler for other threads; there while it has a context.
@@ -72,34 +69,28 @@ final class ConnectionHandler: ChannelInboundHandler {
     ///   - identify: says who a client is that has shown what its listener wants to see; nil if it is not to be served.
     init(
         id: UInt64, session: Session, security: ListenerSecurity, encryption: (any TLSEndpoint)?,
-        writer: ReplyWriter,
-        identify: @escaping (AuthenticationContext) -> String?, handler: any FrameHandler,
-        limits: ConnectionLimits, budget: InFlightBudget, heldBudget: InFlightBudget,
-        halfReadBudget: InFlightBudget, strangerBudget: InFlightBudget, turns: LoopTurns,
-        timers: Timers
+        writer: ReplyWriter, identify: @escaping (AuthenticationContext) -> String?, handler: any FrameHandler,
+        limits: ConnectionLimits, budgets: ConnectionBudgets, turns: LoopTurns, timers: Timers
     ) {
         self.id = id
         self.session = session
         self.encryption = encryption
-        isEncrypted = encryption != nil
         self.writer = writer
         turnedAway = security.turnedAway
         login = session.facts.securityProtocol.usesSASL ? security.logins.map(ConnectionLogin.init) : nil
         self.identify = identify
         self.handler = handler
         self.limits = limits
-        self.budget = budget
+        self.budgets = budgets
         self.turns = turns
         self.timers = timers
-        replies = ReplyQueue(budget: heldBudget)
+        replies = ReplyQueue(budget: budgets.held)
         pause = ConnectionPause(timers)
         accumulator = FrameAccumulator(
             maximumFrameByteCount: login?.handler.maximumFrameByteCount ?? limits.maximumFrameByteCount)
-        accumulator.budget = halfReadBudget
+        accumulator.budget = budgets.halfRead
         lastRead = timers.now()
-        (self.halfReadBudget, self.strangerBudget) = (halfReadBudget, strangerBudget)
-        // Strangers have room of their own, so that they take none from others.
-        halfRead = HalfReadFrame(budget: login == nil ? halfReadBudget : strangerBudget, now: lastRead)
+        halfRead = HalfReadFrame(budget: login == nil ? budgets.halfRead : budgets.strangers, now: lastRead)
     }
 
     deinit { halfRead.end() }
@@ -135,7 +126,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         self.peer = peer
         writer.owner = peer.owner
         accumulator.maximumFrameByteCount = limits.maximumFrameByteCount
-        if login != nil { halfRead.move(to: halfReadBudget) }
+        if login != nil { halfRead.move(to: budgets.halfRead) }
         arrivalCheck.take()?.cancel()
         if waitsForLeftovers { pause(milliseconds: 500) }
         return true
@@ -143,7 +134,7 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         // What was never encrypted is nobody's request.
-        guard !isEncrypted || session.stage != .handshaking else { return }
+        guard encryption == nil || session.stage != .handshaking else { return }
         lastRead = timers.now()
         firstRead = min(firstRead, lastRead)
         // Strangers' logins are bounded here, read by read.
@@ -336,7 +327,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     /// They ask once at a time.
     private var mustQueue: Bool {
         guard let key = accumulator.nextKey else { return false }
-        return key != ConnectionLogin.apiVersions
+        return key != APIKey.apiVersions.rawValue
             || accumulator.heldByteCount > min(1024, accumulator.nextByteCount) + 4
     }
 

@@ -41,6 +41,26 @@ package struct ConnectionMaximum: Sendable {
     func total(on listener: String) -> Int { reserved.flatMap { $0.listener == listener ? $0.total : nil } ?? total }
 }
 
+/// What all connections of a server may hold together, at each stage from a request's first byte to its answer's last.
+struct ConnectionBudgets {
+    /// Frames that have not arrived whole (`HalfReadFrame`).
+    let halfRead: InFlightBudget
+    /// The same before a login, and large messages of logins: strangers take no room from others.
+    let strangers: InFlightBudget
+    /// Requests that are not answered yet. Beyond it only modest ones are begun.
+    let inHand: InFlightBudget
+    /// Answers that wait for earlier ones, and what clients that have left leave behind.
+    let held: InFlightBudget
+    /// Answers that their clients have not taken (`UntakenAnswers`).
+    let untaken: InFlightBudget
+
+    init(limit: Int) {
+        (halfRead, inHand) = (InFlightBudget(limit: limit), InFlightBudget(limit: limit))
+        strangers = InFlightBudget(limit: min(limit, 64 << 20))
+        (held, untaken) = (InFlightBudget(limit: min(limit, 256 << 20)), InFlightBudget(limit: min(limit, 256 << 20)))
+    }
+}
+
 /// The bytes of requests that are in hand, over all connections.
 final class InFlightBudget: Sendable {
     let limit: Int

@@ -1,3 +1,4 @@
+import BrokerWire
 import NIOCore
 
 /// What a connection knows of its client's login: which frames belong to it, and how far it is.
@@ -18,9 +19,9 @@ final class ConnectionLogin {
     ///   - isServed: whether the client has logged in before.
     ///   - ends: whether that login ends some time, so that it may be renewed.
     func takes(_ frame: ByteBuffer, isServed: Bool, ends: Bool) -> Bool {
-        let key = frame.getInteger(at: frame.readerIndex, as: Int16.self)
-        if isServed { return ends && (key == Self.saslHandshake || key == Self.saslAuthenticate) }
-        return progress.exchange != nil || key != Self.apiVersions || greetingCount == Self.maximumGreetingCount
+        let key = frame.getInteger(at: frame.readerIndex, as: Int16.self).flatMap(APIKey.init)
+        if isServed { return ends && (key == .saslHandshake || key == .saslAuthenticate) }
+        return progress.exchange != nil || key != .apiVersions || greetingCount == Self.maximumGreetingCount
     }
 
     /// The client asks which versions there are, and is served that.
@@ -28,8 +29,4 @@ final class ConnectionLogin {
         self.guest = guest
         greetingCount += 1
     }
-
-    private static let saslHandshake: Int16 = 17
-    static let apiVersions: Int16 = 18
-    private static let saslAuthenticate: Int16 = 36
 }

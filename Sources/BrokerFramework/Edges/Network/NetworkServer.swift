@@ -36,14 +36,8 @@ package final class NetworkServer: Sendable {
     private let handler: any FrameHandler
     private let config: NetworkConfig
     private let timers: Timers
-    private let budget: InFlightBudget
-    private let halfReadBudget: InFlightBudget
-    /// For what clients send that have not logged in.
-    private let strangerBudget: InFlightBudget
-    private let untakenBudget: InFlightBudget
+    private let budgets: ConnectionBudgets
     private let largeReaders = LargeReaders()
-    /// For answers that wait for earlier ones.
-    private let heldBudget: InFlightBudget
     private let refusal: @Sendable (_ host: String) -> Int64?
     private let identify: @Sendable (AuthenticationContext) -> String?
     private let refused = Atomic<Int>(0)
@@ -70,11 +64,7 @@ package final class NetworkServer: Sendable {
         self.handler = handler
         self.config = config
         self.timers = timers
-        budget = InFlightBudget(limit: config.maximumInFlightByteCount)
-        halfReadBudget = InFlightBudget(limit: config.maximumInFlightByteCount)
-        strangerBudget = InFlightBudget(limit: min(config.maximumInFlightByteCount, 64 << 20))
-        untakenBudget = InFlightBudget(limit: min(config.maximumInFlightByteCount, 256 << 20))
-        heldBudget = InFlightBudget(limit: untakenBudget.limit)
+        budgets = ConnectionBudgets(limit: config.maximumInFlightByteCount)
         counts = ConnectionCounts(config.maximumConnections)
         turns = Dictionary(uniqueKeysWithValues: group.makeIterator().map { (ObjectIdentifier($0), LoopTurns($0)) })
     }
@@ -147,7 +137,7 @@ package final class NetworkServer: Sendable {
         return channel.eventLoop.makeCompletedFuture {
             try config.opened?(channel)
             // It keeps up to four such buffers, and fills them before any budget is asked.
-            let most = counts.count <= budget.limit >> 21 ? 256 << 10 : 16 << 10
+            let most = counts.count <= budgets.inHand.limit >> 21 ? 256 << 10 : 16 << 10
             try channel.syncOptions?.setOption(
                 .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 1024, initial: 8192, maximum: most))
             if let size = config.sendBufferByteCount {
@@ -170,7 +160,7 @@ package final class NetworkServer: Sendable {
                     id: id, session: Session(facts), security: security, encryption: encryption,
                     writer: ReplyWriter(
                         socket: encryption == nil && config.opened == nil ? PlainSocket(channel) : nil,
-                        untakenBudget: untakenBudget, largeReaders: largeReaders, timers: timers),
+                        untakenBudget: budgets.untaken, largeReaders: largeReaders, timers: timers),
                     identify: { [counts, identify] facts in
                         guard let principal = identify(facts) else { return nil }
                         if counts.keep(key, of: PrincipalName.owner(principal, at: host), on: listener) {
@@ -178,10 +168,7 @@ package final class NetworkServer: Sendable {
                         }
                         security.turnedAway(Self.noRoom, facts)
                         return nil
-                    }, handler: handler, limits: config.limits,
-                    budget: budget, heldBudget: heldBudget,
-                    halfReadBudget: halfReadBudget, strangerBudget: strangerBudget,
-                    turns: turns, timers: timers))
+                    }, handler: handler, limits: config.limits, budgets: budgets, turns: turns, timers: timers))
         }
     }
 

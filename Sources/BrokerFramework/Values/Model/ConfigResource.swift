@@ -1,5 +1,5 @@
 /// What configurations belong to; raw values are Kafka's codes.
-public struct ConfigResource: Sendable, Hashable, Comparable {
+public struct ConfigResource: Sendable, Hashable {
     public enum Kind: Int8, Sendable {
         case unknown = 0
         case topic = 2
@@ -22,8 +22,4 @@ public struct ConfigResource: Sendable, Hashable, Comparable {
     public static func broker(_ id: NodeID) -> ConfigResource { ConfigResource(.broker, "\(id)") }
     /// The dynamic defaults of all brokers.
     public static let allBrokers = ConfigResource(.broker, "")
-
-    public static func < (left: ConfigResource, right: ConfigResource) -> Bool {
-        (left.kind.rawValue, left.name) < (right.kind.rawValue, right.name)
-    }
 }

@@ -40,12 +40,3 @@ extension Timestamp: ExpressibleByIntegerLiteral {
 extension Timestamp: CustomStringConvertible {
     public var description: String { "\(milliseconds)" }
 }
-
-extension Timestamp: Codable {
-    public init(from decoder: any Decoder) throws { try self.init(decoder.singleValueContainer().decode(Int64.self)) }
-
-    public func encode(to encoder: any Encoder) throws {
-        var container = encoder.singleValueContainer()
-        try container.encode(milliseconds)
-    }
-}

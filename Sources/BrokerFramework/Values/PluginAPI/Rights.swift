@@ -7,11 +7,8 @@ package enum Rights: Sendable {
     case everything
     /// Whether each is allowed.
     case known([AuthorizableAction: Bool])
-    /// Each is found out when it is wanted.
+    /// Of an authorizer that is quick to ask: each is found out when it is wanted, however much a request names.
     case asked(@Sendable (AuthorizableAction) -> Bool)
-
-    /// Of an authorizer that is quick to ask: nothing is gathered beforehand, however much a request names.
-    package init(asking isAllowed: @escaping @Sendable (AuthorizableAction) -> Bool) { self = .asked(isAllowed) }
 
     package init(_ actions: [AuthorizableAction], _ results: [AuthorizationResult]) {
         let answers = actions.enumerated().lazy.map { ($1, $0 < results.count && results[$0] == .allowed) }

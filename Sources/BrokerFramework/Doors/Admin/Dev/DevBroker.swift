@@ -9,8 +9,9 @@ internal import Logging
 struct DevBroker {
     /// Where Kafka's defaults are for clusters that stay.
     static let defaults = [
-        "auto.create.topics.enable=true", "group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=1",
-        "offsets.topic.replication.factor=1",
+        "auto.create.topics.enable": "true", "group.initial.rebalance.delay.ms": "0",
+        "offsets.topic.num.partitions": "1",
+        "offsets.topic.replication.factor": "1",
     ]
 
     /// How many brokers there are.

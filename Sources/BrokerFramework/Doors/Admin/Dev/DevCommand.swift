@@ -50,7 +50,7 @@ struct DevCommand: AsyncParsableCommand {
     var readyFile: String?
 
     @Option(name: .customLong("override"), help: "Set a broker config, as key=value. May be repeated.")
-    var overrides: [String] = []
+    var overrides: [KeyValue] = []
 
     @Option(help: "How many brokers: a cluster of 3, for example, in this one process.")
     var nodes = 1
@@ -89,12 +89,10 @@ struct DevCommand: AsyncParsableCommand {
             configure: { [overrides] settings in
                 let settings = security?.protecting(settings) ?? settings
                 // An address can be only one node's.
-                let overrides = overrides.filter {
-                    settings["http.listener"] != "off" || !$0.hasPrefix("http.listener=")
-                }
+                let overrides = overrides.filter { settings["http.listener"] != "off" || $0.name != "http.listener" }
+                let all = DevBroker.defaults.merging(settings) { $1 }.merging(overrides.byName) { $1 }
                 let config = try ServerConfiguration.read(
-                    file: nil, data: "(memory)", port: nil,
-                    overrides: DevBroker.defaults + settings.map { "\($0)=\($1)" } + overrides, isEphemeral: true)
+                    file: nil, data: "(memory)", port: nil, overrides: all, isEphemeral: true)
                 return (config, try BrokerPlugins(config, logger: logger))
             }, topics: topics, readyFile: readyFile, parent: parent, logger: logger)
         _ = try await untilSignal([.sigterm, .sigint], broker.run) { Machine.end() }

@@ -43,7 +43,7 @@ struct BundleCommand: AsyncParsableCommand {
 
     func run() async throws {
         let values = JoinedConfig(
-            try ServerConfiguration.layers(file: properties, data: nil, port: nil, http: nil, overrides: []),
+            try ServerConfiguration.layers(file: properties, data: nil, port: nil, http: nil),
             schema: AdminPlugins.schemas.broker
         ).values
         let own = values["http.listener"] ?? ":9644"

@@ -79,7 +79,8 @@ struct DoctorCommand: AsyncParsableCommand {
 
     private func findings() async throws -> [Finding] {
         let layers = try ServerConfiguration.layers(
-            file: start.properties, data: start.data, port: start.port, http: start.http, overrides: start.overrides)
+            file: start.properties, data: start.data, port: start.port, http: start.http,
+            overrides: start.overrides.byName)
         let config = BrokerConfig(judging: layers, plugins: AdminPlugins.current)
         var findings = [
             Finding.ok(

@@ -1,4 +1,5 @@
 internal import BrokerCLibrary
+internal import BrokerWorld
 internal import NIOCore
 internal import NIOPosix
 
@@ -57,7 +58,7 @@ struct LineSource {
     }
 
     private static func failure() -> CommandFailure {
-        CommandFailure("Cannot read standard input: error \(errno) of the system.", kind: .inputOutput)
+        CommandFailure("Cannot read standard input: \(SystemError.words(errno)).", kind: .inputOutput)
     }
 }
 

@@ -34,7 +34,10 @@ struct BrokerCommand: AsyncParsableCommand {
               NO_COLOR                 no colours, even on a terminal
             """, version: BrokerRelease.version,
         subcommands: [
-            StartCommand.self, DevCommand.self, FormatCommand.self,
-            DumpLogCommand.self,
-        ] + AdminCommands.all + [VersionCommand.self, CompletionCommand.self])
+            StartCommand.self, DevCommand.self, FormatCommand.self, DumpLogCommand.self, TopicsCommand.self,
+            GroupsCommand.self, TransactionsCommand.self, ProduceCommand.self, ConsumeCommand.self, ConfigsCommand.self,
+            UsersCommand.self, TokensCommand.self, AclsCommand.self, ClusterCommand.self, ReassignCommand.self,
+            LogDirsCommand.self, CleanupCommand.self, PluginsCommand.self, ExplainCommand.self, DoctorCommand.self,
+            BundleCommand.self, NewCommand.self, BuildCommand.self, VersionCommand.self, CompletionCommand.self,
+        ])
 }

@@ -25,7 +25,7 @@ extension BrokerComposition {
         do throws(PluginSetError) {
             let plugins = try PluginSet(edits: plugins.flatMap(\.edits))
             await AdminPlugins.$current.withValue(plugins) { () async -> Void in
-                await CommandRunner.main(BrokerCommand.self)
+                await CommandRunner.main()
             }
         } catch {
             CommandRunner.refuse(error.message)

@@ -63,7 +63,7 @@ struct FormatCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let config = try ServerConfiguration.read(file: properties, data: data, port: nil, overrides: [])
+        let config = try ServerConfiguration.read(file: properties, data: data, port: nil)
         let path = config.logDirectories[0]
         let outcome = try BrokerFormatter.format(
             config: config, plugins: try BrokerPlugins(config),

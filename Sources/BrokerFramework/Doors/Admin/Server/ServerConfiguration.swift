@@ -7,7 +7,8 @@ internal import BrokerPrimitives
 enum ServerConfiguration {
     /// - Parameter isEphemeral: whether everything is kept in memory, whatever the sources say.
     static func read(
-        file: String?, data: String?, port: Int?, http: String? = nil, overrides: [String], isEphemeral: Bool = false
+        file: String?, data: String?, port: Int?, http: String? = nil, overrides: [String: String] = [:],
+        isEphemeral: Bool = false
     ) throws -> BrokerConfig {
         var layers = try Self.layers(file: file, data: data, port: port, http: http, overrides: overrides)
         // So that topics and admin clients are told the truth.
@@ -17,12 +18,12 @@ enum ServerConfiguration {
 
     /// The sources, the later ones over the earlier ones; not judged.
     static func layers(
-        file: String?, data: String?, port: Int?, http: String?, overrides: [String]
+        file: String?, data: String?, port: Int?, http: String?, overrides: [String: String] = [:]
     ) throws -> [[String: String]] {
         var layers: [[String: String]] = []
         if let file { layers.append(Properties.parse(try TextFile.text(file))) }
         layers.append(environment())
-        layers.append(try parse(overrides))
+        layers.append(overrides)
         var flags: [String: String] = [:]
         flags["http.listener"] = http
         flags["log.dirs"] = data
@@ -32,17 +33,6 @@ enum ServerConfiguration {
         }
         layers.append(flags)
         return layers
-    }
-
-    private static func parse(_ overrides: [String]) throws -> [String: String] {
-        var values: [String: String] = [:]
-        for override in overrides {
-            guard let mark = override.firstIndex(of: "=") else {
-                throw CommandFailure("--override takes key=value, not '\(override)'.", kind: .usage)
-            }
-            values[String(override[..<mark])] = String(override[override.index(after: mark)...])
-        }
-        return values
     }
 
     /// The configured listeners, the first of the clients' on another port.

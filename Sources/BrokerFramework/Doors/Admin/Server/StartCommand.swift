@@ -39,8 +39,7 @@ struct StartCommand: AsyncParsableCommand {
         await MainActor.run {}
         let config = try ServerConfiguration.read(
             file: options.properties, data: ephemeral ? options.data ?? "(memory)" : options.data, port: options.port,
-            http: options.http,
-            overrides: options.overrides, isEphemeral: ephemeral)
+            http: options.http, overrides: options.overrides.byName, isEphemeral: ephemeral)
         if !ephemeral, let directory = config.logDirectories.first { PluginCrashes.record(in: directory) }
         // The first of several is formatted by hand.
         let joins =

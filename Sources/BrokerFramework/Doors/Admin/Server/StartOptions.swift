@@ -19,7 +19,7 @@ struct StartOptions: ParsableArguments {
     var http: String?
 
     @Option(name: .customLong("override"), help: "Set a config, as key=value. May be repeated.")
-    var overrides: [String] = []
+    var overrides: [KeyValue] = []
 
     @Flag(help: "Keep everything in memory; nothing is left when the broker ends.")
     var ephemeral = false

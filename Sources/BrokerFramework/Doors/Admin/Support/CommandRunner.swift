@@ -1,4 +1,4 @@
-public import ArgumentParser
+internal import ArgumentParser
 internal import BrokerCLibrary
 internal import BrokerClient
 internal import BrokerPluginAPI
@@ -6,13 +6,11 @@ internal import Synchronization
 
 /// Runs the command that the arguments name, and ends the process as the command line promises it: with the exit codes
 /// of `FailureKind`, errors on standard error, and these as JSON where the answer was to be JSON.
-public enum CommandRunner {
-    /// Never returns.
-    ///
-    /// - Parameter arguments: without the program's name; nil for the process's.
-    public static func main<Root: AsyncParsableCommand>(_ root: Root.Type, _ arguments: [String]? = nil) async -> Never
-    {
-        let arguments = GluedOptions.separated(arguments ?? Array(CommandLine.arguments.dropFirst()))
+enum CommandRunner {
+    private static let root = BrokerCommand.self
+
+    static func main() async -> Never {
+        let arguments = GluedOptions.separated(Array(CommandLine.arguments.dropFirst()))
         // A reader that goes away is met where its pipe is written.
         signal(SIGPIPE, SIG_IGN)
         Speech.speaksJSON.store(Speech.isJSONWanted(arguments), ordering: .relaxed)
@@ -24,7 +22,7 @@ public enum CommandRunner {
                 try command.run()
             }
         } catch {
-            exit(finish(error, root, arguments))
+            exit(finish(error, arguments))
         }
         exit(EXIT_SUCCESS)
     }
@@ -35,9 +33,7 @@ public enum CommandRunner {
     }
 
     /// Tells of the error, if it is one; gives the exit code.
-    private static func finish<Root: AsyncParsableCommand>(
-        _ error: any Error, _ root: Root.Type, _ arguments: [String]
-    ) -> Int32 {
+    private static func finish(_ error: any Error, _ arguments: [String]) -> Int32 {
         Progress.clear()
         // A shell that asks for completions shows the user what it is told, in the middle of the line.
         if arguments.first == "---completion", root.exitCode(for: error) != .success { return EXIT_FAILURE }

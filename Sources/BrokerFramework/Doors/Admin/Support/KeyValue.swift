@@ -11,3 +11,8 @@ struct KeyValue: ExpressibleByArgument, Hashable, Sendable {
         value = String(argument[argument.index(after: separator)...])
     }
 }
+
+extension [KeyValue] {
+    /// Of two with one name the later counts.
+    var byName: [String: String] { Dictionary(map { ($0.name, $0.value) }) { $1 } }
+}

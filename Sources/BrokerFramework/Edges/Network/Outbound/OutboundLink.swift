@@ -1,5 +1,6 @@
 import BrokerCLibrary
 import BrokerPluginAPI
+import BrokerPrimitives
 import BrokerWire
 import BrokerWorld
 import NIOCore
@@ -111,7 +112,7 @@ final class OutboundLink: Sendable {
         case ECONNREFUSED?: return "nothing listens there"
         case EHOSTUNREACH?, ENETUNREACH?: return "there is no way to that host"
         case ETIMEDOUT?: return "it does not answer"
-        case let number?: return "error \(number) of the system"
+        case let number?: return SystemError.words(number)
         case nil:
             guard let error = error as? NIOConnectionError else { return "\(error)" }
             return error.connectionErrors.first.map { "\($0.error)" } ?? "the host name does not resolve"
@@ -188,7 +189,7 @@ final class OutboundLink: Sendable {
         do throws(WireError) {
             // A broker that does not know our version of ApiVersions answers in version 0 (KIP-511).
             if Response.apiKey == .apiVersions, version > 0,
-                body.getInteger(at: body.readerIndex, as: Int16.self) == 35
+                body.getInteger(at: body.readerIndex, as: Int16.self) == ErrorCode.unsupportedVersion.rawValue
             {
                 return .success(try Response.decode(body, version: 0))
             }

@@ -41,15 +41,8 @@ public struct BrokerPolicies: Sendable {
     /// The same, for listeners whose certificates are named by rules of their own.
     private(set) var listenerPrincipalBuilders: [String: any PrincipalBuilder] = [:]
 
-    public init(
-        topicPolicies: [NamedTopicPolicy] = [], replicaPlacer: (any ReplicaPlacer)? = nil,
-        replicaSelector: (any ReplicaSelector)? = nil, quotaPolicy: (any QuotaPolicy)? = nil,
-        principalBuilder: (any PrincipalBuilder)? = nil
-    ) {
+    public init(topicPolicies: [NamedTopicPolicy] = [], principalBuilder: (any PrincipalBuilder)? = nil) {
         self.topicPolicies = topicPolicies
-        self.replicaPlacer = replicaPlacer
-        self.replicaSelector = replicaSelector
-        self.quotaPolicy = quotaPolicy
         self.principalBuilder = principalBuilder
     }
 

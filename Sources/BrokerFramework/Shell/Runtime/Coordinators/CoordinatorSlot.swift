@@ -298,7 +298,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
                 state.shard.written(token, nil, at: now)
             } else {
                 state.uncommitted.append(token, of: state.shard.memory.owner, end: appended.end)
-                followUp.awaited = appended.end
+                followUp.awaited = max(appended.end, followUp.awaited ?? 0)
             }
         } catch { state.shard.written(token, error.code, at: now) }
     }

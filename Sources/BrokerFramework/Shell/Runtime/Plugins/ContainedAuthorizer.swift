@@ -68,7 +68,7 @@ struct ContainedAuthorizer: Authorizer {
     /// - Parameter actions: everything that a request wants; not asked for where that need not be known beforehand.
     func rights(of client: RequestContext, to actions: () -> [AuthorizableAction]) -> Rights {
         if allowsEverything { return .everything }
-        if isQuick { return Rights { authorize([$0], for: client) == [.allowed] } }
+        if isQuick { return .asked { authorize([$0], for: client) == [.allowed] } }
         let actions = actions().once { $0 }
         return Rights(actions, actions.isEmpty ? [] : authorize(actions, for: client))
     }

@@ -89,7 +89,7 @@ package final class Call<Request: WireRequest>: Sender {
         var arrival = arrival
         arrival.clientID = id.excerpt
         return Call(
-            arrival, rights: Rights(asking: { $0 == action }), isCharged: isCharged, dispatcher: dispatcher,
+            arrival, rights: .asked { $0 == action }, isCharged: isCharged, dispatcher: dispatcher,
             metrics: metrics,
             diversion: diversion)
     }

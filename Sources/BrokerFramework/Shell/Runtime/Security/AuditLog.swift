@@ -26,7 +26,7 @@ struct AuditLog: Sendable {
 
         /// The same rights, whose denials are noted here.
         func noting(_ rights: Rights) -> Rights {
-            Rights { [self] action in
+            .asked { [self] action in
                 if rights.allows(action) { return true }
                 actions.withLock { if $0.count < 5, !$0.contains(action) { $0.append(action) } }
                 return false

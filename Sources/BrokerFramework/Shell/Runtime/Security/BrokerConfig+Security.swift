@@ -7,7 +7,7 @@ extension BrokerConfig {
     /// - Throws: what is wrong with it.
     func loginOptions(listener: String, mechanism: String) throws(PluginError) -> [String: String] {
         guard let text = text("sasl.jaas.config", listener: listener, mechanism: mechanism) else { return [:] }
-        do throws(JaasConfigError) { return try JaasConfig(text).options } catch { throw .reject(error.message) }
+        return try JaasConfig(text).options
     }
 
     /// As `sasl.enabled.mechanisms` spells them.

@@ -7,7 +7,6 @@ public enum ConfigSource: Int8, Sendable {
     case dynamicDefaultBroker = 3
     case staticBroker = 4
     case standard = 5
-    case dynamicBrokerLogger = 6
     case clientMetrics = 7
     case group = 8
 }

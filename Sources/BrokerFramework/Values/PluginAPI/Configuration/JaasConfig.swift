@@ -4,7 +4,7 @@ public struct JaasConfig: Sendable {
     public private(set) var options: [String: String] = [:]
 
     /// - Throws: what is wrong with it, without repeating it: it has passwords.
-    public init(_ text: String) throws(JaasConfigError) {
+    public init(_ text: String) throws(PluginError) {
         var rest = text[...]
         guard let module = try Self.word(&rest), let flag = try Self.word(&rest),
             ["required", "requisite", "sufficient", "optional"].contains(flag.text.lowercased()), !module.text.isEmpty,
@@ -25,7 +25,7 @@ public struct JaasConfig: Sendable {
     }
 
     /// The next word, without the quotes in it, and what stands before its first `=` outside of them; nil at the semicolon or the end.
-    private static func word(_ text: inout Substring) throws(JaasConfigError) -> (name: String?, text: String)? {
+    private static func word(_ text: inout Substring) throws(PluginError) -> (name: String?, text: String)? {
         text = text.drop(while: \.isWhitespace)
         guard let first = text.first, first != ";" else { return nil }
         var name: String?
@@ -66,11 +66,5 @@ public struct JaasConfig: Sendable {
         "a": "\u{7}", "b": "\u{8}", "t": "\t", "n": "\n", "v": "\u{B}", "f": "\u{C}", "r": "\r",
     ]
 
-    private static func error(_ problem: String) -> JaasConfigError {
-        JaasConfigError(message: "sasl.jaas.config \(problem).")
-    }
-}
-
-public struct JaasConfigError: Error {
-    public var message: String
+    private static func error(_ problem: String) -> PluginError { .reject("sasl.jaas.config \(problem).") }
 }
