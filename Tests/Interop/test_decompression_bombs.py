@@ -1,4 +1,5 @@
 """A megabyte that unpacks to a gigabyte is refused soon, and without the memory."""
+import concurrent.futures
 import struct
 import subprocess
 import time
@@ -116,13 +117,33 @@ def test_a_batch_with_too_much_in_it_gets_the_error_at_which_java_splits_it(star
         assert produce(wire, create_topic(broker), batch([record] * count, codec=ZSTD)).error == MESSAGE_TOO_LARGE
 
 
-def test_a_broker_with_little_memory_takes_what_it_can_compact(start_broker):
+@pytest.fixture
+def small(start_broker):
+    """A broker that is told it has 512 MiB."""
     broker = start_broker({"log.cleaner.backoff.ms": 100})
     broker.prefix = ("unshare", "-m", "sh", "-c",
                      f'mount -t tmpfs x /sys/fs/cgroup && echo {512 * MIB} >/sys/fs/cgroup/memory.max && exec "$@"', "sh")
     if subprocess.run([*broker.prefix, "true"], capture_output=True).returncode:
         pytest.skip("needs a control group of its own")
-    broker.restart()
+    return broker.restart()
+
+
+def test_large_batches_are_decompressed_one_at_a_time_where_memory_is_short(small):
+    bomb = batch([Record(bytes(31 * MIB), b"key")], codec=ZSTD)
+    kinds = [{}, {"storage": "memory"}, {"partitioner_mode": "count", "partitioner": "key-hash"}]
+    names = [create_topic(small, compression_type="uncompressed", **kind) for kind in kinds * 6]
+
+    def send(name):
+        with small.connect(timeout=60) as wire:
+            return {produce(wire, name, bomb).error for _ in range(3)}
+
+    with concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
+        assert set().union(*pool.map(send, names)) - {7} == {MESSAGE_TOO_LARGE}
+    assert small.peak_rss() < 200 * MIB
+
+
+def test_a_broker_with_little_memory_takes_what_it_can_compact(small):
+    broker = small
     names = [create_topic(broker, cleanup_policy=policy, segment_ms=1) for policy in ("compact", "compact,delete")]
     large, larger = (batch([Record(bytes(MIB), b"%d" % (key % 30)) for key in range(count)], codec=ZSTD) for count in (31, 33))
     with broker.connect(timeout=60) as wire:

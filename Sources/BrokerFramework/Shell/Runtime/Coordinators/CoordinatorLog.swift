@@ -102,7 +102,7 @@ struct CoordinatorLog<Shard: CoordinatorShard>: Sendable {
                     }
                     continue
                 }
-                guard let payload = partition.decompressed(batch) else {
+                guard let payload = partition.settings.admission.decompressed(batch) else {
                     throw LogError.corrupt(offset: batch.header.baseOffset, reason: "the batch does not decompress")
                 }
                 var records = batch.records(from: payload)

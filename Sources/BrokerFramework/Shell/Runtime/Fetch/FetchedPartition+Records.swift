@@ -19,12 +19,16 @@ extension FetchedPartition {
         }
         guard let bytes else { throw KafkaError(.kafkaStorageError, "The records cannot be read.") }
         guard bytes.readableBytes > 0 else { return nil }
-        do throws(RecordBatchError) { return try records(in: bytes, from: &offset) } catch {
+        var place = LargeBatchPlace()
+        do throws(RecordBatchError) { return try records(in: bytes, from: &offset, &place) } catch {
+            do throws(PartitionError) { try place.check() } catch { throw KafkaError(error) }
             throw KafkaError(.corruptMessage, "\(partition.topic) from offset \(offset): \(error)")
         }
     }
 
-    private func records(in bytes: ByteBuffer, from offset: inout Offset) throws(RecordBatchError) -> [Record] {
+    private func records(in bytes: ByteBuffer, from offset: inout Offset, _ place: inout LargeBatchPlace)
+        throws(RecordBatchError) -> [Record]
+    {
         var aborted = AbortedTransactions((aborted ?? []).map { ($0.producerID, $0.firstOffset) })
         var (batches, records) = (RecordBatchSequence(bytes), [Record]())
         var byteCount = 0
@@ -32,7 +36,9 @@ extension FetchedPartition {
             try batch.validateChecksum()
             let begun = exchange(&offset, with: batch.header.nextOffset)
             if try aborted.hides(batch) { continue }
-            guard let payload = partition.decompressed(batch) else { throw .undecompressible("its codec fails") }
+            guard let payload = partition.settings.admission.decompressed(batch, in: &place) else {
+                throw .undecompressible("its codec fails")
+            }
             byteCount += payload.readableBytes
             var sequence = batch.records(from: payload)
             // The first batch may begin before what is wanted.

@@ -4,6 +4,7 @@ package import BrokerModel
 internal import BrokerPrimitives
 internal import BrokerReplication
 internal import BrokerWorld
+internal import NIOCore
 internal import Synchronization
 
 extension Partition {
@@ -12,7 +13,11 @@ extension Partition {
         let batches = try log.undisturbed(from: offset) {
             try log.read(from: offset, maxBytes: 1, upperBound: highWatermark).batches()
         }
-        guard let batch = batches.first, let payload = decompressed(batch) else { return nil }
+        var place = LargeBatchPlace()
+        guard let batch = batches.first, let payload = settings.admission.decompressed(batch, in: &place) else {
+            try place.check()
+            return nil
+        }
         var records = batch.records(from: payload)
         while let record = try records.next() { if record.offset == offset { return record } }
         return nil
@@ -235,22 +240,25 @@ extension Partition {
     }
 
     private func find(_ query: OffsetQuery, _ isolation: Isolation) throws(PartitionError) -> FoundOffset? {
+        var place = LargeBatchPlace()
+        func decompressed(_ batch: RecordBatch) -> ByteBuffer? { settings.admission.decompressed(batch, in: &place) }
+        let found: FoundOffset?
         do throws(LogError) {
             switch query {
             case .latest: return FoundOffset(offset: end(isolation), leaderEpoch: leaderEpoch)
             case .earliest:
                 let start = log.logStartOffset
                 return FoundOffset(offset: start, leaderEpoch: log.epoch(for: start) ?? -1)
-            case .maxTimestamp:
-                return try readable(log.offsetOfMaxTimestamp(decompressing: decompressed), isolation)
             case .logEnd: return FoundOffset(offset: log.logEndOffset, leaderEpoch: leaderEpoch)
             case .tiered: return nil
-            case .timestamp(let timestamp):
-                return try readable(log.offset(atOrAfter: timestamp, decompressing: decompressed), isolation)
+            case .maxTimestamp: found = try log.offsetOfMaxTimestamp(decompressing: decompressed)
+            case .timestamp(let timestamp): found = try log.offset(atOrAfter: timestamp, decompressing: decompressed)
             }
         } catch {
             throw PartitionError(error)
         }
+        try place.check()
+        return readable(found, isolation)
     }
 
     private func end(_ isolation: Isolation) -> Offset {

@@ -346,7 +346,9 @@ package final class Partition: Sendable {
 
     /// Counts or refuses records that stand where the topic's partitioner would not put them.
     private func verify(_ bytes: ByteBuffer, _ placement: PlacementVerifier) throws(PartitionError) {
-        guard let batch = try? RecordBatch(bytes), let payload = decompressed(batch) else {
+        var place = LargeBatchPlace()
+        guard let batch = try? RecordBatch(bytes), let payload = settings.admission.decompressed(batch, in: &place)
+        else {
             if placement.rejects { throw PartitionError(.requestTimedOut, "The batch cannot be read now. Try again.") }
             return
         }
@@ -385,9 +387,6 @@ package final class Partition: Sendable {
         }
         return (result.lastOffset + 1, appended(result, byteCount: batch.readableBytes, acks: .all))
     }
-
-    /// The records of a stored batch, decompressed; nil if they do not decompress.
-    func decompressed(_ batch: RecordBatch) -> ByteBuffer? { settings.admission.decompressed(batch) }
 
     /// Counts what was appended, and tells the replica and who waits for records of it. Answers whether it is acknowledged.
     private func appended(_ result: AppendResult, byteCount: Int, acks: Acks) -> Bool {

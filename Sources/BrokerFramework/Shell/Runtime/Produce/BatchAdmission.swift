@@ -58,8 +58,9 @@ package struct BatchAdmission: Sendable {
             // Each few bytes of theirs may bring new tables, which take time and make no output.
             room -= min(room, 12 * batch.payload.readableBytes)
         }
+        var place = LargeBatchPlace()
         var payload = try payload(
-            of: batch, room: &room, affording: max(Self.affordableByteCount, config.maxMessageBytes))
+            of: batch, room: &room, affording: max(Self.affordableByteCount, config.maxMessageBytes), in: &place)
         if target != compression, target != .none {
             let isThorough = config.level(of: target).map { target == .lz4 ? $0 != 9 : $0 > 3 } ?? false
             room -= min(room, payload.readableBytes * Self.costOfCompressing * (isThorough ? 64 : 1))
@@ -185,13 +186,32 @@ package struct BatchAdmission: Sendable {
         }
     }
 
-    /// The records of a stored batch, decompressed; nil if they do not decompress.
+    /// The records of a stored batch, decompressed, for those who are few; nil if they do not decompress.
     package func decompressed(_ batch: RecordBatch) -> ByteBuffer? { try? decompressed(batch, within: .max) }
+
+    /// The same for clients; nil also if there is no place for it.
+    func decompressed(_ batch: RecordBatch, in place: inout LargeBatchPlace) -> ByteBuffer? {
+        var room = Int.max
+        return try? payload(of: batch, room: &room, affording: .max, in: &place)
+    }
 
     /// - Throws: an error that `lacksRoom` if it decompresses to more than `room` bytes.
     func decompressed(_ batch: RecordBatch, within room: Int) throws(PartitionError) -> ByteBuffer {
         var room = room
         return try payload(of: batch, room: &room, affording: .max)
+    }
+
+    private func payload(
+        of batch: RecordBatch, room: inout Int, affording affordable: Int, in place: inout LargeBatchPlace
+    ) throws(PartitionError) -> ByteBuffer {
+        if room > LargeBatchPlace.smallByteCount {
+            // Only trying tells how large it is.
+            do { return try decompressed(batch, within: LargeBatchPlace.smallByteCount) } catch {
+                guard error.lacksRoom else { throw error }
+            }
+            try place.take()
+        }
+        return try payload(of: batch, room: &room, affording: affordable)
     }
 
     private func payload(
