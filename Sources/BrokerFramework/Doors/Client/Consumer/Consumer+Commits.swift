@@ -130,6 +130,10 @@ extension Consumer {
         let failure = try await OffsetRequests.commit(offsets, in: ids, to: groupID, as: identity, over: connection)
         guard let (partition, error) = failure else { return }
         if error == .unknownTopicId { try await checkThatTopicExists(partition.topic, ids[partition], group) }
+        // What the group has assigned was there, and its rebalance would wait for all tries.
+        if error == .unknownTopicOrPartition, group.choice != nil, partitions[partition] != nil {
+            try await checkThatTopicExists(partition.topic, ids[partition] ?? .zero, group)
+        }
         await noteRefusal(error, of: identity, group)
         throw GroupMember.explained(error, "commit of \(partition) to group '\(groupID)'")
     }
