@@ -33,7 +33,9 @@ extension Controller {
                         isDryRun: request.validateOnly)
                     if let error = judge(change) { throw error }
                 }
-                if let error = context.charge(topic.name, records.count) { throw error }
+                // Every node goes through all of its partitions again.
+                let former = max(0, Int(topic.count) - records.count - 1000)
+                if let error = context.charge(topic.name, records.count + former / 10) { throw error }
                 if !request.validateOnly { decision.records += records }
                 decision.reply.results.append(.init(name: topic.name))
             } catch {

@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import HeapModule
 
 /// Timers by their key: at most one for each.
@@ -49,11 +50,10 @@ package struct TimerQueue<Key: Hashable & Sendable>: Sendable {
     package mutating func cancel(_ key: Key) {
         guard let timer = armed.removeValue(forKey: key) else { return }
         keys[timer.entry.number] = nil
-        if armed.isEmpty {
-            heap = []
-        } else if heap.count > 2 * armed.count + 8 {
-            // What is left of timers that are no more would stay until their time, which may be far.
-            heap.removeAll { keys[$0.number] == nil }
+        armed.trim()
+        // What is left of timers that are no more would stay until their time, which may be far.
+        if keys.trim() || armed.isEmpty || heap.count > 2 * armed.count + 8 {
+            heap = Heap(heap.unordered.filter { keys[$0.number] != nil })
         }
     }
 

@@ -29,6 +29,7 @@ package struct FairQueue: Sendable {
     package mutating func popFirst() -> Work? {
         guard let (owner, work) = places.popFirst() else { return nil }
         count -= 1
+        if count == 0, places.capacity > 16 { self = FairQueue() }
         guard let owner else { return work }
         if let next = behind[owner]?.popFirst() { places.append((owner, next)) } else { behind[owner] = nil }
         return work

@@ -94,6 +94,8 @@ struct GroupContext: Sendable {
 
     init(settings: GroupSettings) { self.settings = settings }
 
+    mutating func trim() { _ = (writes.trim(), changing.trim(), commitCounts.trim(), transactionalCommitCounts.trim()) }
+
     mutating func reply(_ call: CallToken, _ reply: GroupReply) { effects.append(.reply(call, reply)) }
 
     mutating func write(

@@ -75,13 +75,6 @@ extension GroupShard {
 /// What a group or a member takes beside what clients say of it.
 private let overhead = 1_000
 
-extension Dictionary {
-    /// Gives back the memory of entries that are gone, once they are the most: by itself a dictionary never shrinks.
-    mutating func trim() {
-        if count < capacity / 4 { self = Dictionary(uniqueKeysWithValues: lazy.map { ($0.key, $0.value) }) }
-    }
-}
-
 extension String {
     /// What a long name counts beyond its bytes, so that all of them together fit into one answer that lists them.
     var listingByteCount: Int { 7 * max(0, utf8.count - 32) }

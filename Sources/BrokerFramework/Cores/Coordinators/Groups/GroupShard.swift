@@ -239,11 +239,18 @@ package struct GroupShard: CoordinatorShard {
             }
         }
         for (group, members) in missing { dismiss(members.elements, of: group) }
+        trim()
+    }
+
+    private mutating func trim() {
+        _ = (groups.trim(), consumerGroups.trim(), offsets.trim(), rooms.trim(), undecided.trim(), writers.trim())
+        context.trim()
     }
 
     package mutating func written(_ token: WriteToken, _ failure: ErrorCode?, at now: CoordinatorTime) {
         context.now = now
         guard let write = context.finish(token) else { return }
+        defer { trim() }
         switch write {
         case .commit(_, let records, _, _), .removal(let records, _, _):
             if failure == nil { for record in records { replay(record) } }

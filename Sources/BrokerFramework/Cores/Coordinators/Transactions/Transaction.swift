@@ -128,7 +128,7 @@ package struct Transaction: Hashable, Sendable {
     }
 
     /// The markers that the partitions are to get.
-    func markers(for id: String, owner: String = "") -> TransactionMarkers {
+    func markers(for id: String) -> TransactionMarkers {
         TransactionMarkers(
             transactionalID: id, producerID: producerID, epoch: epoch, commits: state == .prepareCommit,
             partitions: partitions, version: version, owner: owner)

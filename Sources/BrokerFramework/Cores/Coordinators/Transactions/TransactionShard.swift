@@ -98,6 +98,7 @@ package struct TransactionShard: CoordinatorShard {
 
     private mutating func store(_ next: Transaction?, as id: String) {
         let before = exchange(&transactions[id], with: next)
+        transactions.trim()
         let more = (next?.byteCount(as: id) ?? 0) - (before?.byteCount(as: id) ?? 0)
         memory.add(more, for: id)
         openByteCount += more - ((next == nil ? 0 : 1) - (before == nil ? 0 : 1)) * Transaction.idleByteCount(as: id)
@@ -189,7 +190,7 @@ package struct TransactionShard: CoordinatorShard {
         if next.state == .ongoing { setTimeout(of: id, next) } else { timers.cancel(.timeout(id)) }
         guard next.isDecided else { return }
         if next.partitions.isEmpty { return complete(id, next) }
-        effects.append(.perform(next.markers(for: id, owner: memory.owner)))
+        effects.append(.perform(next.markers(for: id)))
     }
 
     private mutating func setTimeout(of id: String, _ transaction: Transaction, notBefore soonest: Int64 = 0) {

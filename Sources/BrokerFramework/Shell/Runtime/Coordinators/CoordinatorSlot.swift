@@ -113,6 +113,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
             arrivals.withLock { arrivals in
                 if let index = arrivals[key]?.firstIndex(of: time) { arrivals[key]?.remove(at: index) }
                 if arrivals[key]?.isEmpty == true { arrivals[key] = nil }
+                arrivals.trim()
             }
             state.withLock { $0.shard.memory.owner = payer.owner }
             payer.pay(for: step)
@@ -251,6 +252,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
                 case .reply(let call, let reply):
                     if let answer = state.calls.removeValue(forKey: call) {
                         followUp.answers.append { answer(reply) }
+                        state.calls.trim()
                     }
                 case .write(let records, let transaction, let token):
                     var isTorn = false

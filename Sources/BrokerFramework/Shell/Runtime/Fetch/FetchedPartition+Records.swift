@@ -19,7 +19,7 @@ extension FetchedPartition {
         }
         guard let bytes else { throw KafkaError(.kafkaStorageError, "The records cannot be read.") }
         guard bytes.readableBytes > 0 else { return nil }
-        var place = LargeBatchPlace()
+        var place = LargeBatchPlace(for: partition.topic.topic)
         do throws(RecordBatchError) { return try records(in: bytes, from: &offset, &place) } catch {
             do throws(PartitionError) { try place.check() } catch { throw KafkaError(error) }
             throw KafkaError(.corruptMessage, "\(partition.topic) from offset \(offset): \(error)")

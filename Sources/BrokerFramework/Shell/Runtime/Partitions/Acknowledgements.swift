@@ -54,6 +54,7 @@ struct Acknowledgements {
         guard !waiting.isEmpty else { return Due() }
         let due = waiting.filter(isDue)
         if !due.isEmpty { waiting.removeAll(where: isDue) }
+        if waiting.capacity > 32, waiting.isEmpty { waiting = [] }
         return Due(answers: due.map(\.then), error: error)
     }
 }

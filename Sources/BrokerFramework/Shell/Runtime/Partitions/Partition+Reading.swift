@@ -13,7 +13,7 @@ extension Partition {
         let batches = try log.undisturbed(from: offset) {
             try log.read(from: offset, maxBytes: 1, upperBound: highWatermark).batches()
         }
-        var place = LargeBatchPlace()
+        var place = LargeBatchPlace(for: topic.topic)
         guard let batch = batches.first, let payload = settings.admission.decompressed(batch, in: &place) else {
             try place.check()
             return nil
@@ -205,7 +205,9 @@ extension Partition {
         state.withLock { state in
             if state.waiters.removeValue(forKey: waiter.id) == nil {
                 state.followers[waiter.id] = nil
+                state.followers.trim()
             }
+            state.waiters.trim()
         }
     }
 
@@ -240,7 +242,7 @@ extension Partition {
     }
 
     private func find(_ query: OffsetQuery, _ isolation: Isolation) throws(PartitionError) -> FoundOffset? {
-        var place = LargeBatchPlace()
+        var place = LargeBatchPlace(for: topic.topic)
         func decompressed(_ batch: RecordBatch) -> ByteBuffer? { settings.admission.decompressed(batch, in: &place) }
         let found: FoundOffset?
         do throws(LogError) {

@@ -1,6 +1,7 @@
 package import BrokerCommitLog
 import BrokerMetadata
 package import BrokerModel
+internal import BrokerNetwork
 internal import BrokerPluginAPI
 internal import BrokerPrimitives
 package import BrokerReplication
@@ -334,19 +335,19 @@ package final class Partition: Sendable {
         guard let interceptors = settings.plugins.interceptors else {
             return try settings.admission.admit(
                 batch.bytes, version: batch.version, isTransactional: batch.isTransactional, config: settings.config,
-                now: now, room: &room)
+                now: now, room: &room, owner: batch.sender.connection?.owner ?? "")
         }
         let context = RecordInterceptorContext(
             topic: topic.topic, partition: topic.partition, client: batch.sender.context)
         return try settings.admission.admit(
             batch.bytes, version: batch.version, isTransactional: batch.isTransactional, config: settings.config,
-            now: now, room: &room
+            now: now, room: &room, owner: batch.sender.connection?.owner ?? ""
         ) { records throws(PartitionError) in try interceptors.apply(to: records, in: context) }
     }
 
     /// Counts or refuses records that stand where the topic's partitioner would not put them.
     private func verify(_ bytes: ByteBuffer, _ placement: PlacementVerifier) throws(PartitionError) {
-        var place = LargeBatchPlace()
+        var place = LargeBatchPlace(for: topic.topic)
         guard let batch = try? RecordBatch(bytes), let payload = settings.admission.decompressed(batch, in: &place)
         else {
             if placement.rejects { throw PartitionError(.requestTimedOut, "The batch cannot be read now. Try again.") }

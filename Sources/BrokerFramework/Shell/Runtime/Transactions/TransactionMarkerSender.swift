@@ -85,18 +85,31 @@ package final class TransactionMarkerSender: Sendable {
             let rest = gathering.settle { rest in if !code.endsMarker { rest.insert(partition) } }
             if let rest { then(rest) }
         }
-        let markers = errand.wanted
         for (leader, wanted) in places {
             if leader == ends.partitions.nodeID {
-                let end = TransactionEnd(
-                    producerID: markers.producerID, epoch: markers.epoch, commits: markers.commits,
-                    coordinatorEpoch: errand.epoch, version: markers.version)
-                for partition in wanted { ends.write(end, to: partition) { settle(partition, $0) } }
+                write(errand, wanted[...], settle)
             } else if leader < 0 {
                 for partition in wanted { settle(partition, .leaderNotAvailable) }
             } else {
                 ask(leader, errand, wanted[...], settle)
             }
+        }
+    }
+
+    /// Each may need a directory, so other owners have their turns in between.
+    private func write(
+        _ errand: Errand, _ all: ArraySlice<TopicPartition>,
+        _ settle: @escaping @Sendable (TopicPartition, ErrorCode) -> Void
+    ) {
+        let (markers, later) = (errand.wanted, all.dropFirst(Self.mostNarrow))
+        let end = TransactionEnd(
+            producerID: markers.producerID, epoch: markers.epoch, commits: markers.commits,
+            coordinatorEpoch: errand.epoch, version: markers.version)
+        for partition in all.prefix(Self.mostNarrow) { ends.write(end, to: partition) { settle(partition, $0) } }
+        guard !later.isEmpty else { return }
+        threads.run(for: markers.owner) { [self] in
+            if let renewed = errand.renewed { return write(renewed, later, settle) }
+            for partition in later { settle(partition, .notCoordinator) }
         }
     }
 

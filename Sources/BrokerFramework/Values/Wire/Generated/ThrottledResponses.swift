@@ -63,12 +63,9 @@ extension ControllerRegistrationResponse: ThrottledResponse {}
 extension AssignReplicasToDirsResponse: ThrottledResponse {}
 extension ListConfigResourcesResponse: ThrottledResponse {}
 extension DescribeTopicPartitionsResponse: ThrottledResponse {}
-extension ShareGroupDescribeResponse: ThrottledResponse {}
 extension AddRaftVoterResponse: ThrottledResponse {}
 extension RemoveRaftVoterResponse: ThrottledResponse {}
 extension UpdateRaftVoterResponse: ThrottledResponse {}
-extension StreamsGroupDescribeResponse: ThrottledResponse {}
-extension DescribeShareGroupOffsetsResponse: ThrottledResponse {}
 extension PlanCleanupResponse: ThrottledResponse {}
 extension ExplainCleanupResponse: ThrottledResponse {}
 extension RunCleanupResponse: ThrottledResponse {}
