@@ -39,7 +39,9 @@ package final class FetchSessions: Sendable {
     /// - Parameter maximumLag: `replica.lag.time.max.ms`.
     package init(slots: Int, maximumLag: Int64 = .max, world: World) {
         longestSleep = min(max(1, maximumLag / 8), 4000)
-        state = UnfairMutex(State(cache: FetchSessionCache(slots: slots)))
+        // A quarter of the memory, where topics have long names.
+        let limit = min(1_000_000, Machine.usableByteCount / 2048)
+        state = UnfairMutex(State(cache: FetchSessionCache(slots: slots, partitionLimit: limit)))
         self.world = world
     }
 
