@@ -12,6 +12,14 @@ struct MemoryTests {
             .count
     }
 
+    @Test func `groups that have come to nothing leave no room behind in their shard`() {
+        let bench = GroupBench()
+        for number in 0..<1_000 { _ = bench.join("g\(number)") }
+        #expect(bench.shard.groups.count == 1_000)
+        for _ in 0..<5 { bench.advance(11_000) }
+        #expect(bench.shard.groups.capacity <= 12)
+    }
+
     @Test func `offsets that are there can be committed again, and a deleted group makes room`() throws {
         let bench = GroupBench(room: 100_000)
         #expect((15...25).contains(fill(bench, metadata: String(repeating: "m", count: 4_000))))

@@ -27,6 +27,15 @@ import Testing
         #expect(state(bench) == .prepareAbort)
     }
 
+    @Test func `the markers of a transaction that took too long wait in their owner's turn`() throws {
+        let bench = TransactionBench()
+        bench.shard.memory.owner = "alice"
+        bench.add([0], try #require(bench.producer(bench.begin(timeout: 1000))))
+        bench.shard.memory.owner = ""
+        bench.advance(10_000)
+        #expect(bench.markers.map(\.owner) == ["alice"])
+    }
+
     @Test func `transactions that are over together are aborted a few at a time`() throws {
         let bench = TransactionBench()
         for id in (0..<30).map({ "t\($0)" }) {

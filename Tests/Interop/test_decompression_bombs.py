@@ -1,5 +1,7 @@
 """A megabyte that unpacks to a gigabyte is refused soon, and without the memory."""
 import concurrent.futures
+import contextlib
+import random
 import struct
 import subprocess
 import time
@@ -13,8 +15,10 @@ import zstandard
 from broker import PROMPT, until
 from bystander import MIB, Watch
 from conftest import create_topic
+from messages import PRODUCE
 from records import GZIP, LZ4, SNAPPY, XERIAL, ZSTD, Record, batch, now, varint
 from talk import MESSAGE_TOO_LARGE, end_offset, produce
+from wire import Connection
 
 SIZE = 1 << 30
 STEP = 4 * MIB
@@ -140,6 +144,23 @@ def test_large_batches_are_decompressed_one_at_a_time_where_memory_is_short(smal
     with concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
         assert set().union(*pool.map(send, names)) - {7} == {MESSAGE_TOO_LARGE}
     assert small.peak_rss() < 200 * MIB
+
+
+def test_one_owner_does_not_keep_the_only_place_for_large_batches(small):
+    # Slow to compress with gzip.
+    slow = batch([Record(bytes(random.Random(1).choices(b"ab", k=100_000)) * 80)], codec=ZSTD)
+    kinds = [{}, {"storage": "memory"}, {"partitioner_mode": "count", "partitioner": "key-hash"}]
+    names, own = [create_topic(small, compression_type="gzip", max_message_bytes=8 * MIB, **kind) for kind in kinds * 4], create_topic(small)
+    before = small.peak_rss()
+    with contextlib.ExitStack() as stack:
+        for name in names:
+            wire = stack.enter_context(small.connect())
+            for _ in range(3):
+                wire.send(PRODUCE, 9, topics=[{"name": name, "partitions": [{"index": 0, "records": slow}]}])
+        other = stack.enter_context(Connection(small.host, small.port, 60, source="127.0.0.2"))
+        until(lambda: small.peak_rss() > before + 16 * MIB, what="a large batch")
+        assert produce(other, own, batch([Record(bytes(5 * MIB))], codec=ZSTD)).error == 0
+        small.kill()
 
 
 def test_a_broker_with_little_memory_takes_what_it_can_compact(small):
