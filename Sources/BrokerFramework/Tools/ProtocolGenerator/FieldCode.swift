@@ -13,17 +13,7 @@ struct FieldCode {
 
     private func swiftType(_ type: FieldType) -> String {
         switch type {
-        case .primitive(.bool): "Bool"
-        case .primitive(.int8): "Int8"
-        case .primitive(.int16): isErrorCode ? "ErrorCode" : "Int16"
-        case .primitive(.uint16): "UInt16"
-        case .primitive(.int32): "Int32"
-        case .primitive(.int64): "Int64"
-        case .primitive(.float64): "Double"
-        case .primitive(.uuid): "KafkaUUID"
-        case .primitive(.string): "String"
-        case .primitive(.bytes): "ByteBuffer"
-        case .primitive(.records): "RecordsPayload"
+        case .primitive(let primitive): isErrorCode ? "ErrorCode" : primitive.form.type
         case .structure(let name): name
         case .array(let element): "[\(swiftType(element))]"
         }
@@ -34,15 +24,8 @@ struct FieldCode {
     var defaultValue: String {
         if let text = field.defaultText { return text == "null" ? "nil" : text }
         switch field.type {
-        case .primitive(.bool): return "false"
-        case .primitive(.int16) where isErrorCode: return ".none"
-        case .primitive(.int8), .primitive(.int16), .primitive(.uint16), .primitive(.int32), .primitive(.int64),
-            .primitive(.float64):
-            return "0"
-        case .primitive(.uuid): return ".zero"
-        case .primitive(.string): return "\"\""
-        case .primitive(.bytes): return "ByteBuffer()"
-        case .primitive(.records): return isNullable ? "nil" : ".bytes(ByteBuffer())"
+        case .primitive(.records) where isNullable: return "nil"
+        case .primitive(let primitive): return isErrorCode ? ".none" : primitive.form.defaultValue
         case .structure: return ".init()"
         case .array: return "[]"
         }
@@ -87,19 +70,16 @@ struct FieldCode {
 
     // MARK: Reading and writing
 
-    /// Whether the encoding of this field depends on the message being flexible.
-    private var hasLength: Bool {
-        switch field.type {
-        case .primitive(.string), .primitive(.bytes), .primitive(.records), .array, .structure: true
-        default: false
-        }
+    /// Nil where the encoding of this field depends on the message being flexible.
+    private var fixedByteCount: Int? {
+        if case .primitive(let primitive) = field.type { primitive.form.byteCount } else { nil }
     }
 
     private func arguments(_ flexible: String) -> String {
         let flexible = field.isRigid ? "false" : flexible
         switch field.type {
         case .structure, .array: return "\(label), version: version, flexible: \(flexible)"
-        default: return hasLength ? "\(label), flexible: \(flexible)" : label
+        default: return fixedByteCount == nil ? "\(label), flexible: \(flexible)" : label
         }
     }
 
@@ -130,7 +110,7 @@ struct FieldCode {
     /// Statements that write the field.
     func write(_ flexible: String, to code: inout CodeWriter) {
         let value = "self.\(property)"
-        guard hasLength else { return code.line("writer.\(method)(\(value))") }
+        guard fixedByteCount == nil else { return code.line("writer.\(method)(\(value))") }
         guard let nullable = field.nullable else {
             return code.line("try writer.\(method)(\(value), \(arguments(flexible)))")
         }
@@ -147,14 +127,28 @@ struct FieldCode {
     func minimumByteCount(_ smallest: (String) -> Int) -> Int {
         guard field.versions == enclosing, field.tag == nil else { return 0 }
         switch field.type {
-        case .primitive(.bool), .primitive(.int8): return 1
-        case .primitive(.int16), .primitive(.uint16): return 2
-        case .primitive(.int32): return 4
-        case .primitive(.int64), .primitive(.float64): return 8
-        case .primitive(.uuid): return 16
         case .structure(let name): return isNullable ? 1 : smallest(name)
         case .primitive(.string): return message.isFlexible(enclosing.last) && !field.isRigid ? 1 : 2
-        case .primitive(.bytes), .primitive(.records), .array: return message.isFlexible(enclosing.last) ? 1 : 4
+        default: return fixedByteCount ?? (message.isFlexible(enclosing.last) ? 1 : 4)
+        }
+    }
+}
+
+extension Primitive {
+    /// What it is in Swift, and its size on the wire unless it has a length.
+    fileprivate var form: (type: String, defaultValue: String, byteCount: Int?) {
+        switch self {
+        case .bool: ("Bool", "false", 1)
+        case .int8: ("Int8", "0", 1)
+        case .int16: ("Int16", "0", 2)
+        case .uint16: ("UInt16", "0", 2)
+        case .int32: ("Int32", "0", 4)
+        case .int64: ("Int64", "0", 8)
+        case .float64: ("Double", "0", 8)
+        case .uuid: ("KafkaUUID", ".zero", 16)
+        case .string: ("String", "\"\"", nil)
+        case .bytes: ("ByteBuffer", "ByteBuffer()", nil)
+        case .records: ("RecordsPayload", ".bytes(ByteBuffer())", nil)
         }
     }
 }

@@ -56,32 +56,28 @@ package struct SchemaParser {
         if firstFlexible == nil, flexibleWord != "never" { throw failure(flexibleLine, "bad flexible") }
 
         let words = head.words
-        let name: String
         let kind: Schema.Kind
         switch words[0] {
         case "api":
             guard words.count == 3, let key = Int(words[2]) else { throw failure(head, "api NAME KEY") }
-            name = words[1]
             let listeners = heads["listeners"].map { Array($0.words.dropFirst()) } ?? []
             let firstUnstable = heads["unstable"].flatMap { Int16($0.words[1]) }
             kind = .api(key: key, listeners: listeners, firstUnstable: firstUnstable)
         case "metadata":
             guard words.count == 3, let type = Int(words[2]) else { throw failure(head, "metadata NAME TYPE") }
-            name = words[1]
             kind = .metadata(type: type)
         case "coordinator":
             guard words.count == 4, let type = Int(words[3]) else {
                 throw failure(head, "coordinator FAMILY NAME TYPE")
             }
-            name = words[2]
             kind = .coordinator(family: words[1], type: type)
         case "data":
             guard words.count == 2 else { throw failure(head, "data NAME") }
-            name = words[1]
             kind = .data
         default: throw failure(head, "unknown kind '\(words[0])'")
         }
 
+        let name = words[words[0] == "coordinator" ? 2 : 1]
         var schema = Schema(name: name, kind: kind, versions: versions, firstFlexible: firstFlexible, messages: [])
         schema.isInUse = heads["swift"]?.words[1] != "none"
         while next < lines.count { schema.messages.append(try section(of: schema)) }
@@ -92,27 +88,22 @@ package struct SchemaParser {
         let line = lines[next]
         next += 1
         guard line.depth == 0, line.words.count == 1 else { throw failure(line, "expected a section") }
+        let part: (ending: String, role: Message.Role) =
+            switch (line.words[0], schema.kind) {
+            case ("request", .api): ("Request", .request)
+            case ("response", .api): ("Response", .response)
+            case ("key", .coordinator): ("Key", .coordinatorKey)
+            case ("value", .coordinator): ("Value", .coordinatorValue)
+            case ("body", .metadata(let type)): ("", .metadataRecord(type: type))
+            case ("body", .data): ("", .data)
+            default: throw failure(line, "section '\(line.words[0])' does not fit")
+            }
         var message = Message(
-            name: schema.name, role: .data, versions: schema.versions, firstFlexible: schema.firstFlexible, fields: [],
-            structures: [])
-        switch (line.words[0], schema.kind) {
-        case ("request", .api):
-            message.name += "Request"
-            message.role = .request
-        case ("response", .api):
-            message.name += "Response"
-            message.role = .response
-        case ("key", .coordinator):
-            message.name += "Key"
-            message.role = .coordinatorKey
+            name: schema.name + part.ending, role: part.role, versions: schema.versions,
+            firstFlexible: schema.firstFlexible, fields: [], structures: [])
+        if part.role == .coordinatorKey {
             message.versions = VersionSpan(first: 0, last: 0)
             message.firstFlexible = nil
-        case ("value", .coordinator):
-            message.name += "Value"
-            message.role = .coordinatorValue
-        case ("body", .metadata(let type)): message.role = .metadataRecord(type: type)
-        case ("body", .data): break
-        default: throw failure(line, "section '\(line.words[0])' does not fit")
         }
         message.fields = try fields(depth: 1, versions: message.versions, into: &message)
         try check(message, line)
