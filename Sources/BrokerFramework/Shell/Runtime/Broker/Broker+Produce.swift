@@ -29,7 +29,7 @@ extension Broker {
         headers: [Record.Header] = [], timestamp: Timestamp? = nil
     ) async throws(KafkaError) -> ProducedRecord {
         let record = Record(
-            timestamp: timestamp ?? parts.world.wallTime(), key: key, value: value, headers: headers)
+            timestamp: timestamp ?? parts.operations.world.wallTime(), key: key, value: value, headers: headers)
         var builder = RecordBatchBuilder()
         builder.append(record)
         let batch = ProducedBatch(

@@ -34,7 +34,6 @@ public final class Broker: Sendable {
         let life: BrokerLifecycle
         let clients: ClientNetwork
         let periodicTasks: PeriodicTasks
-        let world: World
     }
 
     init(

@@ -82,7 +82,7 @@ struct BrokerAssembly {
         let data = BrokerData(basis)
         data.config.onChange { (threads.workers as? SideThreads)?.resize(to: BrokerThreads.workerCount($0)) }
         let quorum = try await BrokerQuorum.start(basis, data)
-        let controllers = ControllerNetwork(basis, listeners, data, quorum)
+        let controllers = ControllerNetwork(basis, data, quorum)
         // Other nodes need to hear from this one until it has handed everything over.
         shutdown.add { await controllers.stop() }
         let life = BrokerLifecycle(basis, data, quorum.controller)
@@ -91,7 +91,8 @@ struct BrokerAssembly {
             try security.listener(name, basis, metadata: data.metadata)
         }
         if quorum.formerLogins != nil { quorum.controller.trustsLoginsSince.store(.max, ordering: .relaxed) }
-        let controllerListener = try await controllers.listen(protection).first { $0.name == config.controllerListener }
+        let controllerListener = try await controllers.server.listen(on: listeners.controllerListeners, protection)
+            .first { $0.name == config.controllerListener }
         try await quorum.controller.join(logger)
         if let logins = quorum.formerLogins {
             if logins.areOutdated.load(ordering: .sequentiallyConsistent) { await controllers.disconnectAll() }
@@ -164,7 +165,7 @@ struct BrokerAssembly {
             controllerListener: controllerListener, httpListener: door?.listener,
             parts: .init(
                 operations: operations, containment: directory.containment, threads: threads, data: data,
-                controller: quorum.controller, life: life, clients: clients, periodicTasks: periodicTasks, world: world),
+                controller: quorum.controller, life: life, clients: clients, periodicTasks: periodicTasks),
             shutdown: shutdown)
     }
 

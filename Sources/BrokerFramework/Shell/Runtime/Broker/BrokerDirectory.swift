@@ -31,7 +31,8 @@ struct BrokerDirectory {
             quarantined: quarantined(backend, limit: config.int("plugin.quarantine.crashes"), world, logger),
             metrics: plugins.metrics)
         let name = isEphemeral ? "memory" : config.text(PluginKind.storage.prefix) ?? PluginKind.storage.rawValue
-        let storage = containment.contained(backend, ofStorage: name)
+        let use = containment.use(.storage, name, topic: nil)
+        let storage: any StorageBackend = ContainedStorage(backend: backend, use: use, isSampled: true)
         let reserve = isEphemeral ? nil : DiskReserve(on: storage, for: MetadataLog.directory)
         let opened = try open(reserve ?? storage, config, formats: formats || isEphemeral, clusterID, world)
         guard let owner = opened.meta, let id = owner.directoryID else {

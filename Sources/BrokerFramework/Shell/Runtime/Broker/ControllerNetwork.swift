@@ -7,22 +7,10 @@ import NIOCore
 
 /// The listeners of this node's controller, for the other controllers, the brokers and administrators.
 struct ControllerNetwork: Sendable {
-    private let server: NetworkServer
-    private let listeners: [Endpoint]
+    let server: NetworkServer
 
-    init(_ basis: BrokerBasis, _ plan: ListenerPlan, _ data: BrokerData, _ quorum: BrokerQuorum) {
-        listeners = plan.controllerListeners
-        let authorizer = basis.authorizer
-        server = basis.server(
-            Self.table(basis, data, quorum, authorizer), authorizer, data.quotas,
-            on: basis.config.isBroker ? basis.threads.controlPlane : basis.threads.network,
-            aside: basis.threads.controlSide, interceptor: quorum.formerLogins, isOfControllers: true)
-    }
-
-    private static func table(
-        _ basis: BrokerBasis, _ data: BrokerData, _ quorum: BrokerQuorum, _ authorizer: ContainedAuthorizer
-    ) -> HandlerTable {
-        let (controller, metadata) = (quorum.controller, data.metadata)
+    init(_ basis: BrokerBasis, _ data: BrokerData, _ quorum: BrokerQuorum) {
+        let (controller, metadata, authorizer) = (quorum.controller, data.metadata, basis.authorizer)
         var table = HandlerTable(now: basis.world.monotonicNanoseconds, limit: basis.hooks.versions)
         table.add(QuorumRequestHandler<VoteRequest>(controller: controller))
         table.add(QuorumRequestHandler<BeginQuorumEpochRequest>(controller: controller))
@@ -52,12 +40,10 @@ struct ControllerNetwork: Sendable {
         table.add(ListPartitionReassignmentsHandler(metadata: metadata))
         table.add(DescribeControllersHandler(clusterID: basis.cluster.clusterID, controller: controller))
         table.addVersions(metadata, controller)
-        return table
-    }
-
-    /// Answers the listeners with the ports that they got.
-    func listen(_ protection: Protection) async throws -> [Endpoint] {
-        try await server.listen(on: listeners, protection)
+        server = basis.server(
+            table, authorizer, data.quotas,
+            on: basis.config.isBroker ? basis.threads.controlPlane : basis.threads.network,
+            aside: basis.threads.controlSide, interceptor: quorum.formerLogins, isOfControllers: true)
     }
 
     /// All at once, and none is read on: to close an encrypted connection takes as long as its client likes, up to seconds.

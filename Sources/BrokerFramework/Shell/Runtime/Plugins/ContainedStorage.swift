@@ -85,13 +85,6 @@ private final class ContainedStorageFile: StorageFile {
 }
 
 extension PluginContainment {
-    /// The broker's own storage, contained.
-    ///
-    /// - Parameter name: as the broker's configuration chooses it.
-    func contained(_ backend: any StorageBackend, ofStorage name: String) -> any StorageBackend {
-        ContainedStorage(backend: backend, use: use(.storage, name, topic: nil), isSampled: true)
-    }
-
     /// Opens a storage that topics have chosen, contained.
     func open(
         _ provider: any StorageProvider, named name: String, at directory: String

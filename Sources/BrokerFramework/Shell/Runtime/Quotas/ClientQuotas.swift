@@ -89,29 +89,21 @@ package final class ClientQuotas: Sendable {
 
     /// Notes that a client used so much of what `kind` limits; answers for how many milliseconds it must wait.
     package func record(_ amount: Double, of kind: ClientQuotaKind, for context: RequestContext) -> Int64 {
-        guard let limit = limit(kind, context) else { return 0 }
-        return capped(
-            rate(kind, limit, of: context.principal) { [window] meter, now in
-                meter.record(amount, at: now, in: window)
-                return meter.debtMilliseconds(limit: limit.value, at: now, in: window)
-            }, kind)
+        debt(kind, of: context, adding: amount)
     }
 
     /// Whether a client has such a quota.
     func limits(_ kind: ClientQuotaKind, of context: RequestContext) -> Bool { limit(kind, context) != nil }
 
     /// For how many milliseconds a client must wait for what it used so far.
-    package func debt(_ kind: ClientQuotaKind, of context: RequestContext) -> Int64 {
+    package func debt(_ kind: ClientQuotaKind, of context: RequestContext, adding amount: Double? = nil) -> Int64 {
         guard let limit = limit(kind, context) else { return 0 }
-        return capped(
-            rate(kind, limit, of: context.principal) { [window] meter, now in
-                meter.debtMilliseconds(limit: limit.value, at: now, in: window)
-            }, kind)
-    }
-
-    /// A request's time says little by itself, so it must not stop a client for long.
-    private func capped(_ debt: Int64, _ kind: ClientQuotaKind) -> Int64 {
-        kind == .requestPercentage ? min(debt, window.sampleMilliseconds) : debt
+        let wait: Int64 = rate(kind, limit, of: context.principal) { [window] meter, now in
+            if let amount { meter.record(amount, at: now, in: window) }
+            return meter.debtMilliseconds(limit: limit.value, at: now, in: window)
+        }
+        // A request's time says little by itself, so it must not stop a client for long.
+        return kind == .requestPercentage ? min(wait, window.sampleMilliseconds) : wait
     }
 
     /// Whether a fetch may be answered with so many bytes of records now. A few pass a debt of up to a window: who shares a quota
