@@ -240,12 +240,9 @@ extension MetadataResponse {
     fileprivate mutating func forgetUnlistedLeaders(_ code: ErrorCode) {
         let listed = Set(brokers.map(\.nodeID) + [-1])
         for index in topics.indices {
-            topics[index].partitions = topics[index].partitions.map { partition in
-                var told = partition
-                if !listed.contains(told.leaderID) {
-                    (told.errorCode, told.leaderID, told.leaderEpoch) = (code, -1, -1)
-                }
-                return told
+            for (number, var told) in topics[index].partitions.enumerated() where !listed.contains(told.leaderID) {
+                (told.errorCode, told.leaderID, told.leaderEpoch) = (code, -1, -1)
+                topics[index].partitions[number] = told
             }
         }
     }

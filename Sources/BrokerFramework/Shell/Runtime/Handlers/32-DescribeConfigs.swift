@@ -55,8 +55,9 @@ struct DescribeConfigsHandler: APIHandler {
                         .invalidRequest, "Too much for one answer: ask for fewer resources at a time.")
                 }
                 let keys = Set(wanted.configurationKeys ?? [])
-                result.configs = try values(of: resource, image) { Self.isWanted($0, keys) }.map {
-                    Self.entry($0, $1, of: resource.kind, request)
+                let (schema, value) = try values(of: resource, image)
+                result.configs = schema.definitions.filter { Self.isWanted($0, keys) }.compactMap { definition in
+                    value(definition).map { Self.entry(definition, $0, of: resource.kind, request) }
                 }
                 // Tools ask about all topics at once; these fill about the 100 MB that clients take.
                 let discount = resource.kind == .topic && !request.includeDocumentation ? 3 : 1
@@ -70,9 +71,10 @@ struct DescribeConfigsHandler: APIHandler {
         call.respond(response)
     }
 
+    /// Which configs a resource can have, and how the value of one is found: nil for one that is not told.
     private func values(
-        of resource: ConfigResource, _ image: MetadataImage, where isWanted: (ConfigDefinition) -> Bool
-    ) throws(KafkaError) -> [(ConfigDefinition, ConfigValue)] {
+        of resource: ConfigResource, _ image: MetadataImage
+    ) throws(KafkaError) -> (ConfigSchema, (ConfigDefinition) -> ConfigValue?) {
         let set = image.config(of: resource)
         switch resource.kind {
         case .topic:
@@ -81,22 +83,28 @@ struct DescribeConfigsHandler: APIHandler {
                     TopicName.problem(with: resource.name) ?? "The topic '\(resource.name.excerpt)' does not exist."
                 throw KafkaError(.ofMissingTopic(resource.name), problem)
             }
-            return config.schemas.topic.definitions.filter(isWanted).map {
-                ($0, .ofTopic($0, set: set, image: image, config: config))
+            return (config.schemas.topic, { ConfigValue.ofTopic($0, set: set, image: image, config: config) })
+        case .broker where resource.name.isEmpty:
+            // The defaults of all brokers: only what was set for them.
+            return (config.schemas.broker, { Self.defaultOfBrokers($0, set) })
+        case .broker:
+            guard NodeID(resource.name) == config.nodeID else {
+                throw KafkaError(
+                    .invalidRequest,
+                    "Unexpected broker id, expected \(config.nodeID) or empty string, but received "
+                        + resource.name.excerpt)
             }
-        case .broker: return try brokerValues(resource, set, image, where: isWanted)
+            return (config.schemas.broker, { brokerValue($0, image) })
         case .group:
             guard !resource.name.isEmpty else {
                 throw KafkaError(.invalidRequest, "Group name must not be empty.")
             }
-            return ConfigSchema.group.definitions.filter(isWanted).map {
-                ($0, .ofGroup($0, set: set, image: image, config: config))
-            }
+            return (ConfigSchema.group, { ConfigValue.ofGroup($0, set: set, image: image, config: config) })
         case .clientMetrics:
             guard !resource.name.isEmpty else {
                 throw KafkaError(.invalidRequest, "Client metrics subscription name must not be empty.")
             }
-            return ConfigSchema.clientMetrics.definitions.filter(isWanted).map { ($0, .ofClientMetrics($0, set: set)) }
+            return (ConfigSchema.clientMetrics, { ConfigValue.ofClientMetrics($0, set: set) })
         case .brokerLogger:
             throw KafkaError(
                 .invalidRequest, "This broker has one log level, which --log-level sets at its start.")
@@ -104,33 +112,17 @@ struct DescribeConfigsHandler: APIHandler {
         }
     }
 
-    private func brokerValues(
-        _ resource: ConfigResource, _ set: [String: String], _ image: MetadataImage,
-        where isWanted: (ConfigDefinition) -> Bool
-    ) throws(KafkaError) -> [(ConfigDefinition, ConfigValue)] {
-        if resource.name.isEmpty {
-            // The defaults of all brokers: only what was set for them.
-            return config.schemas.broker.definitions.filter(isWanted).compactMap { definition in
-                set[definition.name].map { text in
-                    let level = ConfigValue.Level(
-                        name: definition.name, value: text, source: .dynamicDefaultBroker)
-                    return (definition, ConfigValue(levels: [level]))
-                }
-            }
-        }
-        guard NodeID(resource.name) == config.nodeID else {
-            throw KafkaError(
-                .invalidRequest,
-                "Unexpected broker id, expected \(config.nodeID) or empty string, but received "
-                    + resource.name.excerpt)
-        }
-        return config.schemas.broker.definitions.filter(isWanted).compactMap { definition in
-            let value = ConfigValue.ofBroker(definition, image: image, config: config)
-            // Kafka tells a throttle only while it is set, and Cruise Control waits until one that it has deleted is gone.
-            let isThrottle =
-                definition.name.hasSuffix(".throttled.rate") || definition.name.hasPrefix("replica.alter.log.dirs.io.")
-            return isThrottle && value.source == .standard ? nil : (definition, value)
-        }
+    private static func defaultOfBrokers(_ definition: ConfigDefinition, _ set: [String: String]) -> ConfigValue? {
+        guard let text = set[definition.name] else { return nil }
+        return ConfigValue(levels: [.init(name: definition.name, value: text, source: .dynamicDefaultBroker)])
+    }
+
+    private func brokerValue(_ definition: ConfigDefinition, _ image: MetadataImage) -> ConfigValue? {
+        let value = ConfigValue.ofBroker(definition, image: image, config: config)
+        // Kafka tells a throttle only while it is set, and Cruise Control waits until one that it has deleted is gone.
+        let isThrottle =
+            definition.name.hasSuffix(".throttled.rate") || definition.name.hasPrefix("replica.alter.log.dirs.io.")
+        return isThrottle && value.source == .standard ? nil : value
     }
 
     /// A key that ends with `.*` stands for all that begin so.

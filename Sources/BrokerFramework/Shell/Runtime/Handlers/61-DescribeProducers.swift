@@ -13,8 +13,14 @@ struct DescribeProducersHandler: APIHandler {
 
     func handle(_ request: DescribeProducersRequest, _ call: Call<DescribeProducersRequest>) {
         let lookup = Answers.Work { partition throws(PartitionError) in partition.log.activeProducers }
-        var round = PartitionRound(Answers(request))
-        for (topicIndex, topic) in round.answers.response.topics.enumerated() {
+        let named = Dictionary(grouping: request.topics, by: \.name)
+        var response = DescribeProducersResponse()
+        response.topics = request.topics.once(by: \.name).map { topic in
+            let numbers = named[topic.name, default: []].flatMap(\.partitionIndexes).once { $0 }
+            return .init(name: topic.name, partitions: numbers.map { .init(partitionIndex: $0) })
+        }
+        var round = PartitionRound(Answers(response: response))
+        for (topicIndex, topic) in response.topics.enumerated() {
             for (index, wanted) in topic.partitions.enumerated() {
                 round.ask(for: .init(topic: topicIndex, partition: index)) { () throws(PartitionError) in
                     try call.rights.checkTopic(.read, topic.name)
@@ -28,18 +34,7 @@ struct DescribeProducersHandler: APIHandler {
     private struct Answers: PartitionAnswers {
         typealias Work = PlainWork<[ProducerState]>
 
-        var response = DescribeProducersResponse()
-
-        init(_ request: DescribeProducersRequest) {
-            let named = Dictionary(grouping: request.topics, by: \.name)
-            response.topics = request.topics.once(by: \.name).map { topic in
-                .init(
-                    name: topic.name,
-                    partitions: named[topic.name, default: []].flatMap(\.partitionIndexes).once { $0 }.map {
-                        .init(partitionIndex: $0)
-                    })
-            }
-        }
+        var response: DescribeProducersResponse
 
         mutating func note(_ result: Result<[ProducerState], PartitionError>, at position: RequestPosition) {
             var answer = response.topics[position.topic].partitions[position.partition]
