@@ -45,8 +45,7 @@ extension AdminClient {
     public func describeFeatures() async throws(ClientError) -> [ClusterFeature] {
         try await cluster.retrying { () async throws(ClientError) in
             let request = ApiVersionsRequest(clientSoftwareName: "swift-broker-client", clientSoftwareVersion: "1.0.0")
-            let response = try await cluster.anyConnection().send(request, within: 3...4)
-            try response.errorCode.check("describe features")
+            let response = try await cluster.anyConnection().ask(request, within: 3...4, about: "describe features")
             var features: [String: ClusterFeature] = [:]
             for supported in response.supportedFeatures where supported.minVersion <= supported.maxVersion {
                 features[supported.name] = ClusterFeature(

@@ -60,9 +60,7 @@ extension AdminClient {
                 .init(name: topic, partitions: partitions.map { .init(partitionIndex: $0) })
             })
         let response = try await withCoordinator(of: group) { connection, _ throws(ClientError) in
-            let response = try await connection.send(request)
-            try response.errorCode.check("group '\(group)'")
-            return response
+            try await connection.ask(request, about: "group '\(group)'")
         }
         var results: PartitionAnswers<Void> = [:]
         for partition in partitions { results[partition] = .failure(Self.unanswered("\(partition)")) }

@@ -48,26 +48,20 @@ extension AdminClient {
     public func listGroups(
         states: Set<String> = [], types: Set<String> = []
     ) async throws(ClientError) -> [GroupListing] {
-        try await cluster.retrying { () async throws(ClientError) in
-            try await cluster.refresh([])
-            var found: [String: GroupListing] = [:]
-            for node in await cluster.metadata.brokers.keys.sorted() {
-                for group in try await groups(of: node, states: states, types: types) { found[group.id] = group }
-            }
-            return found.values.sorted { $0.id < $1.id }
+        let found = try await askEach { connection, node throws(ClientError) -> [GroupListing] in
+            try await groups(of: node, over: connection, states: states, types: types)
         }
+        return Dictionary(found.map { ($0.id, $0) }) { $1 }.values.sorted { $0.id < $1.id }
     }
 
     private func groups(
-        of node: NodeID, states: Set<String>, types: Set<String>
+        of node: NodeID, over connection: BrokerConnection, states: Set<String>, types: Set<String>
     ) async throws(ClientError) -> [GroupListing] {
-        let connection = try await cluster.connection(to: node)
         let version = try connection.version(of: ListGroupsRequest.self)
-        let response = try await connection.send(
+        let response = try await connection.ask(
             ListGroupsRequest(
                 statesFilter: version >= 4 ? states.sorted() : [], typesFilter: version >= 5 ? types.sorted() : []),
-            within: version...version)
-        try response.errorCode.check("groups of broker \(node)")
+            within: version...version, about: "groups of broker \(node)")
         var groups = response.groups.map {
             // Before types there was one.
             GroupListing(
@@ -177,7 +171,7 @@ extension AdminClient {
         _ members: [GroupDescription.Member], from id: String
     ) async throws(ClientError) -> [Result<Void, ClientError>] {
         guard !members.isEmpty else { return [] }
-        let response = try await withCoordinator(of: id) { connection, _ throws(ClientError) in
+        let response = try await withCoordinator(of: id) { connection, _ throws(ClientError) -> LeaveGroupResponse in
             let request = LeaveGroupRequest(
                 groupID: id,
                 members: members.map {
@@ -185,9 +179,7 @@ extension AdminClient {
                         memberID: $0.instanceID == nil ? $0.id : "", groupInstanceID: $0.instanceID,
                         reason: "removed by an administrator")
                 })
-            let response = try await connection.send(request, within: 3...5)
-            try response.errorCode.check("group '\(id)'")
-            return response
+            return try await connection.ask(request, within: 3...5, about: "group '\(id)'")
         }
         return members.indices.map { index in
             // In the order of the request.

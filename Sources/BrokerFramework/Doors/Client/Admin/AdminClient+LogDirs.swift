@@ -42,18 +42,9 @@ extension AdminClient {
             wanted.append(.init(topic: name, partitions: topic.partitions.map(\.index)))
         }
         let request = DescribeLogDirsRequest(topics: topics == nil ? nil : wanted)
-        return try await cluster.retrying { () async throws(ClientError) in
-            try await cluster.refresh([])
-            let known = await cluster.metadata.brokers.keys.sorted()
-            var directories: [LogDirectoryDescription] = []
-            for broker in brokers ?? known {
-                let response = try await cluster.connection(to: broker).send(request)
-                try response.errorCode.check("log directories of broker \(broker)")
-                directories += response.results.map { LogDirectoryDescription($0, of: broker) }.sorted {
-                    $0.path < $1.path
-                }
-            }
-            return directories
+        return try await askEach(of: brokers) { connection, broker throws(ClientError) -> [LogDirectoryDescription] in
+            let response = try await connection.ask(request, about: "log directories of broker \(broker)")
+            return response.results.map { LogDirectoryDescription($0, of: broker) }.sorted { $0.path < $1.path }
         }
     }
 }

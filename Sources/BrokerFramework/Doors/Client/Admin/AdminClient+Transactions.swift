@@ -46,23 +46,18 @@ extension AdminClient {
     public func listTransactions(
         states: Set<String> = [], producers: Set<ProducerID> = []
     ) async throws(ClientError) -> [TransactionListing] {
-        try await cluster.retrying { () async throws(ClientError) in
-            try await cluster.refresh([])
-            var found: [TransactionListing] = []
-            for node in await cluster.metadata.brokers.keys.sorted() {
-                let response = try await cluster.connection(to: node).send(
-                    ListTransactionsRequest(stateFilters: states.sorted(), producerIDFilters: producers.sorted()))
-                try response.errorCode.check("transactions of broker \(node)")
-                if let state = response.unknownStateFilters.first {
-                    throw ClientError(
-                        .server, "'\(state)' is no state of transactions, such as Ongoing", server: .invalidRequest)
-                }
-                found += response.transactionStates.map {
-                    TransactionListing(id: $0.transactionalID, producerID: $0.producerID, state: $0.transactionState)
-                }
+        let request = ListTransactionsRequest(stateFilters: states.sorted(), producerIDFilters: producers.sorted())
+        let found = try await askEach { connection, node throws(ClientError) -> [TransactionListing] in
+            let response = try await connection.ask(request, about: "transactions of broker \(node)")
+            if let state = response.unknownStateFilters.first {
+                throw ClientError(
+                    .server, "'\(state)' is no state of transactions, such as Ongoing", server: .invalidRequest)
             }
-            return found.sorted { $0.id < $1.id }
+            return response.transactionStates.map {
+                TransactionListing(id: $0.transactionalID, producerID: $0.producerID, state: $0.transactionState)
+            }
         }
+        return found.sorted { $0.id < $1.id }
     }
 
     /// Describes a transactional id; one that is not there is an error `transactionalIdNotFound`.
@@ -87,10 +82,10 @@ extension AdminClient {
     public func abortTransaction(_ id: String) async throws(ClientError) {
         try await withCoordinator(of: id, .transaction) { connection, _ throws(ClientError) in
             // Kafka gives its replicas no more than the transaction's time to copy the record (KAFKA-16047).
-            let response = try await connection.send(
+            _ = try await connection.ask(
                 InitProducerIdRequest(
-                    transactionalID: id, transactionTimeoutMs: 1000, producerID: -1, producerEpoch: -1))
-            try response.errorCode.check("transaction '\(id)'")
+                    transactionalID: id, transactionTimeoutMs: 1000, producerID: -1, producerEpoch: -1),
+                about: "transaction '\(id)'")
         }
     }
 

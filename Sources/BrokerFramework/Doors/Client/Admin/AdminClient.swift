@@ -68,6 +68,19 @@ public struct AdminClient: Sendable {
         }
     }
 
+    /// What each of `brokers` answers, or each that there is; all are asked again after an error that may pass.
+    func askEach<Item: Sendable>(
+        of brokers: [NodeID]? = nil, _ work: (BrokerConnection, NodeID) async throws(ClientError) -> [Item]
+    ) async throws(ClientError) -> [Item] {
+        try await cluster.retrying { () async throws(ClientError) -> [Item] in
+            try await cluster.refresh([])
+            let known = await cluster.metadata.brokers.keys.sorted()
+            var items: [Item] = []
+            for node in brokers ?? known { items += try await work(try await cluster.connection(to: node), node) }
+            return items
+        }
+    }
+
     /// Also to a broker that has not been heard of yet.
     func connection(to broker: NodeID) async throws(ClientError) -> BrokerConnection {
         if await cluster.metadata.brokers[broker] == nil { try await cluster.refresh([]) }

@@ -207,8 +207,7 @@ public actor Cluster {
             allowAutoTopicCreation: names != nil && mayCreate && configuration.allowsAutoTopicCreation)
         // Auto-creation can be refused from version 4 on, and null asks for all from version 1 on.
         let limit: ClosedRange<Int16> = request.allowAutoTopicCreation ? 1...13 : 4...13
-        let response = try await connection.send(request, within: limit)
-        try response.errorCode.check("metadata")
+        let response = try await connection.ask(request, within: limit, about: "metadata")
         if names == nil {
             metadata.topics = [:]
             metadata.errors = [:]

@@ -44,6 +44,16 @@ public final class BrokerConnection: Sendable {
         } catch { throw ClientError(error) }
     }
 
+    /// Sends, and throws the error that the answer has for the whole request, as one about `what`.
+    @discardableResult
+    func ask<Request: WireRequest>(
+        _ request: Request, within limit: ClosedRange<Int16>? = nil, about what: String
+    ) async throws(ClientError) -> Request.Response where Request.Response: TopLevelErrorResponse {
+        let response = try await send(request, within: limit)
+        try response.errorCode.check(what)
+        return response
+    }
+
     /// The newest version both sides speak.
     func version<Request: WireRequest>(
         of request: Request.Type, within limit: ClosedRange<Int16>? = nil

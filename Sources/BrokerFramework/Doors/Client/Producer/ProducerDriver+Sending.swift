@@ -225,10 +225,10 @@ extension ProducerDriver {
                 let identity = try await cluster.retrying(
                     timeoutMilliseconds: configuration.deliveryTimeoutMilliseconds
                 ) { () async throws(ClientError) in
-                    let response = try await cluster.anyConnection().send(
+                    let response = try await cluster.anyConnection().ask(
                         InitProducerIdRequest(
-                            transactionalID: nil, transactionTimeoutMs: .max, producerID: -1, producerEpoch: -1))
-                    try response.errorCode.check("producer id")
+                            transactionalID: nil, transactionTimeoutMs: .max, producerID: -1, producerEpoch: -1),
+                        about: "producer id")
                     return ProducerIdentity(id: response.producerID, epoch: response.producerEpoch)
                 }
                 state.withLock { $0.core.setIdentity(identity) }

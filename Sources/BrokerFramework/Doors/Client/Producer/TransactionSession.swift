@@ -116,9 +116,7 @@ final class TransactionSession: Sendable {
             return try await cluster.retrying { () async throws(ClientError) in
                 do throws(ClientError) {
                     let connection = try await coordinator.connection(for: .transactions)
-                    let response = try await connection.send(request, within: versions)
-                    try response.errorCode.check("transactional id '\(id)'")
-                    return response
+                    return try await connection.ask(request, within: versions, about: "transactional id '\(id)'")
                 } catch {
                     // One that does not answer may not be the coordinator any more.
                     if error.server != .concurrentTransactions { await coordinator.forget() }
