@@ -219,12 +219,11 @@ extension ConsumerRecord {
             Record.Header(
                 key: String(buffer: ByteBuffer(bytes: text(&random))), value: bytes(&random))
         }
-        let record = Record(
+        return ConsumerRecord(
+            topic: "t", partition: .random(in: 0...PartitionIndex.max, using: &random),
             offset: .random(in: 0...Offset.max, using: &random),
-            timestamp: Timestamp(.random(in: 0...Int64.max, using: &random)),
-            key: bytes(&random), value: bytes(&random), headers: headers)
-        let partition = TopicPartition(topic: "t", partition: .random(in: 0...PartitionIndex.max, using: &random))
-        return ConsumerRecord(record, of: partition, timestampType: .createTime)
+            timestamp: Timestamp(.random(in: 0...Int64.max, using: &random)), timestampType: .createTime,
+            key: bytes(&random), value: bytes(&random), headers: headers, leaderEpoch: -1)
     }
 
     private static func bytes(_ random: inout SplitMix) -> ByteBuffer? {

@@ -15,18 +15,6 @@ public struct ConsumerRecord: Sendable, Hashable {
     /// Of the leader that took it; −1 if unknown. Committed with the offset behind it, it shows whether the log was cut since (KIP-320).
     public var leaderEpoch: LeaderEpoch
 
-    init(_ record: Record, of partition: TopicPartition, timestampType: TimestampType, leaderEpoch: LeaderEpoch = -1) {
-        self.leaderEpoch = leaderEpoch
-        topic = partition.topic
-        self.partition = partition.partition
-        offset = record.offset
-        timestamp = record.timestamp
-        self.timestampType = timestampType
-        key = record.key
-        value = record.value
-        headers = record.headers
-    }
-
     /// Where the record was read.
     public var topicPartition: TopicPartition { TopicPartition(topic: topic, partition: partition) }
 }

@@ -40,8 +40,9 @@ struct FetchedRecords: Sendable {
                         guard record.offset >= position else { continue }
                         position = record.offset &+ 1
                         return ConsumerRecord(
-                            record, of: partition, timestampType: header.attributes.timestampType,
-                            leaderEpoch: lastEpoch)
+                            topic: partition.topic, partition: partition.partition, offset: record.offset,
+                            timestamp: record.timestamp, timestampType: header.attributes.timestampType,
+                            key: record.key, value: record.value, headers: record.headers, leaderEpoch: lastEpoch)
                     }
                     finish(header)
                 }

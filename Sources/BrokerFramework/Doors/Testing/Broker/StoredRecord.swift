@@ -23,15 +23,4 @@ public struct StoredRecord: Hashable, Sendable {
     /// The value as text.
     public var text: String? { value.map { String(buffer: $0) } }
 
-    init(_ record: Record, partition: PartitionIndex, header: RecordBatchHeader) {
-        self.partition = partition
-        offset = record.offset
-        timestamp = record.timestamp
-        key = record.key
-        value = record.value
-        headers = record.headers
-        compression = header.attributes.compression
-        producerID = header.producerID
-        isTransactional = header.attributes.contains(.transactional)
-    }
 }

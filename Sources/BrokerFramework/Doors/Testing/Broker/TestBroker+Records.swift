@@ -114,7 +114,11 @@ extension TestBroker {
         }
         var records = batch.records(from: payload)
         // The log may begin in the middle of a batch.
-        return try records.collect().filter { $0.offset >= offset }
-            .map { StoredRecord($0, partition: partition, header: batch.header) }
+        return try records.collect().filter { $0.offset >= offset }.map {
+            StoredRecord(
+                partition: partition, offset: $0.offset, timestamp: $0.timestamp, key: $0.key, value: $0.value,
+                headers: $0.headers, compression: batch.header.attributes.compression,
+                producerID: batch.header.producerID, isTransactional: batch.header.attributes.contains(.transactional))
+        }
     }
 }
