@@ -15,12 +15,15 @@ enum Timestamps {
             /#
         guard let parts = text.wholeMatch(of: pattern.asciiOnlyDigits())?.output else { return nil }
         func number(_ digits: Substring?) -> Int64 { digits.flatMap { Int64($0) } ?? 0 }
-        let (year, month, day) = (number(parts.1), number(parts.2), number(parts.3))
-        let days = daysSince1970(year, month, day)
-        guard date(daysSince1970: days) == (year, month, day) else { return nil }
+        let (month, day) = (Int32(number(parts.2) - 1), Int32(number(parts.3)))
+        var date = tm()
+        (date.tm_year, date.tm_mon, date.tm_mday) = (Int32(number(parts.1) - 1900), month, day)
+        let midnight = Int64(timegm(&date))
+        // A day that its month does not have has become one of another month.
+        guard date.tm_mon == month, date.tm_mday == day else { return nil }
         let zone: Int64 = number(parts.zoneHours) * 60 + number(parts.zoneMinutes)
         let minutes: Int64 = number(parts.hour) * 60 + number(parts.minute) + (parts.sign == "-" ? zone : -zone)
-        let seconds: Int64 = days * 86_400 + minutes * 60 + number(parts.second)
+        let seconds: Int64 = midnight + minutes * 60 + number(parts.second)
         return Timestamp(seconds * 1000 + number("\(parts.fraction ?? "")000".prefix(3)))
     }
 
@@ -32,7 +35,9 @@ enum Timestamps {
             rest += 86_400_000
             days -= 1
         }
-        let (year, month, day) = date(daysSince1970: days)
+        var (seconds, date) = (time_t(days * 86_400), tm())
+        gmtime_r(&seconds, &date)
+        let (year, month, day) = (Int64(date.tm_year) + 1900, Int64(date.tm_mon) + 1, Int64(date.tm_mday))
         let time = "\(pad(rest / 3_600_000)):\(pad(rest / 60_000 % 60)):\(pad(rest / 1000 % 60)).\(pad(rest % 1000, 3))"
         let sign = year < 0 ? "-" : ""
         return "\(sign)\(pad(abs(year), 4))-\(pad(month))-\(pad(day))T\(time)Z"
@@ -43,15 +48,4 @@ enum Timestamps {
         return String(repeating: "0", count: max(0, width - text.count)) + text
     }
 
-    private static func daysSince1970(_ year: Int64, _ month: Int64, _ day: Int64) -> Int64 {
-        var parts = tm()
-        (parts.tm_year, parts.tm_mon, parts.tm_mday) = (Int32(year - 1900), Int32(month - 1), Int32(day))
-        return Int64(timegm(&parts)) / 86_400
-    }
-
-    private static func date(daysSince1970 days: Int64) -> (Int64, Int64, Int64) {
-        var (seconds, parts) = (time_t(days * 86_400), tm())
-        gmtime_r(&seconds, &parts)
-        return (Int64(parts.tm_year) + 1900, Int64(parts.tm_mon) + 1, Int64(parts.tm_mday))
-    }
 }
