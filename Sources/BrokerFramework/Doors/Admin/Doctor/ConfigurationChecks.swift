@@ -10,9 +10,8 @@ enum ConfigurationChecks {
             if remark.isProblem { return .fail(check, remark.text, advice: stops) }
             return .warn(check, remark.text, advice: advice(on: remark.subject))
         }
-        for warning in config.warnings(exceptOf: config.listenerNames) {
-            findings.append(
-                .warn("config.listener", warning, advice: "See that the listener is protected as was meant."))
+        findings += config.warnings(exceptOf: config.listenerNames).map {
+            Finding.warn("config.listener", $0, advice: "See that the listener is protected as was meant.")
         }
         if !findings.contains(where: { $0.verdict == .fail }) {
             do { try rehearsal() } catch { findings.append(.fail("config.start", "\(error)", advice: stops)) }

@@ -20,26 +20,25 @@ enum HealthChecks {
                         "Two brokers want the port; set http.listener. The broker's ready line names the one it has.")
             ]
         }
-        var findings: [Finding] = []
         let reasons = reasons(readiness.body)
-        if readiness.status == 200, !reasons.isEmpty {
-            findings.append(
+        let health: Finding =
+            switch readiness.status {
+            case 200 where reasons.isEmpty:
+                .ok("health", "The broker says that it is ready (http://\(address)/readyz).")
+            case 200:
                 .warn(
                     "health", "The broker is ready, but not all of it works: \(reasons).",
-                    advice: "http://\(address)/readyz?verbose tells every check."))
-        } else if readiness.status == 200 {
-            findings.append(.ok("health", "The broker says that it is ready (http://\(address)/readyz)."))
-        } else if readiness.status == 401 {
-            findings.append(
+                    advice: "http://\(address)/readyz?verbose tells every check.")
+            case 401:
                 .warn(
                     "health", "The broker tells its health only for its http.token.",
-                    advice: "Name its properties file."))
-        } else {
-            findings.append(
+                    advice: "Name its properties file.")
+            default:
                 .fail(
                     "health", "The broker says that it is not ready: \(reasons.isEmpty ? readiness.body : reasons).",
-                    advice: "http://\(address)/readyz?verbose tells every check; /startupz how far a start is."))
-        }
+                    advice: "http://\(address)/readyz?verbose tells every check; /startupz how far a start is.")
+            }
+        var findings = [health]
         let version = label("version", of: "broker_build_info", in: metrics)
         if let version, version != BrokerRelease.version {
             findings.append(

@@ -59,7 +59,7 @@ struct ExplainRouteCommand: AsyncParsableCommand {
         try await connection.withAdmin(topics: [topic]) { admin in
             let metadata = try await admin.describeTopic(topic)
             let configs = try await ConfiguredPartitioner(of: topic, admin.cluster)
-            let tried = Dictionary(config.map { ($0.name, $0.value) }) { $1 }
+            let tried = config.byName
             let other = partitioner ?? tried[PluginKind.partitioner.prefix]
             let name = other ?? configs.name ?? AdminPlugins.standardPartitioner
             try Self.judge(config, for: name)
@@ -85,9 +85,7 @@ struct ExplainRouteCommand: AsyncParsableCommand {
         guard let chosen = all.first(where: { $0.name == partitioner }) else { return }
         let schema = ConfigSchema(all.flatMap(\.definitions))
         for setting in settings where setting.name != PluginKind.partitioner.prefix {
-            if let problem = schema.problem(setting: setting.name, to: setting.value) {
-                throw CommandFailure(problem, kind: .usage)
-            }
+            try setting.check(against: schema)
             guard ConfigSchema(chosen.definitions)[setting.name] == nil else { continue }
             let owner = all.first { ConfigSchema($0.definitions)[setting.name] != nil }?.name ?? ""
             throw CommandFailure(

@@ -89,12 +89,8 @@ struct CheckPluginsCommand: AsyncParsableCommand {
     /// The values of -c, each of which must be an option of a plug-in that is examined.
     private func values(for plugins: [PluginRegistration]) throws(CommandFailure) -> [String: String] {
         let schema = ConfigSchema(plugins.flatMap(\.definitions))
-        for setting in config {
-            if let problem = schema.problem(setting: setting.name, to: setting.value) {
-                throw CommandFailure(problem, kind: .usage)
-            }
-        }
-        return Dictionary(config.map { ($0.name, $0.value) }) { $1 }
+        for setting in config { try setting.check(against: schema) }
+        return config.byName
     }
 
     private func result(of plugin: PluginRegistration, _ values: [String: String]) async -> ExamResult {

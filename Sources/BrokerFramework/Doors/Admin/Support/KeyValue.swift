@@ -1,4 +1,5 @@
 internal import ArgumentParser
+internal import BrokerPluginAPI
 
 /// `name=value` on the command line.
 struct KeyValue: ExpressibleByArgument, Hashable, Sendable {
@@ -9,6 +10,10 @@ struct KeyValue: ExpressibleByArgument, Hashable, Sendable {
         guard let separator = argument.firstIndex(of: "="), separator > argument.startIndex else { return nil }
         name = String(argument[..<separator])
         value = String(argument[argument.index(after: separator)...])
+    }
+
+    func check(against schema: ConfigSchema) throws(CommandFailure) {
+        if let problem = schema.problem(setting: name, to: value) { throw CommandFailure(problem, kind: .usage) }
     }
 }
 
