@@ -79,6 +79,9 @@ public struct ClientError: Error, Sendable, CustomStringConvertible {
         ClientError(.topicDeleted, "topic '\(topic)' was deleted after it was read, so its offsets are not committed")
     }
 
+    static func malformed(_ message: String) -> ClientError { ClientError(.malformedResponse, message) }
+    static func leftOut(_ what: String) -> ClientError { malformed("the broker's answer leaves out \(what)") }
+
     static let closed = ClientError(.closed, "the client is closed")
     static let cancelled = ClientError(.cancelled, "the task was cancelled before the client could try again")
 }

@@ -87,9 +87,7 @@ public struct AdminClient: Sendable {
         return try await cluster.connection(to: broker)
     }
 
-    static func unanswered(_ name: String) -> ClientError {
-        ClientError(.malformedResponse, "the broker's answer leaves out '\(name)'")
-    }
+    static func unanswered(_ name: String) -> ClientError { .leftOut("'\(name)'") }
 }
 
 extension Timestamp {

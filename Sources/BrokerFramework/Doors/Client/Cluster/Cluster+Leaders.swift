@@ -39,9 +39,7 @@ extension Cluster {
             do throws(ClientError) {
                 let told = try await ask(connection(to: leader), asked.sorted())
                 for partition in asked {
-                    answers[partition] =
-                        told[partition]
-                        ?? .failure(ClientError(.malformedResponse, "the broker's answer leaves out \(partition)"))
+                    answers[partition] = told[partition] ?? .failure(.leftOut("\(partition)"))
                 }
             } catch {
                 for partition in asked { answers[partition] = .failure(error) }

@@ -256,10 +256,7 @@ public actor Consumer {
     private func nextTime() -> Int64? { partitions.values.lazy.map(\.notBefore).filter { $0 > self.now }.min() }
 
     /// Something has changed for whoever polls.
-    func wake() {
-        let waiting = exchange(&waiters, with: [:])
-        for continuation in waiting.values { continuation.resume() }
-    }
+    func wake() { for continuation in exchange(&waiters, with: [:]).values { continuation.resume() } }
 
     private func wake(_ waiter: Int) { waiters.removeValue(forKey: waiter)?.resume() }
 

@@ -122,9 +122,7 @@ extension GroupMember {
         do throws(WireError) {
             leadership = Leadership(members: try response.members.map(Self.member), counts: nil)
         } catch {
-            let failure = ClientError(
-                .malformedResponse, "a member of group '\(group.groupID)' sent what is no subscription: \(error)")
-            return stumble(failure)
+            return stumble(.malformed("a member of group '\(group.groupID)' sent what is no subscription: \(error)"))
         }
         // The assignment stands already when a static leader comes back (KIP-814).
         if response.skipAssignment { return sync([:]) }
@@ -167,10 +165,8 @@ extension GroupMember {
             return
         }
         guard let assignor = group.assignors.first(where: { $0.name == protocolName }) else {
-            let error = ClientError(
-                .malformedResponse,
-                "group '\(group.groupID)' uses the assignor '\(protocolName)', which was not offered")
-            return stumble(error)
+            let problem = "group '\(group.groupID)' uses the assignor '\(protocolName)', which was not offered"
+            return stumble(.malformed(problem))
         }
         self.leadership?.counts = counts
         sync(assignor.assign(GroupSubscription(members: leadership.members, partitionCounts: counts)))
@@ -216,9 +212,7 @@ extension GroupMember {
             previous = (partitions, generation)
             phase = .received(partitions)
         } catch {
-            let failure = ClientError(
-                .malformedResponse, "the leader of group '\(group.groupID)' sent what is no assignment: \(error)")
-            stumble(failure)
+            stumble(.malformed("the leader of group '\(group.groupID)' sent what is no assignment: \(error)"))
         }
     }
 }

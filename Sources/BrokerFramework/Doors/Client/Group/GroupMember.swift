@@ -102,12 +102,7 @@ struct GroupMember: Sendable {
     }
 
     /// Whether the group is about to go on with this member in a new generation.
-    var isRebalancing: Bool {
-        switch phase {
-        case .wantsJoin, .joining, .planning, .syncing: true
-        default: false
-        }
-    }
+    var isRebalancing: Bool { [.wantsJoin, .joining, .planning, .syncing].contains(phase) }
 
     mutating func handle(_ event: Event, now: Int64, random: UInt64) -> [Effect] {
         (self.now, self.random) = (now, random)
@@ -243,10 +238,5 @@ struct GroupMember: Sendable {
 
 extension GroupMember.Phase {
     /// Whether the member is one or on its way to be one.
-    var isActive: Bool {
-        switch self {
-        case .idle, .outside, .fenced: false
-        default: true
-        }
-    }
+    var isActive: Bool { self != .idle && self != .outside && self != .fenced }
 }

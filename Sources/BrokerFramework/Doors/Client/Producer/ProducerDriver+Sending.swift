@@ -97,8 +97,7 @@ extension ProducerDriver {
         init(
             _ response: ProduceResponse, isByID: Bool, _ request: ProducerCore<Waiter>.Request, topicIDs: [TopicID]
         ) {
-            var names: [TopicID: String] = [:]
-            for (batch, id) in zip(request.batches, topicIDs) { names[id] = batch.partition.topic }
+            let names = Dictionary(zip(topicIDs, request.batches.map { $0.partition.topic })) { $1 }
             for topic in response.responses {
                 guard let name = isByID ? names[topic.topicID] : topic.name else { continue }
                 for partition in topic.partitionResponses {
@@ -108,9 +107,7 @@ extension ProducerDriver {
         }
 
         subscript(partition: TopicPartition) -> BatchOutcome {
-            guard let answer = partitions[partition] else {
-                return .failed(ClientError(.malformedResponse, "the broker's answer leaves out \(partition)"))
-            }
+            guard let answer = partitions[partition] else { return .failed(.leftOut("\(partition)")) }
             guard answer.errorCode == .none else {
                 let message = answer.errorMessage ?? answer.recordErrors.first?.batchIndexErrorMessage
                 return .failed(.server(answer.errorCode, "\(partition)", message: message))

@@ -245,8 +245,7 @@ final class ProducerDriver: Sendable {
     }
 
     private func wakeMemoryWaiters() {
-        let waiters = state.withLock { exchange(&$0.memoryWaiters, with: []) }
-        for waiter in waiters { waiter.resume() }
+        for waiter in state.withLock({ exchange(&$0.memoryWaiters, with: []) }) { waiter.resume() }
     }
 
     func append(_ ticket: Ticket, onDelivery: Waiter) {

@@ -125,8 +125,7 @@ package final class NodeNetwork: Sendable {
 
         private func flowNow() {
             guard let context, isSilent == (false, false) else { return }
-            let (arrived, left) = (arriving, leaving)
-            (arriving, leaving) = ([], [])
+            let (arrived, left) = (exchange(&arriving, with: []), exchange(&leaving, with: []))
             for (data, promise) in left { context.write(data, promise: promise) }
             if !left.isEmpty { context.flush() }
             for data in arrived { context.fireChannelRead(data) }
