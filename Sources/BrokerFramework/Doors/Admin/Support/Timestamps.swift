@@ -47,5 +47,4 @@ enum Timestamps {
         let text = "\(number)"
         return String(repeating: "0", count: max(0, width - text.count)) + text
     }
-
 }

@@ -22,5 +22,4 @@ public struct StoredRecord: Hashable, Sendable {
     public var keyText: String? { key.map { String(buffer: $0) } }
     /// The value as text.
     public var text: String? { value.map { String(buffer: $0) } }
-
 }
