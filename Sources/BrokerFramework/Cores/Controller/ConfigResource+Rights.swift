@@ -1,4 +1,3 @@
-import BrokerMetadata
 package import BrokerPluginAPI
 package import BrokerPrimitives
 

@@ -1,4 +1,3 @@
-import BrokerPluginAPI
 import Crypto
 import CryptoExtras
 import NIOSSL

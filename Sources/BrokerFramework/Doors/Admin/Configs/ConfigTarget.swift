@@ -1,5 +1,4 @@
 internal import ArgumentParser
-internal import BrokerClient
 internal import BrokerMetadata
 internal import BrokerPluginAPI
 internal import BrokerPrimitives

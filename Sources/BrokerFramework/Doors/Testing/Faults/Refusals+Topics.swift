@@ -1,4 +1,3 @@
-internal import BrokerPrimitives
 internal import BrokerRuntime
 internal import BrokerWire
 

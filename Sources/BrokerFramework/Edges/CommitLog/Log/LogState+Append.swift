@@ -1,6 +1,5 @@
 internal import BrokerModel
 internal import BrokerPluginAPI
-internal import BrokerPrimitives
 internal import NIOCore
 
 /// The headers of the batches of one append; no memory of its own for one batch, which is the rule.

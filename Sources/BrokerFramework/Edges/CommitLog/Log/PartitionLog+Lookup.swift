@@ -1,5 +1,4 @@
 package import BrokerModel
-internal import BrokerPluginAPI
 package import NIOCore
 internal import Synchronization
 

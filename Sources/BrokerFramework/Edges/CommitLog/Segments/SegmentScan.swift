@@ -1,6 +1,5 @@
 internal import BrokerModel
 internal import BrokerPluginAPI
-internal import BrokerPrimitives
 internal import NIOCore
 
 /// Reads a segment's batches one after the other and rebuilds what follows from them: indexes, timestamps, leader

@@ -2,7 +2,6 @@ package import BrokerCommitLog
 package import BrokerMetadata
 package import BrokerModel
 package import BrokerPluginAPI
-internal import BrokerPrimitives
 package import BrokerWorld
 package import Logging
 internal import Synchronization

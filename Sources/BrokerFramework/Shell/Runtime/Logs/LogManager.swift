@@ -2,7 +2,6 @@ package import BrokerCommitLog
 package import BrokerMetadata
 package import BrokerModel
 internal import BrokerPluginAPI
-internal import BrokerPrimitives
 internal import BrokerWorld
 internal import Logging
 internal import Synchronization

@@ -1,7 +1,6 @@
 import BrokerCommitLog
 package import BrokerCoordinators
 package import BrokerModel
-import BrokerPrimitives
 import BrokerWorld
 import Synchronization
 

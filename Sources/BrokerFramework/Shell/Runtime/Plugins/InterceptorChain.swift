@@ -1,7 +1,6 @@
 internal import BrokerModel
 internal import BrokerPluginAPI
 internal import BrokerPrimitives
-internal import NIOCore
 
 /// A topic's record interceptors, asked one after the other.
 package struct InterceptorChain: Sendable {

@@ -1,7 +1,6 @@
 import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel
-import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWorld
 import DequeModule
