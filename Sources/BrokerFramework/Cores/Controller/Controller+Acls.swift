@@ -6,68 +6,6 @@ package import BrokerWire
 extension Controller {
     /// The most ACLs that one request may create or delete, as in Kafka: what one atomic batch of records may hold.
     package static let maximumAclsPerRequest = 10_000
-
-    /// Decides which ACLs are new. What is there already is answered like what is created.
-    package func createAcls(
-        _ request: CreateAclsRequest, using generator: inout some RandomNumberGenerator
-    ) -> Decision<CreateAclsResponse> {
-        var decision = Decision(reply: CreateAclsResponse())
-        var seen: Set<AccessControlEntry> = []
-        for creation in request.creations {
-            do throws(KafkaError) {
-                let entry = try AccessControlEntry(creation)
-                if !image.acls.contains(entry), seen.insert(entry).inserted {
-                    decision.records.append(.accessControlEntry(.init(entry, id: .random(using: &generator))))
-                }
-                decision.reply.results.append(.init(errorMessage: nil))
-            } catch {
-                decision.reply.results.append(.init(errorCode: error.code, errorMessage: error.message))
-            }
-        }
-        return decision
-    }
-
-    /// Decides which ACLs go: those that each filter means.
-    package func deleteAcls(_ request: DeleteAclsRequest) -> Decision<DeleteAclsResponse> {
-        var decision = Decision(reply: DeleteAclsResponse())
-        var deleted: Set<AccessControlEntry> = []
-        var (matchCount, lookCount) = (0, 0)
-        let all = Array(image.acls.all)
-        lazy var byPrincipal = Dictionary(grouping: all, by: \.principal)
-        lazy var byName = Dictionary(grouping: all, by: \.name)
-        for asked in request.filters {
-            var result = DeleteAclsResponse.DeleteAclsFilterResult(errorMessage: nil)
-            do throws(KafkaError) {
-                let filter = try AclFilter(
-                    resource: asked.resourceTypeFilter, pattern: asked.patternTypeFilter,
-                    name: asked.resourceNameFilter, principal: asked.principalFilter, host: asked.hostFilter,
-                    operation: asked.operation, permission: asked.permissionType)
-                var candidates = all
-                // To group them is worth it only for several.
-                if request.filters.count > 4 {
-                    let named = filter.exactName.map { byName[$0] ?? [] } ?? all
-                    let owned = asked.principalFilter.map { byPrincipal[$0] ?? [] } ?? all
-                    candidates = named.count < owned.count ? named : owned
-                }
-                lookCount += candidates.count
-                for entry in candidates where filter.matches(entry) {
-                    result.matchingAcls.append(.init(entry))
-                    guard deleted.insert(entry).inserted else { continue }
-                    decision.records += image.acls.ids(of: entry).map {
-                        .removeAccessControlEntry(RemoveAccessControlEntryRecord(id: $0))
-                    }
-                }
-            } catch { (result.errorCode, result.errorMessage) = (error.code, error.message) }
-            // Each filter's answer has all that it means, whether others mean the same or not.
-            matchCount += result.matchingAcls.count
-            // The quorum waits meanwhile.
-            guard matchCount <= Self.maximumAclsPerRequest, lookCount <= all.count + 1_000_000 else {
-                return Decision(reply: request.response(to: .tooManyAcls, version: 0))
-            }
-            decision.reply.filterResults.append(result)
-        }
-        return decision
-    }
 }
 
 extension KafkaError {
@@ -130,9 +68,22 @@ extension CreateAclsRequest: ClusterAlteration {
         }
     }
 
+    /// Decides which ACLs are new. What is there already is answered like what is created.
     package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
         guard input.controller.settings.keepsAcls else { return refused(input.context, with: .noAcls) }
-        let decision = input.controller.createAcls(self, using: &random)
+        var decision = Decision(reply: CreateAclsResponse())
+        var seen: Set<AccessControlEntry> = []
+        for creation in creations {
+            do throws(KafkaError) {
+                let entry = try AccessControlEntry(creation)
+                if !input.controller.image.acls.contains(entry), seen.insert(entry).inserted {
+                    decision.records.append(.accessControlEntry(.init(entry, id: .random(using: &random))))
+                }
+                decision.reply.results.append(.init(errorMessage: nil))
+            } catch {
+                decision.reply.results.append(.init(errorCode: error.code, errorMessage: error.message))
+            }
+        }
         guard decision.records.count <= Controller.maximumAclsPerRequest else {
             return refused(input.context, with: .tooManyAcls)
         }
@@ -153,9 +104,48 @@ extension DeleteAclsRequest: ClusterAlteration {
         }
     }
 
+    /// Decides which ACLs go: those that each filter means.
     package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
         guard input.controller.settings.keepsAcls else { return refused(input.context, with: .noAcls) }
-        return input.controller.deleteAcls(self)
+        var decision = Decision(reply: DeleteAclsResponse())
+        var deleted: Set<AccessControlEntry> = []
+        var (matchCount, lookCount) = (0, 0)
+        let acls = input.controller.image.acls
+        let all = Array(acls.all)
+        lazy var byPrincipal = Dictionary(grouping: all, by: \.principal)
+        lazy var byName = Dictionary(grouping: all, by: \.name)
+        for asked in filters {
+            var result = DeleteAclsResponse.DeleteAclsFilterResult(errorMessage: nil)
+            do throws(KafkaError) {
+                let filter = try AclFilter(
+                    resource: asked.resourceTypeFilter, pattern: asked.patternTypeFilter,
+                    name: asked.resourceNameFilter, principal: asked.principalFilter, host: asked.hostFilter,
+                    operation: asked.operation, permission: asked.permissionType)
+                var candidates = all
+                // To group them is worth it only for several.
+                if filters.count > 4 {
+                    let named = filter.exactName.map { byName[$0] ?? [] } ?? all
+                    let owned = asked.principalFilter.map { byPrincipal[$0] ?? [] } ?? all
+                    candidates = named.count < owned.count ? named : owned
+                }
+                lookCount += candidates.count
+                for entry in candidates where filter.matches(entry) {
+                    result.matchingAcls.append(.init(entry))
+                    guard deleted.insert(entry).inserted else { continue }
+                    decision.records += acls.ids(of: entry).map {
+                        .removeAccessControlEntry(RemoveAccessControlEntryRecord(id: $0))
+                    }
+                }
+            } catch { (result.errorCode, result.errorMessage) = (error.code, error.message) }
+            // Each filter's answer has all that it means, whether others mean the same or not.
+            matchCount += result.matchingAcls.count
+            // The quorum waits meanwhile.
+            guard matchCount <= Controller.maximumAclsPerRequest, lookCount <= all.count + 1_000_000 else {
+                return refused(input.context, with: .tooManyAcls)
+            }
+            decision.reply.filterResults.append(result)
+        }
+        return decision
     }
 
     package func response(to error: KafkaError, version: Int16) -> DeleteAclsResponse {

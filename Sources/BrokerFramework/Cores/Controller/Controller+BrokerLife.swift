@@ -46,15 +46,11 @@ extension Controller {
     func partitionChanges(
         _ change: (TopicImage, PartitionIndex, PartitionImage) -> PartitionChangeRecord?
     ) -> [MetadataRecord] {
-        var records: [MetadataRecord] = []
-        for topic in image.topics.all.sorted(by: { $0.id < $1.id }) {
-            for (number, partition) in topic.partitions.enumerated() {
-                if let record = change(topic, PartitionIndex(number), partition) {
-                    records.append(.partitionChange(record))
-                }
+        image.topics.all.sorted { $0.id < $1.id }.flatMap { topic -> [MetadataRecord] in
+            topic.partitions.enumerated().compactMap { number, partition in
+                change(topic, PartitionIndex(number), partition).map(MetadataRecord.partitionChange)
             }
         }
-        return records
     }
 
     private func change(of broker: BrokerImage, isFenced: Bool) -> MetadataRecord {

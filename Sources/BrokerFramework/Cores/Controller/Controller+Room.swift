@@ -40,11 +40,9 @@ extension Controller {
                 .policyViolation, "\(what) together can take \(most >> 20) MiB for this: delete some to make room.")
         }
         // What ordinary users can make leaves room for what only operators can.
-        var (isOfGroup, isToken) = (false, false)
-        for case .config(let config) in records where config.resourceType == ConfigResource.Kind.group.rawValue {
-            isOfGroup = true
-        }
-        for case .delegationToken in records { isToken = true }
+        let group = ConfigResource.Kind.group.rawValue
+        let isOfGroup = records.contains { if case .config(let set) = $0 { set.resourceType == group } else { false } }
+        let isToken = records.contains { if case .delegationToken = $0 { true } else { false } }
         try check("All configs", \.configByteCount, half: isOfGroup)
         try check("ACLs, quotas, users and tokens", \.securityByteCount, half: isToken)
     }

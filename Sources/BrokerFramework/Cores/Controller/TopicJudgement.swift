@@ -52,10 +52,6 @@ extension Controller {
     package var topicDefaults: [String: String] {
         // No topic has this name.
         let lookup = settings.config.topicLookup("", image: image)
-        var defaults: [String: String] = [:]
-        for definition in settings.config.schemas.topic.definitions {
-            defaults[definition.name] = lookup(definition.name)
-        }
-        return defaults
+        return settings.config.schemas.topic.definitions.reduce(into: [:]) { $0[$1.name] = lookup($1.name) }
     }
 }
