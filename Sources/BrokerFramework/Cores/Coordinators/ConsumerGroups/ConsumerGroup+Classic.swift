@@ -36,16 +36,13 @@ extension ConsumerGroup {
             if isForgotten || classic.pendingSyncs.contains(member.id) && !subscription.ownedPartitions.isEmpty {
                 throw rebalancing(id)
             }
-            var upgraded = ConsumerMember(id: member.id)
-            upgraded.instanceID = member.instanceID
-            upgraded.rack = subscription.rackID
-            (upgraded.clientID, upgraded.clientHost) = (member.client.id, member.client.host)
-            upgraded.topics = ConsumerMember.topics(among: subscription.topics)
-            upgraded.rebalanceTimeout = member.rebalanceTimeout
+            var upgraded = ConsumerMember(
+                id: member.id, instanceID: member.instanceID, rack: subscription.rackID, clientID: member.client.id,
+                clientHost: member.client.host, topics: ConsumerMember.topics(among: subscription.topics),
+                rebalanceTimeout: member.rebalanceTimeout, epoch: classic.generation, previousEpoch: classic.generation)
             upgraded.classic = Classic(
                 sessionTimeoutMs: member.sessionTimeout,
                 supportedProtocols: member.protocols.map { .init(name: $0.name, metadata: $0.metadata) })
-            (upgraded.epoch, upgraded.previousEpoch) = (classic.generation, classic.generation)
             let assignment = try? ConsumerProtocol.decodeAssignment(member.assignment)
             // With this assignor librdkafka hands back what the member has said, which it can do without.
             if let data = assignment?.userData, data.readableBytes > 0, classic.protocolName != "cooperative-sticky" {

@@ -94,12 +94,10 @@ extension ClassicGroup {
     private mutating func add(_ join: GroupJoin, id memberID: String, _ context: inout GroupContext) {
         if state == .preparingRebalance, previousState == .empty { hasNewMember = true }
         if isEmpty { protocolType = join.request.protocolType }
-        var member = ClassicMember(
+        let member = ClassicMember(
             id: memberID, instanceID: join.request.groupInstanceID, client: join.client,
             rebalanceTimeout: join.rebalanceTimeout, sessionTimeout: join.request.sessionTimeoutMs,
-            protocols: join.protocols)
-        member.isNew = true
-        member.join = join.parked
+            protocols: join.protocols, isNew: true, join: join.parked)
         add(member)
         // It does not know its id yet, so it is given longer than a session: until it is answered it sends nothing.
         context.set(.member(memberID), of: id, in: GroupSettings.newMemberJoinTimeout)

@@ -157,14 +157,10 @@ extension Transaction {
     init?(_ value: TransactionLogValue) {
         guard let state = State(rawValue: value.transactionStatus) else { return nil }
         self.init(
-            producerID: value.producerID, timeout: value.transactionTimeoutMs,
-            updated: Timestamp(value.transactionLastUpdateTimestampMs))
-        self.state = state
-        epoch = value.producerEpoch
-        previousProducerID = value.previousProducerID
-        nextProducerID = value.nextProducerID
-        started = Timestamp(value.transactionStartTimestampMs)
-        version = value.clientTransactionVersion
+            state: state, producerID: value.producerID, epoch: value.producerEpoch,
+            previousProducerID: value.previousProducerID, nextProducerID: value.nextProducerID,
+            timeout: value.transactionTimeoutMs, started: Timestamp(value.transactionStartTimestampMs),
+            updated: Timestamp(value.transactionLastUpdateTimestampMs), version: value.clientTransactionVersion)
         for field in value.unknownTaggedFields where field.tag == Self.previousEpochTag {
             previousEpoch = field.bytes.getInteger(at: field.bytes.readerIndex, as: Int16.self) ?? -1
         }
