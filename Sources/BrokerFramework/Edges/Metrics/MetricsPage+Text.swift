@@ -19,9 +19,8 @@ extension MetricsPage {
         var page = ""
         for (metric, samples) in all(in: catalogue) {
             let family = Self.family(metric, format)
-            page += "# HELP \(family) "
-            Self.escape(metric.help, quotes: format == .openMetrics, into: &page)
-            page += "\n# TYPE \(family) \(metric.kind.rawValue)\n"
+            page += "# HELP \(family) \(Self.escaped(metric.help, quotes: format == .openMetrics))\n"
+            page += "# TYPE \(family) \(metric.kind.rawValue)\n"
             for sample in samples { Self.write(sample, of: metric, to: &page) }
         }
         if format == .openMetrics { page += "# EOF\n" }
@@ -37,22 +36,11 @@ extension MetricsPage {
     }
 
     private static func write(_ sample: Sample, of metric: Metric, to page: inout String) {
+        let labels: [String] = zip(metric.labels, sample.labels).map { "\($0)=\"\(escaped($1, quotes: true))\"" }
         func line(_ suffix: String, _ value: String, below bound: String? = nil) {
-            page += metric.name
-            page += suffix
-            var separator = "{"
-            for (name, label) in zip(metric.labels, sample.labels) {
-                page += "\(separator)\(name)=\""
-                escape(label, quotes: true, into: &page)
-                page += "\""
-                separator = ","
-            }
-            if let bound {
-                page += "\(separator)le=\"\(bound)\""
-                separator = ","
-            }
-            if separator == "," { page += "}" }
-            page += " \(value)\n"
+            let all: [String] = bound.map { labels + ["le=\"\($0)\""] } ?? labels
+            let braced = all.isEmpty ? "" : "{\(all.joined(separator: ","))}"
+            page += "\(metric.name)\(suffix)\(braced) \(value)\n"
         }
         switch sample.value {
         case .number(let value): line("", value)
@@ -70,7 +58,8 @@ extension MetricsPage {
         }
     }
 
-    private static func escape(_ text: String, quotes: Bool, into line: inout String) {
+    private static func escaped(_ text: String, quotes: Bool) -> String {
+        var line = ""
         for scalar in text.unicodeScalars {
             switch scalar {
             case "\\": line += "\\\\"
@@ -79,5 +68,6 @@ extension MetricsPage {
             default: line.unicodeScalars.append(scalar)
             }
         }
+        return line
     }
 }
