@@ -107,7 +107,8 @@ final class ScriptedBroker: Sendable {
             var body = frame
             switch try? RequestPreamble.decode(consuming: &body) {
             case .supported(let key, let header)?:
-                return Request(key: key, version: header.version, correlationID: header.correlationID, body: body)
+                return Request(
+                    key: key, version: header.requestApiVersion, correlationID: header.correlationID, body: body)
             default: return nil
             }
         }

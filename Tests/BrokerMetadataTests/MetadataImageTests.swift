@@ -36,7 +36,6 @@ struct MetadataImageTests {
         #expect(image.topics.partition(2, of: id(1)) == nil)
         #expect(image.topics.partition(-1, of: id(1)) == nil)
         #expect(delta.changedTopics == [id(1)])
-        #expect(!delta.isEmpty)
     }
 
     @Test func `a partition change changes what it names and raises the epochs`() throws {
@@ -196,6 +195,6 @@ struct MetadataImageTests {
             .abortTransaction(AbortTransactionRecord()), .zkMigrationState(ZkMigrationStateRecord()),
         ])
         #expect(Content(image) == Content(MetadataImage()))
-        #expect(delta.isEmpty)
+        #expect(delta == MetadataDelta())
     }
 }

@@ -40,8 +40,8 @@ struct TopicConfigTests {
             (allBrokers, "log.retention.ms", "300"),
         ])
         let definition = try #require(ConfigSchema.topic["retention.ms"])
-        let value = ConfigValue.ofTopic(
-            definition, set: image.config(of: topic), image: image,
+        let value = ConfigValue.of(
+            definition, set: image.config(of: topic), by: .topic, image: image,
             config: try BrokerConfig(layers: [["log.retention.hours": "1"]]))
         #expect(
             value.levels.map(\.source) == [.topic, .dynamicBroker, .dynamicDefaultBroker, .staticBroker, .standard])
@@ -100,8 +100,9 @@ struct TopicConfigTests {
         let config = try BrokerConfig(layers: [["log.retention.hours": " 1 "]])
         let typed = TopicConfig(topic: "t", image: image, config: config)
         #expect(typed.retentionMilliseconds == 100 && typed.preallocate && typed.compression == .gzip)
-        let value = ConfigValue.ofTopic(
-            try #require(ConfigSchema.topic["retention.ms"]), set: image.config(of: topic), image: image, config: config
+        let value = ConfigValue.of(
+            try #require(ConfigSchema.topic["retention.ms"]), set: image.config(of: topic), by: .topic, image: image,
+            config: config
         )
         #expect(value.levels.map(\.value) == ["100", "200", "3600000", "604800000"])
         #expect(value.levels.map(\.text) == ["100", "200", "1", "168"])
@@ -156,10 +157,12 @@ struct TopicConfigTests {
             (group, "consumer.session.timeout.ms", "50000"), (allBrokers, "group.consumer.session.timeout.ms", "47000"),
         ])
         let config = try BrokerConfig(layers: [["group.consumer.session.timeout.ms": "46000"]])
-        let value = ConfigValue.ofGroup(definition, set: image.config(of: group), image: image, config: config)
+        let value = ConfigValue.of(definition, set: image.config(of: group), by: .group, image: image, config: config)
         #expect(value.levels.map(\.value) == ["50000", "46000", "45000"], "the broker's key is fixed while it runs")
         #expect(value.levels.map(\.source) == [.group, .staticBroker, .standard])
-        let unset = ConfigValue.ofClientMetrics(try #require(ConfigSchema.clientMetrics["interval.ms"]), set: [:])
+        let unset = ConfigValue.of(
+            try #require(ConfigSchema.clientMetrics["interval.ms"]), set: [:], by: .clientMetrics, image: image,
+            config: config)
         #expect(unset.value == "300000" && unset.source == .standard)
     }
 }

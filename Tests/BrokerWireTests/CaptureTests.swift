@@ -18,9 +18,9 @@ import Testing
     private func reencoded<Request: WireRequest>(
         _ type: Request.Type, _ body: ByteBuffer, _ header: RequestHeader
     ) throws -> ByteBuffer {
-        let request = try type.decode(body, version: header.version)
+        let request = try type.decode(body, version: header.requestApiVersion)
         var frame = try FrameEncoder.request(
-            request, version: header.version, correlationID: header.correlationID, clientID: header.clientID,
+            request, version: header.requestApiVersion, correlationID: header.correlationID, clientID: header.clientID,
             spliceThreshold: .max
         ).bytes
         frame.moveReaderIndex(forwardBy: 4)
@@ -39,7 +39,8 @@ import Testing
             }
             let type = try #require(Self.types[key])
             let again = try reencoded(type, body, header)
-            #expect(again == frame, "\(client): \(key.name) v\(header.version) \(frame.hex) became \(again.hex)")
+            #expect(
+                again == frame, "\(client): \(key.name) v\(header.requestApiVersion) \(frame.hex) became \(again.hex)")
         }
     }
 
@@ -50,7 +51,7 @@ import Testing
                 guard case .supported(.joinGroup, let header) = try RequestPreamble.decode(consuming: &body) else {
                     continue
                 }
-                let request = try JoinGroupRequest.decode(body, version: header.version)
+                let request = try JoinGroupRequest.decode(body, version: header.requestApiVersion)
                 #expect(request.protocolType == ConsumerProtocol.protocolType)
                 for offered in request.protocols {
                     #expect(try ConsumerProtocol.decodeSubscription(offered.metadata).topics == ["topic-a"])

@@ -54,7 +54,7 @@ import Testing
                 continue
             }
             #expect(key == .joinGroup)
-            #expect(header.version == version)
+            #expect(header.requestApiVersion == version)
             #expect(header.correlationID == 42)
             #expect(header.clientID == "me")
             #expect(isSame(try JoinGroupRequest.decode(frame, version: version), request))

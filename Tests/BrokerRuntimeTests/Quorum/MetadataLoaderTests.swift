@@ -33,7 +33,7 @@ struct MetadataLoaderTests {
         var loader = MetadataLoader()
         var delta = MetadataDelta()
         try loader.apply(RecordBatch(builder.build()), to: &delta)
-        #expect(loader.image.offset == 5 && loader.image.epoch == 2 && delta.isEmpty)
+        #expect(loader.image.offset == 5 && loader.image.epoch == 2 && delta == MetadataDelta())
     }
 
     @Test func `a transaction is seen as a whole at its end, over several batches`() throws {

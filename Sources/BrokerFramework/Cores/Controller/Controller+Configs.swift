@@ -276,7 +276,7 @@ extension Controller {
     private func fallback(_ definition: ConfigDefinition, of resource: ConfigResource) -> String? {
         switch resource.kind {
         case .topic: topicDefault(definition.name)
-        case .group: ConfigValue.ofGroup(definition, set: [:], image: image, config: settings.config).value
+        case .group: ConfigValue.of(definition, set: [:], by: .group, image: image, config: settings.config).value
         case .broker: ConfigValue.ofBroker(definition, image: image, config: settings.config).value
         case .clientMetrics, .brokerLogger, .unknown: definition.standard
         }

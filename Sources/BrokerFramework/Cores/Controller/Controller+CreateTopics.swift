@@ -161,7 +161,7 @@ extension Controller {
     private func configEntry(
         _ definition: ConfigDefinition, _ set: [String: String]
     ) -> CreateTopicsResponse.CreatableTopicConfigs {
-        let effective = ConfigValue.ofTopic(definition, set: set, image: image, config: settings.config)
+        let effective = ConfigValue.of(definition, set: set, by: .topic, image: image, config: settings.config)
         let isSensitive = definition.type == .password
         return .init(
             name: definition.name, value: isSensitive ? nil : effective.value, readOnly: definition.isReadOnly,
@@ -170,7 +170,7 @@ extension Controller {
 
     func topicDefault(_ name: String) -> String? {
         settings.config.schemas.topic[name].flatMap { definition in
-            ConfigValue.ofTopic(definition, set: [:], image: image, config: settings.config).value
+            ConfigValue.of(definition, set: [:], by: .topic, image: image, config: settings.config).value
         }
     }
 

@@ -26,7 +26,6 @@ public struct RecordBatchHeader: Hashable, Sendable {
         public static let producerEpoch = 51
         public static let baseSequence = 53
         public static let recordCount = 57
-        public static let records = 61
     }
 
     public var baseOffset: Offset

@@ -34,8 +34,3 @@ public enum RequestPreamble: Equatable, Sendable {
         return .supported(key, header)
     }
 }
-
-extension RequestHeader {
-    /// The version of the body that follows.
-    public var version: Int16 { requestApiVersion }
-}

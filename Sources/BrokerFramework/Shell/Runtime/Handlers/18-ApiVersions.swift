@@ -61,16 +61,12 @@ struct ApiVersionsHandler: APIHandler {
 
     /// Letters, digits, `-` and `.`, beginning and ending with a letter or digit (KIP-511).
     private static func isSoftwareName(_ name: String) -> Bool {
-        func isAlphanumeric(_ byte: UInt8) -> Bool {
-            switch byte {
-            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                UInt8(ascii: "0")...UInt8(ascii: "9"):
-                true
-            default: false
-            }
-        }
-        guard let first = name.utf8.first, let last = name.utf8.last, isAlphanumeric(first), isAlphanumeric(last)
+        let marks = "-.".utf8
+        guard let first = name.utf8.first, let last = name.utf8.last, !marks.contains(first), !marks.contains(last)
         else { return false }
-        return name.utf8.allSatisfy { isAlphanumeric($0) || $0 == UInt8(ascii: "-") || $0 == UInt8(ascii: ".") }
+        return name.utf8.allSatisfy {
+            let letter = Character(Unicode.Scalar($0))
+            return marks.contains($0) || letter.isASCII && (letter.isLetter || letter.isNumber)
+        }
     }
 }

@@ -83,7 +83,7 @@ struct DescribeConfigsHandler: APIHandler {
                     TopicName.problem(with: resource.name) ?? "The topic '\(resource.name.excerpt)' does not exist."
                 throw KafkaError(.ofMissingTopic(resource.name), problem)
             }
-            return (config.schemas.topic, { ConfigValue.ofTopic($0, set: set, image: image, config: config) })
+            return (config.schemas.topic, { ConfigValue.of($0, set: set, by: .topic, image: image, config: config) })
         case .broker where resource.name.isEmpty:
             // The defaults of all brokers: only what was set for them.
             return (config.schemas.broker, { Self.defaultOfBrokers($0, set) })
@@ -99,12 +99,15 @@ struct DescribeConfigsHandler: APIHandler {
             guard !resource.name.isEmpty else {
                 throw KafkaError(.invalidRequest, "Group name must not be empty.")
             }
-            return (ConfigSchema.group, { ConfigValue.ofGroup($0, set: set, image: image, config: config) })
+            return (ConfigSchema.group, { ConfigValue.of($0, set: set, by: .group, image: image, config: config) })
         case .clientMetrics:
             guard !resource.name.isEmpty else {
                 throw KafkaError(.invalidRequest, "Client metrics subscription name must not be empty.")
             }
-            return (ConfigSchema.clientMetrics, { ConfigValue.ofClientMetrics($0, set: set) })
+            return (
+                ConfigSchema.clientMetrics,
+                { ConfigValue.of($0, set: set, by: .clientMetrics, image: image, config: config) }
+            )
         case .brokerLogger:
             throw KafkaError(
                 .invalidRequest, "This broker has one log level, which --log-level sets at its start.")

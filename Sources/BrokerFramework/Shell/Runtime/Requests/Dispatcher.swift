@@ -59,13 +59,13 @@ package final class Dispatcher: FrameHandler {
         do throws(WireError) {
             switch try RequestPreamble.decode(consuming: &body) {
             case .supported(let key, let header):
-                guard let route = handlers[key], route.versions.contains(header.version) else {
-                    return refuse(key, header.version, header.correlationID, peer, reply)
+                guard let route = handlers[key], route.versions.contains(header.requestApiVersion) else {
+                    return refuse(key, header.requestApiVersion, header.correlationID, peer, reply)
                 }
                 // A header can be padded without end.
                 let byteCount = max(body.readableBytes, frame.readableBytes &- 1024)
                 let arrival = Arrival(
-                    version: header.version, correlationID: header.correlationID, clientID: header.clientID,
+                    version: header.requestApiVersion, correlationID: header.correlationID, clientID: header.clientID,
                     byteCount: byteCount, peer: peer, reply: reply)
                 try route.take(self, arrival, body)
             case .unsupportedVersion(let key, let version, let correlationID):

@@ -38,23 +38,13 @@ public struct ConfigValue: Hashable, Sendable {
     public var value: String? { levels.first?.value }
     public var source: ConfigSource { levels.first?.source ?? .standard }
 
-    /// A topic config: what the topic sets, then this broker's and all brokers' changes, the file, the default.
-    public static func ofTopic(
-        _ definition: ConfigDefinition, set: [String: String], image: MetadataImage, config: BrokerConfig
+    /// A config of a topic, a group or a client metrics subscription: what is set on it, then this broker's and all brokers' changes,
+    /// the file, the default.
+    public static func of(
+        _ definition: ConfigDefinition, set: [String: String], by source: ConfigSource, image: MetadataImage,
+        config: BrokerConfig
     ) -> ConfigValue {
-        of(definition, set: set, by: .topic, over: ConfigLayers(image: image, config: config))
-    }
-
-    /// A group config: what is set for the group, then what the broker says, as for a topic.
-    public static func ofGroup(
-        _ definition: ConfigDefinition, set: [String: String], image: MetadataImage, config: BrokerConfig
-    ) -> ConfigValue {
-        of(definition, set: set, by: .group, over: ConfigLayers(image: image, config: config))
-    }
-
-    /// A config of a client metrics subscription, of which brokers say nothing.
-    public static func ofClientMetrics(_ definition: ConfigDefinition, set: [String: String]) -> ConfigValue {
-        of(definition, set: set, by: .clientMetrics, over: ConfigLayers(broker: [:], allBrokers: [:], file: [:]))
+        of(definition, set: set, by: source, over: ConfigLayers(image: image, config: config))
     }
 
     static func of(

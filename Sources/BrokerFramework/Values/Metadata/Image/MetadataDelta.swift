@@ -3,7 +3,7 @@ public import BrokerPluginAPI
 internal import HashTreeCollections
 
 /// What a run of records changed in the cluster's metadata: the news that publishers get beside the new image.
-public struct MetadataDelta: Sendable {
+public struct MetadataDelta: Equatable, Sendable {
     /// Topics that were created or whose partitions changed, by id.
     public private(set) var changedTopics: Set<TopicID> = []
     /// Topics that were removed, as they were.
@@ -16,11 +16,6 @@ public struct MetadataDelta: Sendable {
     public private(set) var removedAcls: Set<AccessControlEntry> = []
 
     public init() {}
-
-    public var isEmpty: Bool {
-        changedTopics.isEmpty && removedTopics.isEmpty && configsChanged.isEmpty && !brokersChanged
-            && !quotasChanged && addedAcls.isEmpty && removedAcls.isEmpty
-    }
 
     mutating func changed(_ id: TopicID) { changedTopics.insert(id) }
 
