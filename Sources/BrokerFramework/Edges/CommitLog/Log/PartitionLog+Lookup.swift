@@ -1,4 +1,5 @@
 package import BrokerModel
+internal import BrokerPluginAPI
 package import NIOCore
 internal import Synchronization
 
