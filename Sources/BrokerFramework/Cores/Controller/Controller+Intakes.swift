@@ -71,7 +71,8 @@ extension Controller {
             for broker in all.flatMap(\.replicas) { pairs[broker, default: 0] += all.count }
         }
         let byteCount = producerStateByteCount * (pairs.values.max() ?? 0)
-        guard byteCount > settings.config.int("routing.memory.max.bytes") else { return }
+        let most = settings.config.int("routing.memory.max.bytes", byDefaultAtMost: settings.memoryByteCount / 6)
+        guard byteCount > most else { return }
         throw KafkaError(
             .policyViolation,
             "Routed topics could take \(byteCount) bytes on one broker: use fewer partitions, or raise routing.memory.max.bytes."

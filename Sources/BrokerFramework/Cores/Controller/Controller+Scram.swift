@@ -76,8 +76,8 @@ extension Controller {
             throw KafkaError(
                 .unacceptableCredential, "\(problem): it must be from \(bounds.lowerBound) to \(bounds.upperBound).")
         }
-        guard wanted.salt.readableBytes > 0, wanted.saltedPassword.readableBytes > 0 else {
-            throw KafkaError(.unacceptableCredential, "The salt and the salted password must not be empty.")
+        guard (1...1024).contains(wanted.salt.readableBytes), wanted.saltedPassword.readableBytes > 0 else {
+            throw KafkaError(.unacceptableCredential, "There must be a salted password, and a salt of 1 to 1024 bytes.")
         }
         guard let mechanism = settings.scram(hash) else {
             throw KafkaError(

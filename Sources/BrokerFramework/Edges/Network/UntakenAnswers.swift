@@ -13,7 +13,7 @@ struct UntakenAnswers {
     /// A connection is handed no more while there is no room.
     static let large = 1 << 20
     /// Nor as much, once all together have this beyond the budget.
-    private static let overdraft = 512 << 20
+    private var overdraft: Int { max(64 << 20, 2 * budget.limit) }
     /// How often in a row too little may have been taken.
     private static let patience = 2
 
@@ -33,7 +33,7 @@ struct UntakenAnswers {
     private(set) var isReading = false
 
     /// Whether there is room for an answer of so many bytes.
-    func mayAdd(_ byteCount: Int) -> Bool { budget.room > (held + byteCount <= Self.large ? -Self.overdraft : 0) }
+    func mayAdd(_ byteCount: Int) -> Bool { budget.room > (held + byteCount <= Self.large ? -overdraft : 0) }
 
     /// An answer of so many bytes waits for the client now. Answers whether to look at it in a while.
     mutating func add(_ byteCount: Int) -> Bool {

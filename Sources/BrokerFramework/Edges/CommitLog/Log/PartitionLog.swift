@@ -363,7 +363,7 @@ package final class PartitionLog: Sendable {
         guard logs.map(\.producerCount).reduce(0, +) > limit else { return nil }
         let counts = logs.map { $0.state.withLock { $0.producers.idleCount } }
         guard counts.reduce(0, +) > limit, var share = counts.max() else { return nil }
-        while share > 16, counts.reduce(0, { $0 + min($1, share) }) > limit / 4 * 3 { share -= share / 8 }
+        while share > 4, counts.reduce(0, { $0 + min($1, share) }) > limit / 4 * 3 { share -= max(1, share / 8) }
         for (log, count) in zip(logs, counts) where count > share {
             log.state.withLock { $0.forgetIdleProducers(keeping: share) }
         }

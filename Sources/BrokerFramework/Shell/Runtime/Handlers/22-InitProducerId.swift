@@ -59,14 +59,12 @@ struct InitProducerIdHandler: APIHandler {
             guard isAllowed else { return .clusterAuthorizationFailed }
             return isConsistent ? nil : .invalidRequest
         }
-        if !call.rights.allows(.transaction(.write, id)) || request.enable2Pc {
-            return .transactionalIdAuthorizationFailed
-        }
+        guard call.rights.allows(.transaction(.write, id)) else { return .transactionalIdAuthorizationFailed }
         if id.isEmpty || id.isSlowToHash || !isConsistent { return .invalidRequest }
         // With a new epoch kafka-python forgets its transaction, which that has aborted, and reports it as committed.
         if request.producerID >= 0, call.peer.library.load(ordering: .relaxed) == .kafkaPython {
             return .producerFenced
         }
-        return request.keepPreparedTxn ? .unsupportedVersion : nil
+        return nil
     }
 }
