@@ -2,9 +2,20 @@ import BrokerController
 import BrokerMetadata
 import BrokerPrimitives
 import BrokerWire
+import NIOCore
 import Testing
 
 struct ScramCredentialTests {
+    /// This cluster has no mechanism, which is found out after the salt.
+    @Test(arguments: [(1024, ErrorCode.unsupportedSaslMechanism), (1025, .unacceptableCredential)])
+    func `a salt is short, since every stranger can have it sent`(length: Int, code: ErrorCode) throws {
+        let bytes = ByteBuffer(repeating: 1, count: length)
+        let request = AlterUserScramCredentialsRequest(upsertions: [
+            .init(name: "a", mechanism: 1, iterations: 4096, salt: bytes, saltedPassword: bytes)
+        ])
+        #expect(try Cluster().controller.alterScramCredentials(request).reply.results.map(\.errorCode) == [code])
+    }
+
     @Test(arguments: [("e\u{301}", ErrorCode.none), ("\u{E9}", .unacceptableCredential)])
     func `a name that is not composed removes the user that is spelled so, and no other`(user: String, code: ErrorCode)
         throws
