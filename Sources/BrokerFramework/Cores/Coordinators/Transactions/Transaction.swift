@@ -143,7 +143,7 @@ package struct TransactionMarkers: Hashable, Sendable {
     package var commits: Bool
     package var partitions: Set<TopicPartition>
     package var version: Int16
-    /// Who has ended it; empty if the coordinator has.
+    /// Whose transaction it is; empty if the coordinator has only loaded it.
     package var owner: String
 }
 

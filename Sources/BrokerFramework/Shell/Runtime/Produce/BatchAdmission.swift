@@ -41,7 +41,8 @@ package struct BatchAdmission: Sendable {
     ///
     /// - Parameters:
     ///   - now: wall clock.
-    ///   - room: how many bytes may be decompressed now; is lessened by those that were.
+    ///   - room: how many bytes may be decompressed now; where that is bounded, it is lessened by those that were.
+    ///   - owner: in whose turn a large batch waits for a `LargeBatchPlace`.
     ///   - intercept: answers the records to take in place of those it is given; nil to take them as they are.
     package func admit(
         _ bytes: ByteBuffer?, version: Int16, isTransactional: Bool, config: TopicConfig, now: Timestamp,
