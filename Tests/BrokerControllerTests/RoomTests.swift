@@ -64,7 +64,7 @@ struct RoomTests {
     }
 
     @Test(arguments: [("quota", 32), ("acl", 32), ("user", 32), ("token", 16)])
-    mutating func `rules and credentials fit into a sixteenth, and give their room back`(kind: String, most: UInt64) throws {
+    mutating func `credentials and rules are bounded, and give room back`(kind: String, most: UInt64) throws {
         for number in 0...most { #expect(try fits([Self.records(of: kind, number).add]) == (number < most)) }
         #expect(try fits([Self.records(of: kind, 0).remove]))
         #expect(try fits([Self.records(of: kind, most).add]))

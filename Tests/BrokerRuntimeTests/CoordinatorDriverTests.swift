@@ -228,7 +228,8 @@ struct CoordinatorDriverTests {
         await broker.stop()
     }
 
-    @Test(arguments: 0..<4) func `after a flush that lacked a descriptor a shard knows what its log has`(call: Int) async throws {
+    @Test(arguments: 0..<4)
+    func `after a flush that lacked a descriptor a shard knows what its log has`(call: Int) async throws {
         let storage = CrashStorage()
         let broker = try await TestBroker(storage: storage).start(world: clock.world, timers: clock.timers)
         try await TestClient(broker).create("t", configs: [("flush.messages", "1")])
