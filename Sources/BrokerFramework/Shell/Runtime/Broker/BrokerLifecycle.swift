@@ -142,13 +142,13 @@ final class BrokerLifecycle: Sendable {
     private func register() async throws(KafkaError) {
         let registration = registration.withLock { $0 }
         var answer = try await controller.submit(registration, within: timeoutMilliseconds)
-        // The session that this broker had before must end first. It begins anew with each controller that takes over.
+        // The session that this broker had before must end first. It begins anew with each controller that takes over, as from one whose disk fails.
         let deadline = timers.deadline(
             afterMilliseconds: min(timeoutMilliseconds, sessionMilliseconds.multipliedCapped(by: 3)))
         if answer.errorCode == .duplicateBrokerRegistration {
             logger.warning("another process has this node.id in the cluster; waiting for its session to end")
         }
-        while answer.errorCode == .duplicateBrokerRegistration, timers.now() < deadline {
+        while [.duplicateBrokerRegistration, .kafkaStorageError].contains(answer.errorCode), timers.now() < deadline {
             await timers.pause(milliseconds: 250)
             answer = try await controller.submit(registration, within: timeoutMilliseconds)
         }
