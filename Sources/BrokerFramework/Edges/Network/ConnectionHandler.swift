@@ -134,7 +134,7 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         // What was never encrypted is nobody's request.
-        guard encryption == nil || session.stage != .handshaking else { return }
+        guard session.stage != .handshaking || encryption == nil else { return }
         lastRead = timers.now()
         firstRead = min(firstRead, lastRead)
         // Strangers' logins are bounded here, read by read.

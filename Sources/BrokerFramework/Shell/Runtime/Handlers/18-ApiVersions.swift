@@ -61,12 +61,11 @@ struct ApiVersionsHandler: APIHandler {
 
     /// Letters, digits, `-` and `.`, beginning and ending with a letter or digit (KIP-511).
     private static func isSoftwareName(_ name: String) -> Bool {
-        let marks = "-.".utf8
-        guard let first = name.utf8.first, let last = name.utf8.last, !marks.contains(first), !marks.contains(last)
-        else { return false }
-        return name.utf8.allSatisfy {
-            let letter = Character(Unicode.Scalar($0))
-            return marks.contains($0) || letter.isASCII && (letter.isLetter || letter.isNumber)
+        func isAlphanumeric(_ byte: UInt8) -> Bool {
+            let letter = Unicode.Scalar(byte)
+            return "a"..."z" ~= letter || "A"..."Z" ~= letter || "0"..."9" ~= letter
         }
+        return [name.utf8.first ?? 0, name.utf8.last ?? 0].allSatisfy(isAlphanumeric)
+            && name.utf8.allSatisfy { isAlphanumeric($0) || $0 == UInt8(ascii: "-") || $0 == UInt8(ascii: ".") }
     }
 }

@@ -332,16 +332,17 @@ package final class Partition: Sendable {
     private func admit(
         _ batch: ProducedBatch, _ settings: TopicSettings, now: Timestamp, room: inout Int
     ) throws(PartitionError) -> BatchAdmission.Admitted {
+        let owner = room > LargeBatchPlace.smallByteCount ? batch.sender.connection?.owner ?? "" : ""
         guard let interceptors = settings.plugins.interceptors else {
             return try settings.admission.admit(
                 batch.bytes, version: batch.version, isTransactional: batch.isTransactional, config: settings.config,
-                now: now, room: &room, owner: batch.sender.connection?.owner ?? "")
+                now: now, room: &room, owner: owner)
         }
         let context = RecordInterceptorContext(
             topic: topic.topic, partition: topic.partition, client: batch.sender.context)
         return try settings.admission.admit(
             batch.bytes, version: batch.version, isTransactional: batch.isTransactional, config: settings.config,
-            now: now, room: &room, owner: batch.sender.connection?.owner ?? ""
+            now: now, room: &room, owner: owner
         ) { records throws(PartitionError) in try interceptors.apply(to: records, in: context) }
     }
 

@@ -46,8 +46,7 @@ package struct BatchAdmission: Sendable {
     ///   - intercept: answers the records to take in place of those it is given; nil to take them as they are.
     package func admit(
         _ bytes: ByteBuffer?, version: Int16, isTransactional: Bool, config: TopicConfig, now: Timestamp,
-        room: inout Int, owner: @autoclosure () -> String = "",
-        intercept: ((RecordSequence) throws(PartitionError) -> [Record]?)? = nil
+        room: inout Int, owner: String = "", intercept: ((RecordSequence) throws(PartitionError) -> [Record]?)? = nil
     ) throws(PartitionError) -> Admitted {
         guard let bytes, bytes.readableBytes > 0 else { throw Self.refusal(ofScrap: bytes) }
         var batch = try batch(in: bytes)
@@ -60,7 +59,7 @@ package struct BatchAdmission: Sendable {
             // Each few bytes of theirs may bring new tables, which take time and make no output.
             room -= min(room, 12 * batch.payload.readableBytes)
         }
-        var place = LargeBatchPlace(for: room > LargeBatchPlace.smallByteCount ? owner() : "")
+        var place = LargeBatchPlace(for: owner)
         var payload = try payload(
             of: batch, room: &room, affording: max(Self.affordableByteCount, config.maxMessageBytes), in: &place)
         if target != compression, target != .none {
