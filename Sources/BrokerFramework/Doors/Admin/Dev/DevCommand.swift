@@ -49,7 +49,7 @@ struct DevCommand: AsyncParsableCommand {
     @Option(help: "A file for the line that is printed when the broker is ready.", completion: .file())
     var readyFile: String?
 
-    @Option(name: .customLong("override"), help: "Set a broker config, as key=value. May be repeated.")
+    @Option(name: .customLong("override"), help: ArgumentHelp("Set a config. May be repeated.", valueName: "key=value"))
     var overrides: [KeyValue] = []
 
     @Option(help: "How many brokers: a cluster of 3, for example, in this one process.")

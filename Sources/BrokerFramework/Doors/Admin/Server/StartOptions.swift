@@ -18,7 +18,7 @@ struct StartOptions: ParsableArguments {
             valueName: "host:port"))
     var http: String?
 
-    @Option(name: .customLong("override"), help: "Set a config, as key=value. May be repeated.")
+    @Option(name: .customLong("override"), help: ArgumentHelp("Set a config. May be repeated.", valueName: "key=value"))
     var overrides: [KeyValue] = []
 
     @Flag(help: "Keep everything in memory; nothing is left when the broker ends.")
