@@ -25,7 +25,7 @@ private func failure(_ work: () async throws(ClientError) -> Void) async -> Clie
             return .response(refusal, to: request, version: 0)
         }
         let connection = try await BrokerConnection.open(to: broker.address, configuration: broker.configuration)
-        #expect(asked.withLock { $0 } == [APIKey.apiVersions.lastStableVersion, 2])
+        #expect(asked.withLock { $0 } == [APIKey.apiVersions.lastVersion, 2])
         #expect(connection.versions[.metadata] == 0...5)
         #expect(connection.versions[.fetch] == nil)
         connection.close()

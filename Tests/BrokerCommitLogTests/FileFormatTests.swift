@@ -136,6 +136,7 @@ struct FileFormatTests {
         for name in ["42.log", "00000000000000000042", "00000000000000000042.foo", "-0000000000000000042.log"] {
             #expect(LogFileName.parse(name) == nil, "\(name)")
         }
+        #expect(LogFileName.parse(LogFileName.segment(.max - 1, .log)) == nil)
         let snapshot = MetadataSnapshotName(endOffset: 7, epoch: 3)
         #expect(snapshot.description == "00000000000000000007-0000000003.checkpoint")
         #expect(MetadataSnapshotName.parse(snapshot.description + ".part")?.stage == .part)

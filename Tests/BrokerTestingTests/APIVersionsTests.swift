@@ -37,7 +37,7 @@ struct APIVersionsTests {
         let versions = try #require(KafkaRelease.versions(of: "4.3"))
         for api in APIKey.allCases where api.rawValue < 1000 {
             #expect(
-                versions[api] == (api.listeners.contains(.broker) ? api.lastStableVersion : nil), "\(api.name)")
+                versions[api] == (api.listeners.contains(.broker) ? api.lastVersion : nil), "\(api.name)")
         }
     }
 

@@ -29,13 +29,11 @@ import Testing
     @Test func `the APIs are those of Kafka 4_3, and those from 1000 on`() {
         let keys = APIKey.allCases.filter { $0.rawValue < 1000 }
         #expect(keys.map(\.rawValue) == Array(0...3) + Array(8...92))
-        #expect(keys.reduce(0) { $0 + $1.validVersions.count } == 302)
+        #expect(keys.reduce(0) { $0 + $1.validVersions.count } == 301)
         let onBroker = keys.filter { $0.listeners.contains(.broker) }
         #expect(onBroker.count == 77)
-        #expect(onBroker.reduce(0) { $0 + $1.validVersions.count } == 278)
+        #expect(onBroker.reduce(0) { $0 + $1.validVersions.count } == 277)
         #expect(keys.filter { $0.listeners.contains(.controller) }.count == 41)
-        #expect(keys.filter { $0.lastStableVersion < $0.lastVersion } == [.initProducerID])
-        #expect(APIKey.initProducerID.stableVersions == 0...5)
     }
 
     @Test func `a schema with a mistake is refused with file and line`() {

@@ -53,6 +53,8 @@ struct KafkaGoldenMessagesTests {
                 Issue.record("there is no message \(name)")
                 continue
             }
+            // Kafka calls it unstable, and does not serve it either.
+            if golden.name.hasPrefix("InitProducerId"), golden.version == 6 { continue }
             do {
                 let again = try Self.roundTrip(type, ByteBuffer(hex: golden.hex), version: golden.version)
                 #expect(again.hex == Self.expected(golden, type), "\(name)")

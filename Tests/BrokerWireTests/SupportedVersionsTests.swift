@@ -8,7 +8,7 @@ import Testing
 
     @Test func `the newest version both sides speak is taken`() {
         #expect(versions(0...11).newest(of: FetchRequest.self) == 11)
-        #expect(versions(5...99).newest(of: FetchRequest.self) == APIKey.fetch.lastStableVersion)
+        #expect(versions(5...99).newest(of: FetchRequest.self) == APIKey.fetch.lastVersion)
         #expect(versions(0...17).newest(of: FetchRequest.self, within: 4...12) == 12)
     }
 

@@ -1,4 +1,5 @@
 package import BrokerPluginAPI
+package import BrokerPrimitives
 package import BrokerWire
 package import NIOCore
 package import Synchronization
@@ -62,7 +63,7 @@ package final class Peer: Sendable {
     package enum Library: UInt8, AtomicRepresentable { case other, librdkafka, java, kafkaPython, franzGo }
     package var isLibrdkafka: Bool { library.load(ordering: .relaxed) == .librdkafka }
     /// What comes behind batches that it was refused lately: hashes of producer, partition and sequence number.
-    package let refusals = Mutex<(new: Set<Int>, old: Set<Int>)>(([], []))
+    package let refusals = Mutex(RecentHashes(capacity: 1000))
     /// For how many more requests those are kept; 0 if there are none.
     package let refusalLifetime = Atomic<Int>(0)
     /// The hash of the partition for which its last fetch without a session had no room; 0 if there was none.

@@ -1,13 +1,13 @@
 /// Writes the files that list all messages: `APIKey`, the record families, the registry.
 struct IndexCode {
-    private typealias API = (schema: Schema, key: Int, listeners: [String], unstable: Int16?)
+    private typealias API = (schema: Schema, key: Int, listeners: [String])
 
     let schemas: [Schema]
 
     func apiKey(to code: inout CodeWriter) {
         let apis = schemas.compactMap { schema -> API? in
-            guard case .api(let key, let listeners, let unstable) = schema.kind else { return nil }
-            return (schema, key, listeners, unstable)
+            guard case .api(let key, let listeners) = schema.kind else { return nil }
+            return (schema, key, listeners)
         }
         code.line("/// The APIs of the Kafka protocol that have a valid version.")
         code.block("public enum APIKey: Int16, CaseIterable, Sendable") { code in
@@ -25,11 +25,7 @@ struct IndexCode {
             code.line()
             table("firstVersion: Int16", "The oldest version.") { "\($0.schema.versions.first)" }
             code.line()
-            table("lastVersion: Int16", "The newest version, stable or not.") { "\($0.schema.versions.last)" }
-            code.line()
-            table("lastStableVersion: Int16", "The newest version that is advertised without being asked for.") { api in
-                "\(api.unstable.map { $0 - 1 } ?? api.schema.versions.last)"
-            }
+            table("lastVersion: Int16", "The newest version.") { "\($0.schema.versions.last)" }
             code.line()
             table("firstFlexibleVersion: Int16?", "The first version with compact lengths and tagged fields.") { api in
                 api.schema.firstFlexible.map(String.init) ?? "nil"

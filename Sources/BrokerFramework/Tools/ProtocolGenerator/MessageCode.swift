@@ -51,8 +51,8 @@ struct MessageCode {
             versions.first == versions.last
             ? "version \(versions.first)" : "versions \(versions.first) to \(versions.last)"
         return switch (message.role, schema.kind) {
-        case (.request, .api(let key, _, _)): "A request of API \(key), \(schema.name): \(span)."
-        case (.response, .api(let key, _, _)): "The response of API \(key), \(schema.name): \(span)."
+        case (.request, .api(let key, _)): "A request of API \(key), \(schema.name): \(span)."
+        case (.response, .api(let key, _)): "The response of API \(key), \(schema.name): \(span)."
         case (.metadataRecord(let type), _): "Metadata record of type \(type): \(span)."
         case (.coordinatorKey, .coordinator(let family, let type)):
             "The key of a \(family) coordinator's record of type \(type)."

@@ -60,7 +60,7 @@ package struct Message: Sendable {
 /// One schema file.
 package struct Schema: Sendable {
     package enum Kind: Equatable, Sendable {
-        case api(key: Int, listeners: [String], firstUnstable: Int16?)
+        case api(key: Int, listeners: [String])
         case metadata(type: Int)
         case coordinator(family: String, type: Int)
         case data

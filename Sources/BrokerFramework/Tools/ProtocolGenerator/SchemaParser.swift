@@ -60,9 +60,7 @@ package struct SchemaParser {
         switch words[0] {
         case "api":
             guard words.count == 3, let key = Int(words[2]) else { throw failure(head, "api NAME KEY") }
-            let listeners = heads["listeners"].map { Array($0.words.dropFirst()) } ?? []
-            let firstUnstable = heads["unstable"].flatMap { Int16($0.words[1]) }
-            kind = .api(key: key, listeners: listeners, firstUnstable: firstUnstable)
+            kind = .api(key: key, listeners: Array(heads["listeners"]?.words.dropFirst() ?? []))
         case "metadata":
             guard words.count == 3, let type = Int(words[2]) else { throw failure(head, "metadata NAME TYPE") }
             kind = .metadata(type: type)

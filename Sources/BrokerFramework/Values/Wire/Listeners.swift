@@ -9,11 +9,8 @@ public struct Listeners: OptionSet, Hashable, Sendable {
 }
 
 extension APIKey {
-    /// All versions, stable or not.
+    /// All versions, but for those that Kafka calls unstable.
     public var validVersions: ClosedRange<Int16> { firstVersion...lastVersion }
-
-    /// The versions that are advertised without being asked for.
-    public var stableVersions: ClosedRange<Int16> { firstVersion...lastStableVersion }
 
     public func isFlexible(_ version: Int16) -> Bool {
         guard let first = firstFlexibleVersion else { return false }

@@ -13,15 +13,14 @@ public struct SupportedVersions: Sendable, Equatable {
     /// The broker's range; nil if it does not have the API.
     public subscript(key: APIKey) -> ClosedRange<Int16>? { ranges[key.rawValue] }
 
-    /// The newest stable version that both sides speak; nil if there is none.
+    /// The newest version that both sides speak; nil if there is none.
     ///
     /// - Parameter limit: the versions that can say what is to be said.
     package func newest<Request: WireRequest>(
         of request: Request.Type, within limit: ClosedRange<Int16> = Request.validVersions
     ) -> Int16? {
-        let stable = Request.apiKey.stableVersions
-        guard stable.overlaps(limit) else { return nil }
-        let ours = stable.clamped(to: limit)
+        guard Request.validVersions.overlaps(limit) else { return nil }
+        let ours = Request.validVersions.clamped(to: limit)
         guard let theirs = self[Request.apiKey], theirs.overlaps(ours) else { return nil }
         return min(ours.upperBound, theirs.upperBound)
     }

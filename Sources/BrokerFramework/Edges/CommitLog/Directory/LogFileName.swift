@@ -41,6 +41,8 @@ package enum LogFileName {
         return name.withUTF8 { bytes in
             let dot = UInt8(ascii: ".")
             guard bytes.count > 21, bytes[20] == dot, let offset = number(bytes[..<20]) else { return nil }
+            // No batch begins so late, and the offsets of its segment would overflow.
+            guard offset < .max - Offset(Int32.max) else { return nil }
             let end = bytes[21...].firstIndex(of: dot) ?? bytes.count
             guard let kind = Kind(rawValue: String(decoding: bytes[21..<end], as: UTF8.self)) else { return nil }
             guard end < bytes.count else { return (offset, kind, nil) }

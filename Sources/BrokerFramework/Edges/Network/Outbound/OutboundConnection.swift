@@ -40,7 +40,7 @@ package final class OutboundConnection: Sendable {
         }
         OutboundLink.open(host: host, port: port, configuration: configuration) { result in
             switch result {
-            case .success(let link): negotiate(link, version: APIKey.apiVersions.lastStableVersion, end)
+            case .success(let link): negotiate(link, version: APIKey.apiVersions.lastVersion, end)
             case .failure(let error): end(.failure(error))
             }
         }

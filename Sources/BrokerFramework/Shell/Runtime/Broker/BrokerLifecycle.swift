@@ -142,7 +142,8 @@ final class BrokerLifecycle: Sendable {
     private func register() async throws(KafkaError) {
         let registration = registration.withLock { $0 }
         var answer = try await controller.submit(registration, within: timeoutMilliseconds)
-        // The session that this broker had before must end first. It begins anew with each controller that takes over, as from one whose disk fails.
+        // The session that this broker had before must end first. It begins anew with each controller that takes over,
+        // as one does when the active controller's disk fails.
         let deadline = timers.deadline(
             afterMilliseconds: min(timeoutMilliseconds, sessionMilliseconds.multipliedCapped(by: 3)))
         if answer.errorCode == .duplicateBrokerRegistration {

@@ -62,6 +62,6 @@ extension EnvelopeResponse {
 extension WireRequest {
     /// The version closest to one that may be another API's: topics are also created by who asks for metadata.
     fileprivate static func nearest(to version: Int16) -> Int16 {
-        min(max(version, apiKey.firstVersion), apiKey.lastStableVersion)
+        min(max(version, apiKey.firstVersion), apiKey.lastVersion)
     }
 }

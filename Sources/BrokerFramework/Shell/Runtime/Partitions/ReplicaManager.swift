@@ -57,7 +57,8 @@ package final class ReplicaManager: Sendable {
     let containment: PluginContainment
     let codecs: CodecRegistry
     let flusher: Flusher
-    let sentBack = Mutex(SentBack())
+    /// The batches that were sent back lately, by their places.
+    let sentBack = Mutex(RecentHashes(capacity: 250_000))
     let world: World
     /// How long requests wait for partitions.
     let timers: Timers

@@ -18,9 +18,8 @@ extension Peer {
         do throws(PartitionError) {
             if refusalLifetime.load(ordering: .relaxed) > 0, let place = Self.place(of: batch, in: partition) {
                 let isBehind = refusals.withLock { refusals in
-                    refusals.new.remove(place.next)
-                    refusals.old.remove(place.next)
-                    return (refusals.new.remove(place.own) ?? refusals.old.remove(place.own)) != nil
+                    refusals.remove(place.next)
+                    return refusals.remove(place.own)
                 }
                 // Every client tries again at this code.
                 guard !isBehind else {
@@ -91,10 +90,9 @@ extension Peer {
         let left = refusalLifetime.load(ordering: .relaxed)
         guard left > 0 else { return }
         refusalLifetime.store(left - 1, ordering: .relaxed)
-        if left == 1 { refusals.withLock { $0 = ([], []) } }
+        if left == 1 { refusals.withLock { $0.removeAll() } }
     }
 
-    private static let maximumRefusalCount = 1_000
     /// In requests: far more than a producer has under way.
     private static let longestRefusal = 100
 
@@ -104,10 +102,7 @@ extension Peer {
 
     private func noteRefusal(_ place: Place?, with code: ErrorCode) {
         guard let place, code.isRetriable || code == .messageTooLarge && place.canBeSplit else { return }
-        refusals.withLock { refusals in
-            if refusals.new.count >= Self.maximumRefusalCount { refusals = ([], refusals.new) }
-            refusals.new.insert(place.next)
-        }
+        refusals.withLock { _ = $0.insert(place.next) }
         refusalLifetime.store(Self.longestRefusal, ordering: .relaxed)
     }
 

@@ -42,7 +42,7 @@ package protocol APIHandler: Sendable {
 
 extension APIHandler {
     /// The versions that are advertised. All of them are served.
-    package static var versions: ClosedRange<Int16> { Request.apiKey.stableVersions }
+    package static var versions: ClosedRange<Int16> { Request.validVersions }
 
     package func actions(for request: Request) -> [AuthorizableAction] { [] }
 

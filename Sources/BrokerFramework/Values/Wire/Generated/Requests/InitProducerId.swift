@@ -3,7 +3,7 @@
 
 public import BrokerPrimitives
 
-/// A request of API 22, InitProducerId: versions 0 to 6.
+/// A request of API 22, InitProducerId: versions 0 to 5.
 public struct InitProducerIdRequest: WireRequest {
     public var transactionalID: String?
     public var transactionTimeoutMs: Int32
@@ -11,29 +11,21 @@ public struct InitProducerIdRequest: WireRequest {
     public var producerID: Int64
     /// Versions 3 and later.
     public var producerEpoch: Int16
-    /// Version 6.
-    public var enable2Pc: Bool
-    /// Version 6.
-    public var keepPreparedTxn: Bool
 
     public init(
         transactionalID: String? = "",
         transactionTimeoutMs: Int32 = 0,
         producerID: Int64 = -1,
-        producerEpoch: Int16 = -1,
-        enable2Pc: Bool = false,
-        keepPreparedTxn: Bool = false
+        producerEpoch: Int16 = -1
     ) {
         self.transactionalID = transactionalID
         self.transactionTimeoutMs = transactionTimeoutMs
         self.producerID = producerID
         self.producerEpoch = producerEpoch
-        self.enable2Pc = enable2Pc
-        self.keepPreparedTxn = keepPreparedTxn
     }
 
     public static var messageName: String { "InitProducerIdRequest" }
-    public static var validVersions: ClosedRange<Int16> { 0...6 }
+    public static var validVersions: ClosedRange<Int16> { 0...5 }
     public typealias Response = InitProducerIdResponse
     public static var apiKey: APIKey { .initProducerID }
 }
@@ -45,8 +37,6 @@ extension InitProducerIdRequest {
         self.transactionTimeoutMs = try reader.int32("TransactionTimeoutMs")
         self.producerID = try version >= 3 ? reader.int64("ProducerId") : -1
         self.producerEpoch = try version >= 3 ? reader.int16("ProducerEpoch") : -1
-        self.enable2Pc = try version >= 6 ? reader.bool("Enable2Pc") : false
-        self.keepPreparedTxn = try version >= 6 ? reader.bool("KeepPreparedTxn") : false
         if flexible {
             try reader.skipTags()
         }
@@ -66,51 +56,33 @@ extension InitProducerIdRequest {
         } else if self.producerEpoch != -1 {
             throw WireWriter.unrepresentable("ProducerEpoch")
         }
-        if version >= 6 {
-            writer.bool(self.enable2Pc)
-        } else if self.enable2Pc {
-            throw WireWriter.unrepresentable("Enable2Pc")
-        }
-        if version >= 6 {
-            writer.bool(self.keepPreparedTxn)
-        } else if self.keepPreparedTxn {
-            throw WireWriter.unrepresentable("KeepPreparedTxn")
-        }
         if flexible {
             writer.noTags()
         }
     }
 }
 
-/// The response of API 22, InitProducerId: versions 0 to 6.
+/// The response of API 22, InitProducerId: versions 0 to 5.
 public struct InitProducerIdResponse: WireResponse {
     public var throttleTimeMs: Int32
     public var errorCode: ErrorCode
     public var producerID: Int64
     public var producerEpoch: Int16
-    /// Version 6.
-    public var ongoingTxnProducerID: Int64
-    /// Version 6.
-    public var ongoingTxnProducerEpoch: Int16
 
     public init(
         throttleTimeMs: Int32 = 0,
         errorCode: ErrorCode = .none,
         producerID: Int64 = -1,
-        producerEpoch: Int16 = 0,
-        ongoingTxnProducerID: Int64 = -1,
-        ongoingTxnProducerEpoch: Int16 = -1
+        producerEpoch: Int16 = 0
     ) {
         self.throttleTimeMs = throttleTimeMs
         self.errorCode = errorCode
         self.producerID = producerID
         self.producerEpoch = producerEpoch
-        self.ongoingTxnProducerID = ongoingTxnProducerID
-        self.ongoingTxnProducerEpoch = ongoingTxnProducerEpoch
     }
 
     public static var messageName: String { "InitProducerIdResponse" }
-    public static var validVersions: ClosedRange<Int16> { 0...6 }
+    public static var validVersions: ClosedRange<Int16> { 0...5 }
     public static var apiKey: APIKey { .initProducerID }
 }
 
@@ -121,8 +93,6 @@ extension InitProducerIdResponse {
         self.errorCode = try reader.errorCode("ErrorCode")
         self.producerID = try reader.int64("ProducerId")
         self.producerEpoch = try reader.int16("ProducerEpoch")
-        self.ongoingTxnProducerID = try version >= 6 ? reader.int64("OngoingTxnProducerId") : -1
-        self.ongoingTxnProducerEpoch = try version >= 6 ? reader.int16("OngoingTxnProducerEpoch") : -1
         if flexible {
             try reader.skipTags()
         }
@@ -134,16 +104,6 @@ extension InitProducerIdResponse {
         writer.errorCode(self.errorCode)
         writer.int64(self.producerID)
         writer.int16(self.producerEpoch)
-        if version >= 6 {
-            writer.int64(self.ongoingTxnProducerID)
-        } else if self.ongoingTxnProducerID != -1 {
-            throw WireWriter.unrepresentable("OngoingTxnProducerId")
-        }
-        if version >= 6 {
-            writer.int16(self.ongoingTxnProducerEpoch)
-        } else if self.ongoingTxnProducerEpoch != -1 {
-            throw WireWriter.unrepresentable("OngoingTxnProducerEpoch")
-        }
         if flexible {
             writer.noTags()
         }
