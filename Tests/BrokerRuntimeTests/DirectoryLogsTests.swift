@@ -130,6 +130,19 @@ struct DirectoryLogsTests {
         #expect(try !isKept())
     }
 
+    @Test func `files that wait to be unlinked do not keep a deleted log in memory`() throws {
+        let logs = try open()
+        weak var deleted: PartitionLog?
+        do {
+            let log = try log(logs, 0)
+            logs.unlinkLater(try log.deleteSegments(below: 0), of: log)
+            deleted = log
+        }
+        #expect(deleted != nil)
+        logs.delete([Self.topic])
+        #expect(deleted == nil)
+    }
+
     @Test func `what a start takes for flushed without recovery points is on the disk`() throws {
         let disk = CrashStorage()
         try LogDirectory.open(disk).directory.write(.highWatermark, [name(0): 1])

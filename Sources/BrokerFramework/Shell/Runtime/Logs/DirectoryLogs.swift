@@ -373,6 +373,9 @@ package final class DirectoryLogs: Sendable {
 
     /// Unlinks files that were taken out of a log, after the delay for readers that still use them.
     package func unlinkLater(_ files: DeletedFiles, of log: PartitionLog) {
-        pendingDeletes.add(after: log.configuration.fileDeleteDelayMilliseconds) { try log.unlink(files) }
+        // By its name: a log that is deleted meanwhile must not stay in memory.
+        pendingDeletes.add(after: log.configuration.fileDeleteDelayMilliseconds) { [weak self, name = log.partition] in
+            try self?.state.withLock { $0.entries[name]?.log }?.unlink(files)
+        }
     }
 }

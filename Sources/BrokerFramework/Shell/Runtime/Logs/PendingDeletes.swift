@@ -24,11 +24,12 @@ final class PendingDeletes: Sendable {
     ///
     /// - Parameters:
     ///   - goesOn: asked before each; what is left then stays due.
-    ///   - lacksRoom: if so nothing waits for more than a minute, whatever its topic's owner has chosen.
+    ///   - lacksRoom: if so, or if 100,000 wait, nothing waits for more than a minute, whatever its topic's owner has chosen.
     ///   - failed: told of what cannot be removed now, which is tried again a minute later.
     func removeDue(while goesOn: () -> Bool, lacksRoom: () -> Bool, _ failed: (any Error) -> Void) {
         let now = world.monotonicMilliseconds
-        let longest: Int64 = all.withLock({ $0.contains { $0.delay > 60_000 } }) && lacksRoom() ? 60_000 : .max
+        let longCount = all.withLock { $0.count { $0.delay > 60_000 } }
+        let longest: Int64 = longCount > 100_000 || longCount > 0 && lacksRoom() ? 60_000 : .max
         func isDue(_ delete: Delete) -> Bool { now - delete.since >= min(delete.delay, longest) }
         let due = all.withLock { all in
             defer { all.removeAll(where: isDue) }
