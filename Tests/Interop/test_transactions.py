@@ -15,7 +15,7 @@ from messages import API_VERSIONS, FETCH, FIND_COORDINATOR, INCREMENTAL_ALTER_CO
 from processor import Processor
 from records import Record, batch
 from talk import end_offset, fetch, place, produce, values
-from test_hostile_leftovers import ADD_PARTITIONS_TO_TXN, END_TXN
+from test_hostile_leftovers import ADD_OFFSETS_TO_TXN, ADD_PARTITIONS_TO_TXN, END_TXN
 from test_restart import Flow
 from wire import Closed
 
@@ -426,3 +426,17 @@ def test_offsets_that_the_network_has_held_up_do_not_replace_later_ones(broker, 
             new.call(TXN_OFFSET_COMMIT, 3, **request)
         with pytest.raises(Closed):
             old.call(TXN_OFFSET_COMMIT, 3, **request)
+
+
+def test_nobody_adds_offsets_to_a_transaction_by_guessing_its_producer_id(broker, connection, topic, ours):
+    if not ours:
+        pytest.skip("Kafka takes them")
+    identity, group = fresh(), serving(broker, fresh())
+    until(lambda: connection.call(FIND_COORDINATOR, 3, key=identity, type=1).error == 0)
+    given = until(lambda: (answer := connection.call(INIT_PRODUCER_ID, 2, transactional_id=identity)).error == 0 and answer)
+    request = {"producer_id": given.producer_id, "epoch": given.producer_epoch, "group": group}
+    assert connection.call(ADD_OFFSETS_TO_TXN, 3, transactional_id=identity, **request).error == 0
+    request["topics"] = [{"name": topic(), "partitions": [{"index": 0, "offset": 1}]}]
+    errors = [connection.call(TXN_OFFSET_COMMIT, 3, transactional_id=name, **request).topics[0].partitions[0].error
+              for name in (identity, fresh(), identity)]
+    assert [error == 0 for error in errors] == [True, False, True]

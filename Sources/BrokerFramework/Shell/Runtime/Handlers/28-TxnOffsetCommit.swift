@@ -34,15 +34,14 @@ struct TxnOffsetCommitHandler: APIHandler {
         }
         let verification = partition.verification(
             of: request.producerID, epoch: request.producerEpoch, raisesEpoch: call.version >= 5, sequence: -1)
-        // The offsets are not the transaction's first here.
-        guard let verification else { return commit(request, call, verification: nil) }
+        // Also where the transaction is open here: only its coordinator knows whose the producer id is.
         let change = TransactionChange(
             transactionalID: request.transactionalID, producerID: request.producerID, epoch: request.producerEpoch,
             partitions: [partition.topic], version: 2)
         gate.ask(change, adds: call.version >= 5, for: call) { [self] verdict in
             let code = verdict(partition.topic)
             let rest: @Sendable () -> Void = {
-                guard code != .none else { return commit(request, call, verification: verification.token) }
+                guard code != .none else { return commit(request, call, verification: verification?.token) }
                 call.respond(request.response(with: code.ofOffsets(knowsAbortable: call.version >= 4)))
             }
             // This is an event loop, or the lane of other transactions.
