@@ -35,6 +35,14 @@ struct RoomTests {
         }
     }
 
+    @Test(arguments: [(83, true), (84, false)])
+    mutating func `routed topics fit into a sixth of the memory`(width: Int32, fits: Bool) throws {
+        #expect(try cluster.create(.automatic("t", partitions: width)).map(\.errorCode) == [.none])
+        let change = [MetadataRecord.config(.setting("partitioner.mode", to: "route", of: ConfigResource(.topic, "t")))]
+        try cluster.commit(change)
+        #expect(((try? cluster.controller.intakes(after: change, using: &cluster.generator)) != nil) == fits)
+    }
+
     /// A record with a long name in it, and the one that takes it away.
     private static func records(of kind: String, _ number: UInt64) -> (add: MetadataRecord, remove: MetadataRecord) {
         let name = String(repeating: "n", count: 32_000) + "\(number)"
