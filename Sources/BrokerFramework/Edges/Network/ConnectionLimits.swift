@@ -93,10 +93,13 @@ final class InFlightBudget: Sendable {
         }
     }
 
+    /// Whether all owners together have less than the limit.
+    var mayLendToAnybody: Bool { credits.withLock { $0.values.reduce(0, +) < limit } }
+
     func credit(of owner: String) -> Int { credits.withLock { $0[owner] ?? 0 } }
 
     /// Counts against an owner for as long as somebody holds it.
-    final class Credit {
+    final class Credit: Sendable {
         private let budget: InFlightBudget
         private let owner: String
         private let byteCount: Int

@@ -75,6 +75,14 @@ package final class Peer: Sendable {
     package var answerByteCount: Int { UntakenAnswers.share(of: untaken) }
     private let untaken: InFlightBudget
 
+    /// Room for an answer on its way to the event loop, for as long as it is held: other threads make them faster than they are sent.
+    /// Nil if there is none, and its owner has a share already.
+    package func room(for byteCount: Int) -> (any Sendable)? {
+        guard byteCount > UntakenAnswers.small else { return () }
+        guard untaken.mayLendToAnybody || untaken.mayLend(to: owner) else { return nil }
+        return InFlightBudget.Credit(byteCount, of: owner, in: untaken)
+    }
+
     init(
         id: UInt64, principal: String, _ facts: AuthenticationContext, untaken: InFlightBudget, loginEnd: Int64? = nil,
         isGuest: Bool = false
@@ -113,13 +121,20 @@ package struct Reply: Sendable {
     package func send(_ frame: OutboundFrame, pausing pause: Int64 = 0) { complete(.send(frame), pause) }
 
     /// The same for a frame that has just been written: if its turn has come, a short one needs no buffer of its own.
-    package func send(_ frame: borrowing WireWriter, regions: [StorageRegion], pausing pause: Int64) {
+    package func send(_ frame: borrowing WireWriter, regions: [StorageRegion], to peer: Peer, pausing pause: Int64) {
         if frame.splices.isEmpty, connection.eventLoop.inEventLoop,
             connection.value.completed(number, with: frame.written, pausing: pause)
         {
             return
         }
-        send(OutboundFrame(frame.copy(), splices: frame.splices, regions: regions), pausing: pause)
+        let whole = OutboundFrame(frame.copy(), splices: frame.splices, regions: regions)
+        if connection.eventLoop.inEventLoop {
+            return connection.value.completed(number, with: .send(whole), pausing: pause)
+        }
+        guard whole.memoryByteCount > UntakenAnswers.small else { return send(whole, pausing: pause) }
+        guard let room = peer.room(for: whole.memoryByteCount) else { return close() }
+        // It may have to be encrypted, and thousands may come together.
+        runUnlessCrowded { withExtendedLifetime(room) { send(whole, pausing: pause) } }
     }
 
     /// The request wants no answer. `pause` is as in `send`.
@@ -155,9 +170,6 @@ package struct Reply: Sendable {
     private func complete(_ outcome: ReplyOutcome, _ pause: Int64) {
         if connection.eventLoop.inEventLoop {
             connection.value.completed(number, with: outcome, pausing: pause)
-        } else if outcome.memoryByteCount > UntakenAnswers.small {
-            // It may have to be encrypted, and thousands may come together.
-            runUnlessCrowded { connection.value.completed(number, with: outcome, pausing: pause) }
         } else {
             connection.eventLoop.execute { connection.value.completed(number, with: outcome, pausing: pause) }
         }

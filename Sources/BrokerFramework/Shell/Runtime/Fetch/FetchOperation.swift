@@ -185,6 +185,14 @@ final class FetchOperation: Sendable {
             }
         }
 
+        /// The same without records: its client asks again.
+        var emptied: Results {
+            var emptied = self
+            (emptied.maxBytes, emptied.mustAnswer) = (0, true)
+            emptied.makeRoom(for: 0)
+            return emptied
+        }
+
         /// The same with no more than so many bytes of records in memory, or one batch.
         func shrunk(to limit: Int) -> Results {
             var (shrunk, left) = (self, limit)
@@ -271,10 +279,15 @@ final class FetchOperation: Sendable {
         // A huge batch would wait in no budget.
         if round.answers.memoryByteCount > 2 * Self.fullByteCount { round.giveUp() }
         if call.eventLoop.inEventLoop, round.isComplete { return judge(round.answers) }
+        let held = call.peer.room(for: round.answers.memoryByteCount)
+        if held == nil { round.giveUp() }
         round.finish(handler.timers, for: call) { results in
+            withExtendedLifetime(held) {}
             if self.call.eventLoop.inEventLoop { return self.judge(results) }
             if self.isHuge, results.mustAnswer { return self.respond(results) }
-            self.call.runUnlessCrowded { self.inTurn { self.judge(results) } }
+            let room = self.call.peer.room(for: results.memoryByteCount)
+            let kept = room == nil ? results.emptied : results
+            self.call.runUnlessCrowded { self.inTurn { withExtendedLifetime(room) { self.judge(kept) } } }
         }
     }
 

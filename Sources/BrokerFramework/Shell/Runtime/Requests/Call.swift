@@ -116,12 +116,12 @@ package final class Call<Request: WireRequest>: Sender {
             note(frame.errorCodes, subjects)
             metrics.answered(since: arrival.reply.receivedAt, to: arrival.peer)
             let wait = max(throttleMilliseconds, isCharged ? charge(frame.count + frame.splicedByteCount) : 0)
-            if wait == 0 { arrival.reply.send(frame, regions: regions, pausing: 0) }
+            if wait == 0 { arrival.reply.send(frame, regions: regions, to: arrival.peer, pausing: 0) }
             return wait
         }
         guard let wait else { return note([.unknownServerError], subjects) }
         guard wait > 0 else { return }
-        encode(response.telling(wait)) { reply.send($0, regions: regions, pausing: wait) }
+        encode(response.telling(wait)) { reply.send($0, regions: regions, to: peer, pausing: wait) }
     }
 
     /// Nil if it cannot be encoded; the connection is closed then.
