@@ -148,7 +148,9 @@ struct BrokerAssembly {
         let periodicTasks = PeriodicTasks(basis, data, quorum.inSync)
         periodicTasks.start()
         shutdown.add { periodicTasks.stop() }
-        tell(operations, of: basis, data, quorum, clients, life, joining)
+        operations.collect(
+            by: BrokerCollectors(
+                basis: basis, data: data, quorum: quorum, clients: clients, life: life, joining: joining))
         if let exporter = try MetricsExporter(config, clusterID: directory.owner.clusterID, operations, logger: logger)
         {
             let exports = threads.timers.every(milliseconds: config.long("otlp.interval.ms")) {
@@ -226,30 +228,6 @@ struct BrokerAssembly {
             await data.storages.close(
                 brokerEpoch: hasServed ? life.brokerEpoch : nil,
                 workers: basis.threads.workers)
-        }
-    }
-
-    /// From now on operators see what goes on, and how the broker stands.
-    private func tell(
-        _ operations: Operations, of basis: BrokerBasis, _ data: BrokerData, _ quorum: BrokerQuorum,
-        _ clients: ClientNetwork, _ life: BrokerLifecycle, _ joining: QuorumJoining
-    ) {
-        let collectors = BrokerCollectors(
-            cluster: basis.cluster, config: config, data: data, quorum: quorum, clients: clients,
-            containment: basis.directory.containment)
-        operations.collect(by: collectors)
-        let (isBroker, containment) = (config.isBroker, basis.directory.containment)
-        operations.follow { [progress = operations.progress, nodeID = config.nodeID, metadata = data.metadata] in
-            let isFenced = metadata.image.brokers[nodeID].map { $0.isFenced || life.hasLapsed }
-            return HealthReport.Standing(
-                phase: progress.snapshot.phase,
-                // A controller alone has nothing to register.
-                registration: !isBroker ? .serving : isFenced.map { $0 ? .fenced : .serving } ?? .absent,
-                controller: quorum.controller.standing, leader: quorum.controller.leader,
-                others: [
-                    joining.health, data.groups.health("groups"), data.transactions.health("transactions"),
-                    containment.health, data.partitions.health, data.partitions.routingHealth,
-                ])
         }
     }
 }

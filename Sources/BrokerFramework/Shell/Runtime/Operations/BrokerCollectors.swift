@@ -10,14 +10,28 @@ import BrokerReplication
 import BrokerWorld
 import Synchronization
 
-/// Takes the metrics out of the parts of a running broker, when somebody scrapes.
+/// Takes the metrics and the health out of the parts of a running broker, when somebody asks.
 struct BrokerCollectors: Sendable {
-    let cluster: ClusterInfo
-    let config: BrokerConfig
+    let basis: BrokerBasis
     let data: BrokerData
     let quorum: BrokerQuorum
     let clients: ClientNetwork
-    let containment: PluginContainment
+    let life: BrokerLifecycle
+    let joining: QuorumJoining
+
+    /// Does not block.
+    func standing(in phase: StartProgress.Phase) -> HealthReport.Standing {
+        let isFenced = data.metadata.image.brokers[basis.config.nodeID].map { $0.isFenced || life.hasLapsed }
+        return HealthReport.Standing(
+            phase: phase,
+            // A controller alone has nothing to register.
+            registration: !basis.config.isBroker ? .serving : isFenced.map { $0 ? .fenced : .serving } ?? .absent,
+            controller: quorum.controller.standing, leader: quorum.controller.leader,
+            others: [
+                joining.health, data.groups.health("groups"), data.transactions.health("transactions"),
+                basis.directory.containment.health, data.partitions.health, data.partitions.routingHealth,
+            ])
+    }
 
     func collect(into page: inout MetricsPage) {
         collectTraffic(into: &page)
@@ -26,7 +40,7 @@ struct BrokerCollectors: Sendable {
         collectLogs(into: &page)
         collectGroups(into: &page)
         collectPlugins(into: &page)
-        page.add(.brokerInfo, of: [cluster.clusterID, "\(cluster.nodeID)"], 1)
+        page.add(.brokerInfo, of: [basis.cluster.clusterID, "\(basis.cluster.nodeID)"], 1)
         page.add(.coordinatorMemory, of: ["groups"], data.groupMemory.ratio)
         page.add(.coordinatorMemory, of: ["transactions"], data.transactionMemory.ratio)
         page.add(.fetchSessions, clients.sessions.count)
@@ -38,8 +52,8 @@ struct BrokerCollectors: Sendable {
     // MARK: Plug-ins
 
     private func collectPlugins(into page: inout MetricsPage) {
-        containment.metrics.collect(into: &page)
-        for monitor in containment.monitors {
+        basis.directory.containment.metrics.collect(into: &page)
+        for monitor in basis.directory.containment.monitors {
             let counts = monitor.counts
             let labels = [monitor.kind.rawValue, monitor.name]
             page.add(.pluginCalls, of: labels, counts.calls)
@@ -63,7 +77,7 @@ struct BrokerCollectors: Sendable {
             $0[$1.id, default: 0] += $1.recordCount
         }
         for (follower, lag) in lags.sorted(by: { $0.key < $1.key }) { page.add(.followerLag, of: ["\(follower)"], lag) }
-        let limit = config.int("metrics.max.topics")
+        let limit = basis.config.int("metrics.max.topics")
         let told = topics.sorted { $0.key < $1.key }.prefix(limit)
         for (topic, traffic) in told { Self.add(traffic, [topic], to: &page) }
         page.add(.omittedSeries, of: ["topics"], topics.count - told.count)
@@ -97,7 +111,8 @@ struct BrokerCollectors: Sendable {
         let leader = quorum.controller.leader
         page.add(.raftLeader, Int64(leader))
         page.add(.raftEpoch, quorum.log.latestEpoch ?? image.epoch)
-        let state = isActive ? "leader" : leader < 0 ? "unattached" : config.isController ? "follower" : "observer"
+        let state =
+            isActive ? "leader" : leader < 0 ? "unattached" : basis.config.isController ? "follower" : "observer"
         page.add(.raftState, of: [state], 1)
         page.add(.raftHighWatermark, image.offset + 1)
         page.add(.raftLogEndOffset, quorum.log.logEndOffset)
@@ -106,8 +121,8 @@ struct BrokerCollectors: Sendable {
     private func collectPartitions(_ image: MetadataImage, into page: inout MetricsPage) {
         var (replicas, offline, imbalanced) = (0, 0, 0)
         var (led, reassigning, underReplicated, underMinISR, atMinISR) = (0, 0, 0, 0, 0)
-        let node = config.nodeID
-        let standard = TopicConfig(topic: "", image: image, config: config).minInSyncReplicas
+        let node = basis.config.nodeID
+        let standard = TopicConfig(topic: "", image: image, config: basis.config).minInSyncReplicas
         for topic in image.topics.all {
             let owner = image.topics.owner(ofIntake: topic.name) ?? topic
             let own = image.config(of: .topic(owner.name))["min.insync.replicas"]
@@ -157,7 +172,7 @@ struct BrokerCollectors: Sendable {
         }
         page.add(.groupOffsets, census.offsetCount)
         page.add(.groupRebalances, census.rebalanceCount)
-        let limit = config.int("metrics.max.partitions")
+        let limit = basis.config.int("metrics.max.partitions")
         for lag in data.groupLags.current(limit: limit) {
             let labels = [lag.group, lag.partition.topic, "\(lag.partition.partition)"]
             page.add(.groupLag, of: labels, lag.recordCount)
@@ -185,7 +200,7 @@ struct BrokerCollectors: Sendable {
         let known = data.partitions.all
         let silent = data.storages.silent
         let all = known.filter { partition in !silent.contains { $0 === partition.logs } }
-        let limit = config.int("metrics.max.partitions")
+        let limit = basis.config.int("metrics.max.partitions")
         let told = limit == 0 ? [] : all.sorted { $0.topic < $1.topic }.prefix(limit)
         for partition in told {
             let labels = [partition.topic.topic, "\(partition.topic.partition)"]

@@ -13,7 +13,6 @@ package final class Operations: Sendable {
 
     private struct State: Sendable {
         var pulses: [ThreadPulse] = []
-        var standing: (@Sendable () -> HealthReport.Standing)?
         var collectors: BrokerCollectors?
         var console: ConsoleDoor?
         var encryptions: [String: Encryption] = [:]
@@ -42,12 +41,7 @@ package final class Operations: Sendable {
 
     var console: ConsoleDoor? { state.withLock { $0.console } }
 
-    /// From now on `/readyz` knows how the broker stands. `standing` is called when somebody asks, and must not block.
-    func follow(_ standing: @escaping @Sendable () -> HealthReport.Standing) {
-        state.withLock { $0.standing = standing }
-    }
-
-    /// From now on the metrics of all parts are told.
+    /// From now on the metrics of all parts are told, and `/readyz` knows how the broker stands.
     func collect(by collectors: BrokerCollectors) { state.withLock { $0.collectors = collectors } }
 
     /// The metrics as of now. Unlike the rest, this may wait for the broker's threads.
@@ -59,8 +53,9 @@ package final class Operations: Sendable {
     }
 
     package var readiness: HealthReport {
-        if let standing = state.withLock({ $0.standing }) { return .readiness(standing()) }
-        return .readiness(.init(phase: progress.snapshot.phase, registration: .absent, controller: .inactive))
+        let phase = progress.snapshot.phase
+        let standing = state.withLock { $0.collectors }?.standing(in: phase)
+        return .readiness(standing ?? .init(phase: phase, registration: .absent, controller: .inactive))
     }
 
     package var startup: HealthReport { .startup(progress.snapshot) }
