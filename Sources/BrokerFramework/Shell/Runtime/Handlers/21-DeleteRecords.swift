@@ -73,7 +73,7 @@ struct DeleteRecordsHandler: APIHandler {
                 throw PartitionError(.kafkaStorageError, "\(error)")
             }
         }
-        var round = PartitionRound(SecuredAnswers(response: answers.response))
+        var round = PartitionRound(SecuredAnswers(answers: answers))
         // One partition of each log directory.
         for (_, partition, _) in answers.deleted.once(by: { ObjectIdentifier($0.partition.logs) }) {
             round.ask(for: ()) { () throws(PartitionError) in
@@ -82,7 +82,7 @@ struct DeleteRecordsHandler: APIHandler {
         }
         round.finish(partitions.timers, for: call) { secured in
             // Also where the answer is that followers were too slow: the records are gone.
-            call.respond(secured.response) { answers.deleted.map { "topic \($0.partition.topic.topic)" } }
+            call.respond(secured.answers.response) { answers.deleted.map { "topic \($0.partition.topic.topic)" } }
         }
     }
 
@@ -108,17 +108,14 @@ struct DeleteRecordsHandler: APIHandler {
     private struct SecuredAnswers: PartitionAnswers {
         typealias Work = PlainWork<Void>
 
-        var response: DeleteRecordsResponse
+        var answers: Answers
 
         /// Without the checkpoint, nothing was deleted for certain.
         mutating func note(_ result: Result<Void, PartitionError>, at position: Void) {
             guard case .failure(let error) = result else { return }
-            for topic in response.topics.indices {
-                for partition in response.topics[topic].partitions.indices
-                where response.topics[topic].partitions[partition].errorCode == .none {
-                    response.topics[topic].partitions[partition].errorCode = error.code
-                    response.topics[topic].partitions[partition].lowWatermark = -1
-                }
+            for (position, _, _) in answers.deleted
+            where answers.response.topics[position.topic].partitions[position.partition].errorCode == .none {
+                answers.note(.failure(error), at: position)
             }
         }
     }
