@@ -380,7 +380,7 @@ final class QuorumController {
             [world, controller = active.controller] in
             var (generator, unjudged) = (world.generator, [TopicChange]())
             let judge: TopicJudge = { change in
-                if let verdict = verdicts.byChange[change] { return verdict.refusal }
+                if let refusal = verdicts.byChange[change] { return refusal }
                 unjudged.append(change)
                 return KafkaError(.requestTimedOut, "The topic policies have not judged this yet.")
             }

@@ -9,15 +9,10 @@ internal import Synchronization
 /// They must not hold up the controller: what it would decide is judged on other threads, and then decided with the
 /// verdicts. Where the change has become another one meanwhile, as when two alter a topic at a time, that one is judged.
 package final class TopicPolicyReview: Sendable {
-    /// What came of a change.
-    package struct Verdict: Sendable {
-        /// Nil if all let it pass.
-        package var refusal: KafkaError?
-    }
-
     /// What has been judged for one request.
     package struct Verdicts: Sendable {
-        package fileprivate(set) var byChange: [TopicChange: Verdict] = [:]
+        /// The refusal of each change; nil if all let it pass.
+        package fileprivate(set) var byChange: [TopicChange: KafkaError?] = [:]
         fileprivate var rounds = 0
     }
 
@@ -72,10 +67,10 @@ package final class TopicPolicyReview: Sendable {
             guard !isOver.isClaimed else { return }
             var verdicts = known
             verdicts.rounds += 1
-            for change in changes where verdicts.byChange[change] == nil {
+            for change in changes where !verdicts.byChange.keys.contains(change) {
                 var whole = change
                 whole.defaults = defaults
-                verdicts.byChange[change] = Verdict(refusal: refusal(of: whole, for: asker))
+                verdicts.byChange.updateValue(refusal(of: whole, for: asker), forKey: change)
             }
             guard isOver.claim() else { return }
             patience.cancel()
@@ -99,15 +94,12 @@ package final class TopicPolicyReview: Sendable {
 
     private func refusal(_ error: PluginError, by policy: String, _ topic: String) -> KafkaError {
         let message = "\(error.message) (topic policy '\(policy)')"
-        switch error.remedy {
-        case .reject: return KafkaError(.policyViolation, message)
-        case .retry: return .again(message)
-        case .fallBack:
+        if error.remedy == .fallBack {
             note(
                 "a topic policy cannot judge, and what it would judge is refused", topic,
                 ["policy": "\(policy)", "reason": "\(error.message)"])
-            return KafkaError(.policyViolation, message)
         }
+        return error.remedy == .retry ? .again(message) : KafkaError(.policyViolation, message)
     }
 
     /// Notes that a topic was refused to somebody who is not told why.
