@@ -11,7 +11,7 @@ package struct MetadataLoader: Sendable {
     /// The records of a transaction whose end has not come.
     private(set) var open: [MetadataRecord]?
 
-    private let schemas: ConfigSchemas
+    let schemas: ConfigSchemas
 
     /// - Parameter schemas: by which configs are spelled.
     package init(schemas: ConfigSchemas = .kafka) {

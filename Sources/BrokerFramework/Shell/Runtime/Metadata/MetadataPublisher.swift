@@ -11,7 +11,6 @@ package final class MetadataPublisher {
     package typealias Subscriber = @Sendable (MetadataDelta, MetadataImage) -> Void
 
     private let log: MetadataLog
-    private let schemas: ConfigSchemas
     private let subscribers: [Subscriber]
     private var loader: MetadataLoader
     private var hasBegun = false
@@ -19,7 +18,6 @@ package final class MetadataPublisher {
     /// - Parameter schemas: by which configs are spelled.
     package init(log: MetadataLog, schemas: ConfigSchemas = .kafka, subscribers: [Subscriber]) {
         self.log = log
-        self.schemas = schemas
         self.subscribers = subscribers
         loader = MetadataLoader(schemas: schemas)
     }
@@ -38,7 +36,7 @@ package final class MetadataPublisher {
     /// Goes over to what a snapshot says.
     func load(_ snapshot: MetadataSnapshotName) throws {
         let before = image
-        loader = MetadataLoader(schemas: schemas)
+        loader = MetadataLoader(schemas: loader.schemas)
         try log.snapshots.load(snapshot, into: &loader)
         publish(MetadataDelta(from: before, to: image))
     }

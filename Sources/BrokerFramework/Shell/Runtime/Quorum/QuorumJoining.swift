@@ -20,7 +20,6 @@ final class QuorumJoining: Sendable {
     /// Whether its configuration takes it for a voter.
     private let isNamed: Bool
     private let controller: ControllerDriver
-    private let timers: Timers
     private let logger: Logger
     private let registration: ControllerRegistrationRequest
     private let awaitsVote: Atomic<Bool>
@@ -55,7 +54,6 @@ final class QuorumJoining: Sendable {
         awaitsVote = Atomic(config.isController && joins)
         isNamed = !config.list("controller.quorum.voters").isEmpty
         self.controller = controller
-        timers = basis.threads.timers
         logger = basis.logger
     }
 
@@ -179,6 +177,6 @@ final class QuorumJoining: Sendable {
         if isPausing.exchange(true, ordering: .relaxed) { return }
         let pause = pauseMilliseconds.load(ordering: .relaxed)
         pauseMilliseconds.store(min(2 * pause, 1000), ordering: .relaxed)
-        _ = timers.schedule(afterMilliseconds: pause) { [weak self] in self?.begin() }
+        _ = controller.timers.schedule(afterMilliseconds: pause) { [weak self] in self?.begin() }
     }
 }

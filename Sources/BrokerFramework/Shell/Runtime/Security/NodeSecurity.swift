@@ -12,8 +12,6 @@ struct NodeSecurity: Sendable {
     let brokers: OutboundSecurity
     /// Towards controllers.
     let controllers: OutboundSecurity
-    private let config: BrokerConfig
-    private let plugins: BrokerPlugins
     /// By listener.
     private let servers: [String: Encryption]
     private let clients: [(listener: String, encryption: Encryption)]
@@ -28,8 +26,6 @@ struct NodeSecurity: Sendable {
     init(
         _ config: BrokerConfig, _ plugins: BrokerPlugins, listeners: [String], world: World, logger: Logger
     ) throws(BrokerStartError) {
-        self.config = config
-        self.plugins = plugins
         do throws(PluginError) {
             var servers: [String: Encryption] = [:]
             for listener in listeners {
@@ -137,11 +133,11 @@ struct NodeSecurity: Sendable {
     ) throws(BrokerStartError) -> ListenerSecurity {
         do throws(PluginError) {
             var security = ListenerSecurity()
-            security.securityProtocol = try config.securityProtocol(of: name)
+            security.securityProtocol = try basis.config.securityProtocol(of: name)
             if let encryption = servers[name] { security.encryption = { encryption.endpoint } }
             var mechanisms: [String: ServerLogins.Offer] = [:]
             if security.securityProtocol.usesSASL {
-                for (name, (mechanism, options)) in try Self.mechanisms(for: name, config, plugins) {
+                for (name, (mechanism, options)) in try Self.mechanisms(for: name, basis.config, basis.plugins) {
                     let use = basis.directory.containment.use(.saslMechanism, name.lowercased(), topic: nil)
                     mechanisms[name] = (mechanism, options, use)
                 }
