@@ -80,9 +80,7 @@ struct HandlerList {
         table.add(DescribeGroupsHandler(groups: groups))
         table.add(ListGroupsHandler(groups: groups))
         table.add(DeleteGroupsHandler(groups: groups, threads: threads.side))
-        table.add(
-            ConsumerGroupHeartbeatHandler(
-                groups: groups, metadata: metadata, config: config, threads: threads.side, world: world))
+        table.add(ConsumerGroupHeartbeatHandler(basis, data))
         table.add(ConsumerGroupDescribeHandler(groups: groups, metadata: metadata))
         table.add(OffsetDeleteHandler(groups: groups, metadata: metadata))
     }

@@ -20,15 +20,10 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
     private let world: World
     private static let busy = KafkaError(.coordinatorLoadInProgress, "Patterns are being looked up; try again.")
 
-    init(
-        groups: GroupCoordinator, metadata: MetadataCache, config: BrokerConfig, threads: any WorkThreads, world: World
-    ) {
-        self.groups = groups
-        self.metadata = metadata
-        self.config = config
-        isServed = config.list("group.coordinator.rebalance.protocols").contains("consumer")
-        searches = (SharedLane(threads), SharedLane(threads))
-        self.world = world
+    init(_ basis: BrokerBasis, _ data: BrokerData) {
+        (groups, metadata, config, world) = (data.groups, data.metadata, basis.config, basis.world)
+        isServed = basis.config.list("group.coordinator.rebalance.protocols").contains("consumer")
+        searches = (SharedLane(basis.threads.side), SharedLane(basis.threads.side))
     }
 
     func actions(for request: ConsumerGroupHeartbeatRequest) -> [AuthorizableAction] {
