@@ -1,7 +1,9 @@
 import BrokerModel
 import BrokerPluginAPI
 import BrokerTestKit
+import BrokerWorld
 import Codecs
+import Logging
 import NIOCore
 import Testing
 
@@ -25,6 +27,8 @@ private struct Chosen: RecordFilter {
 
 @Suite struct RewritePassTests {
     private let codecs = TopicCodecs(CodecRegistry(BuiltInCodecs.all))
+    private let use = PluginContainment(world: TestWorld().world, logger: Logger(label: "test"))
+        .use(.cleanupPolicy, "chosen", topic: nil)
 
     @Test(arguments: [CompressionType.none, .lz4])
     func `a batch with tombstones notes when they may go, once, and keeps their times`(_ codec: CompressionType) throws
@@ -90,8 +94,7 @@ private struct Chosen: RecordFilter {
         _ filter: Chosen, aborted: [AbortedTransaction] = [], producers: [ProducerState] = [],
         markers: RewritePass.Markers? = nil
     ) -> RewritePass {
-        RewritePass(
-            filter, aborted: aborted, codecs: codecs, producers: producers, markers: markers)
+        RewritePass(filter, use: use, aborted: aborted, codecs: codecs, producers: producers, markers: markers)
     }
 
     /// A producer that the log remembers, whose last batch was this.
@@ -155,8 +158,7 @@ private struct Chosen: RecordFilter {
 
     @Test func `the last batch of a log stays, though empty, until another follows`() throws {
         for (logEnd, stays) in [(Offset(2), true), (3, false)] {
-            var pass = RewritePass(
-                Chosen(kept: []), aborted: [], codecs: codecs, logEnd: logEnd)
+            var pass = RewritePass(Chosen(kept: []), use: use, aborted: [], codecs: codecs, logEnd: logEnd)
             let last = try batch(0, 2)
             _ = pass.observe(last)
             let left = pass.left(of: last)
@@ -164,7 +166,7 @@ private struct Chosen: RecordFilter {
             guard let left else { continue }
             let empty = try RecordBatch(left)
             #expect(empty.header.recordCount == 0 && empty.header.nextOffset == 2)
-            var later = RewritePass(Chosen(kept: []), aborted: [], codecs: codecs, logEnd: 5)
+            var later = RewritePass(Chosen(kept: []), use: use, aborted: [], codecs: codecs, logEnd: 5)
             _ = later.observe(empty)
             let nothing = later.left(of: empty)
             #expect(nothing == nil)

@@ -11,7 +11,7 @@ package import NIOCore
 /// ``end`` were judged would miss it. Source: what Kafka's cleaner keeps of a batch.
 package struct RewritePass {
     private var filter: any RecordFilter
-    private let use: PluginUse?
+    private let use: PluginUse
     private let codecs: TopicCodecs
     /// By producer, in the order of the log.
     private let aborted: [ProducerID: [ClosedRange<Offset>]]
@@ -47,7 +47,7 @@ package struct RewritePass {
     ///   - use: what the filter's calls are counted for, a batch at a time.
     ///   - aborted: the transactions in the pass that were aborted: their records go.
     package init(
-        _ filter: any RecordFilter, use: PluginUse? = nil, aborted: [AbortedTransaction], codecs: TopicCodecs,
+        _ filter: any RecordFilter, use: PluginUse, aborted: [AbortedTransaction], codecs: TopicCodecs,
         producers: [ProducerState] = [], markers: Markers? = nil, logEnd: Offset = .max
     ) {
         self.filter = filter
@@ -173,29 +173,20 @@ package struct RewritePass {
         _ records: RecordSequence?, of header: RecordBatchHeader, _ body: (inout RewritePass, Record) -> Bool
     ) -> Int? {
         guard var rest = records else { return 0 }
-        let horizon = keepsTombstones ? nil : header.deleteHorizon
+        let (use, horizon) = (self.use, keepsTombstones ? nil : header.deleteHorizon)
         var (count, goesOn) = (0, true)
         while goesOn {
-            let mayWork = contained { pass in
-                if count == 0 { pass.filter.begin(deleteHorizon: horizon) }
+            let outcome = use.call { () throws(Never) -> Void in
+                if count == 0 { filter.begin(deleteHorizon: horizon) }
                 repeat {
                     guard let record = try? rest.next() else { return goesOn = false }
                     count += 1
-                    goesOn = body(&pass, record)
+                    goesOn = body(&self, record)
                 } while goesOn && count % Self.recordCountAtOnce != 0
             }
-            guard mayWork else { return nil }
+            guard case .answer = outcome else { return nil }
         }
         return count
-    }
-
-    /// Lets the filter work; answers false if it may not.
-    private mutating func contained(_ body: (inout RewritePass) -> Void) -> Bool {
-        guard let use else {
-            body(&self)
-            return true
-        }
-        return use.call({ () throws(Never) in body(&self) }).value != nil
     }
 
     /// Whether a batch belongs to an aborted transaction, so that all of its records go.
