@@ -7,6 +7,8 @@ import Synchronization
 
 /// What a broker does from time to time: flushes that are due, checkpoints, retention, removals.
 final class PeriodicTasks: Sendable {
+    private typealias StorageWork = @Sendable (PeriodicTasks, DirectoryLogs) throws -> Void
+
     private let config: BrokerConfig
     private let data: BrokerData
     private let inSync: InSyncReplicas
@@ -35,7 +37,12 @@ final class PeriodicTasks: Sendable {
         }
         begin("reserve", in: data.storages.main) { $0.keepReserve() }
         every(5000, "reserve") { $0.keepReserve() }
-        let retain: @Sendable () -> Void = { [weak self] in self?.beginRetention() }
+        let retain: @Sendable () -> Void = { [weak self] in
+            self?.beginInEach("retention") { tasks, logs in
+                tasks.touchForgotten(in: logs)
+                tasks.cleanAside(in: logs, looksAtRecords: false)
+            }
+        }
         let first = threads.timers.schedule(afterMilliseconds: config.long("log.initial.task.delay.ms"), retain)
         let later = threads.timers.every(milliseconds: config.long("log.retention.check.interval.ms"), retain)
         tasks.withLock { $0 += [first, later] }
@@ -71,22 +78,11 @@ final class PeriodicTasks: Sendable {
         cleaning.withLock { cleaning in
             guard cleaning?.milliseconds != milliseconds, !isStopped.load(ordering: .relaxed) else { return }
             cleaning?.timer.cancel()
-            let timer = threads.timers.every(milliseconds: milliseconds) { [weak self] in self?.beginCleaning() }
+            let timer = threads.timers.every(milliseconds: milliseconds) { [weak self] in
+                self?.beginInEach("cleaning") { $0.cleanAside(in: $1, looksAtRecords: true) }
+            }
             cleaning = (milliseconds, timer)
         }
-    }
-
-    private func beginRetention() {
-        for logs in data.storages.open {
-            begin("retention", in: logs) { tasks in
-                tasks.touchForgotten(in: logs)
-                tasks.cleanAside(in: logs, looksAtRecords: false)
-            }
-        }
-    }
-
-    private func beginCleaning() {
-        for logs in data.storages.open { begin("cleaning", in: logs) { $0.cleanAside(in: logs, looksAtRecords: true) } }
     }
 
     private func keepReserve() {
@@ -114,15 +110,14 @@ final class PeriodicTasks: Sendable {
     }
 
     /// Does `work` from time to time for each storage, where that one is called.
-    private func every(
-        _ milliseconds: Int64, _ name: String, _ work: @escaping @Sendable (PeriodicTasks, DirectoryLogs) throws -> Void
-    ) {
+    private func every(_ milliseconds: Int64, _ name: String, _ work: @escaping StorageWork) {
         guard milliseconds > 0 else { return }
-        let task = threads.timers.every(milliseconds: milliseconds) { [weak self] in
-            guard let self else { return }
-            for logs in data.storages.open { begin(name, in: logs) { try work($0, logs) } }
-        }
+        let task = threads.timers.every(milliseconds: milliseconds) { [weak self] in self?.beginInEach(name, work) }
         tasks.withLock { $0.append(task) }
+    }
+
+    private func beginInEach(_ name: String, _ work: @escaping StorageWork) {
+        for logs in data.storages.open { begin(name, in: logs) { try work($0, logs) } }
     }
 
     /// Runs `work` soon, unless what has that name still runs.
