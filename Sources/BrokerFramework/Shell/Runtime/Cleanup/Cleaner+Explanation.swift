@@ -8,16 +8,8 @@ internal import BrokerWire
 extension Cleaner {
     typealias Verdict = ExplainCleanupResponse.PolicyVerdict
 
-    /// What each policy does with the record at an offset; nil while the log is being cleaned.
-    func explain(_ offset: Offset, of partition: Partition, by policies: [ContainedCleanupPolicy]) throws -> [Verdict]?
-    {
-        let mayGoOn = patience(for: partition)
-        return try partition.log.inspect {
-            try policies.map { try explain(offset, of: partition, by: $0, while: mayGoOn) }
-        }
-    }
-
-    private func explain(
+    /// What a policy does with the record at an offset.
+    func explain(
         _ offset: Offset, of partition: Partition, by policy: ContainedCleanupPolicy,
         while mayGoOn: @escaping () -> Bool
     ) throws -> Verdict {

@@ -12,19 +12,19 @@ extension Cleaner {
     /// Clients wait for half a minute.
     private static var patienceMilliseconds: Int64 { 20_000 }
 
-    /// What each policy would take away from a partition's log as it is; nil while the log is being cleaned.
-    func plan(_ partition: Partition, by policies: [ContainedCleanupPolicy]) throws -> [PolicyPlan]? {
-        let mayGoOn = patience(for: partition)
-        return try partition.log.inspect { try policies.map { try plan(partition, by: $0, while: mayGoOn) } }
-    }
-
-    /// Answers no when the time for an answer is over, or the cleaner wants the log.
-    func patience(for partition: Partition) -> () -> Bool {
+    /// What `look` finds with each policy; nil while the log is being cleaned. It is handed what answers no when the time for an
+    /// answer is over, or the cleaner wants the log.
+    func inspect<Finding>(
+        _ partition: Partition, by policies: [ContainedCleanupPolicy],
+        _ look: (ContainedCleanupPolicy, @escaping () -> Bool) throws -> Finding
+    ) throws -> [Finding]? {
         let end = world.monotonicMilliseconds + Self.patienceMilliseconds
-        return { world.monotonicMilliseconds < end && !partition.log.mustBeCleaned }
+        let mayGoOn: () -> Bool = { world.monotonicMilliseconds < end && !partition.log.mustBeCleaned }
+        return try partition.log.inspect { try policies.map { try look($0, mayGoOn) } }
     }
 
-    private func plan(
+    /// What a policy would take away from a partition's log as it is.
+    func plan(
         _ partition: Partition, by policy: ContainedCleanupPolicy, while mayGoOn: @escaping () -> Bool
     ) throws -> PolicyPlan {
         var view = try describe(partition, for: policy)

@@ -100,7 +100,9 @@ extension PlanCleanupRequest: CleanupRequest {
     func answer(
         for partition: Partition, _ settings: TopicSettings, _ cleaner: Cleaner
     ) throws -> PlanCleanupResponse? {
-        try cleaner.plan(partition, by: settings.plugins.cleanupPolicies).map { PlanCleanupResponse(policies: $0) }
+        try cleaner.inspect(partition, by: settings.plugins.cleanupPolicies) {
+            try cleaner.plan(partition, by: $0, while: $1)
+        }.map { PlanCleanupResponse(policies: $0) }
     }
 }
 
@@ -120,7 +122,9 @@ extension ExplainCleanupRequest: CleanupRequest {
         let placement = try partition.record(at: offset).flatMap { record in
             settings.plugins.partitioner?.explain(record, in: partition.topic, of: settings.plugins.partitionCount())
         }
-        return try cleaner.explain(offset, of: partition, by: settings.plugins.cleanupPolicies).map {
+        return try cleaner.inspect(partition, by: settings.plugins.cleanupPolicies) {
+            try cleaner.explain(offset, of: partition, by: $0, while: $1)
+        }.map {
             ExplainCleanupResponse(
                 inActiveSegment: offset >= log.activeBaseOffset, placement: placement, policies: $0)
         }
