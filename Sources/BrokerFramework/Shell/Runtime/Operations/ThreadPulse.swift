@@ -22,10 +22,7 @@ final class ThreadPulse: Sendable {
     /// Puts the question, unless one is open.
     func ask() {
         let now = world.monotonicMilliseconds
-        let isOpen = askedAt.withLock { askedAt in
-            defer { if askedAt == nil { askedAt = now } }
-            return askedAt != nil
-        }
+        let isOpen = askedAt.withLock { exchange(&$0, with: $0 ?? now) } != nil
         if !isOpen { eventLoop.execute { [self] in askedAt.withLock { $0 = nil } } }
     }
 
