@@ -16,18 +16,8 @@ struct TimeSpan: ExpressibleByArgument, Hashable, Sendable {
 
     /// Weeks and days, then behind a `T` hours, minutes and seconds; each at most once, in this order.
     private static func iso(_ text: String) -> Int64? {
-        let parts = text.dropFirst().split(separator: "T", maxSplits: 1, omittingEmptySubsequences: false)
-        var short = ""
-        for (part, units) in zip(parts, ["WD", "HMS"]) {
-            var rest = part
-            for unit in units {
-                let count = rest.prefix(while: { $0.isNumber }).count
-                guard count > 0, rest.dropFirst(count).first == unit else { continue }
-                short += rest.prefix(count + 1).lowercased()
-                rest = rest.dropFirst(count + 1)
-            }
-            guard rest.isEmpty else { return nil }
-        }
-        return text.last == "T" ? nil : HumanUnits.milliseconds(short)
+        let form = /P(\d+W)?(\d+D)?(T(\d+H)?(\d+M)?(\d+S)?)?/
+        guard text.wholeMatch(of: form) != nil, text.last != "T" else { return nil }
+        return HumanUnits.milliseconds(text.filter { $0 != "P" && $0 != "T" }.lowercased())
     }
 }
