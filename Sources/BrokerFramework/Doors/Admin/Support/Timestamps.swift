@@ -29,21 +29,17 @@ enum Timestamps {
 
     /// `2026-03-01T12:30:15.250Z`; years beyond four digits get as many as they need.
     static func format(_ timestamp: Timestamp) -> String {
-        var days = timestamp.milliseconds / 86_400_000
-        var rest = timestamp.milliseconds % 86_400_000
-        if rest < 0 {
-            rest += 86_400_000
-            days -= 1
-        }
-        var (seconds, date) = (time_t(days * 86_400), tm())
+        let (whole, rest) = timestamp.milliseconds.quotientAndRemainder(dividingBy: 1000)
+        var (seconds, date) = (time_t(rest < 0 ? whole - 1 : whole), tm())
         gmtime_r(&seconds, &date)
-        let (year, month, day) = (Int64(date.tm_year) + 1900, Int64(date.tm_mon) + 1, Int64(date.tm_mday))
-        let time = "\(pad(rest / 3_600_000)):\(pad(rest / 60_000 % 60)):\(pad(rest / 1000 % 60)).\(pad(rest % 1000, 3))"
+        let (year, month, day) = (date.tm_year + 1900, date.tm_mon + 1, date.tm_mday)
+        let fraction = Int32(rest < 0 ? rest + 1000 : rest)
+        let time = "\(pad(date.tm_hour)):\(pad(date.tm_min)):\(pad(date.tm_sec)).\(pad(fraction, 3))"
         let sign = year < 0 ? "-" : ""
         return "\(sign)\(pad(abs(year), 4))-\(pad(month))-\(pad(day))T\(time)Z"
     }
 
-    private static func pad(_ number: Int64, _ width: Int = 2) -> String {
+    private static func pad(_ number: Int32, _ width: Int = 2) -> String {
         let text = "\(number)"
         return String(repeating: "0", count: max(0, width - text.count)) + text
     }
