@@ -19,21 +19,15 @@ enum GluedOptions {
     static func separated(_ arguments: [String]) -> [String] {
         guard let command = arguments.first, !command.hasPrefix("-") else { return arguments }
         let options = (valued[command] ?? [:]).merging(common) { own, _ in own }
-        var separated = [command]
+        var separated = arguments
         var isValue = false
-        var rest = arguments.dropFirst()
-        while let argument = rest.popFirst() {
-            if argument == "--" { return separated + [argument] + rest }
-            guard !isValue, argument.hasPrefix("-"), let letter = argument.dropFirst().first,
-                let option = options[letter]
-            else {
-                separated.append(argument)
-                isValue = false
-                continue
-            }
+        for (index, argument) in arguments.prefix(while: { $0 != "--" }).enumerated() {
+            let letter: Character? = !isValue && argument.hasPrefix("-") ? argument.dropFirst().first : nil
+            let option = letter.flatMap { options[$0] }
             let value = argument.dropFirst(2)
-            isValue = value.isEmpty
-            separated.append(isValue ? argument : "--\(option)=\(letter == "b" ? value.drop { $0 == "=" } : value)")
+            isValue = option != nil && value.isEmpty
+            guard let option, !isValue else { continue }
+            separated[index] = "--\(option)=\(letter == "b" ? value.drop { $0 == "=" } : value)"
         }
         return separated
     }
