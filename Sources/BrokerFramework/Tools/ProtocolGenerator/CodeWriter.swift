@@ -9,8 +9,7 @@ struct CodeWriter {
 
     /// Writes `head {`, what `body` writes, and `}`.
     mutating func block(_ head: String, _ body: (inout CodeWriter) -> Void) {
-        line(head + " {")
-        indented(body)
+        indented(below: head + " {", body)
         line("}")
     }
 
@@ -23,10 +22,16 @@ struct CodeWriter {
         }
     }
 
-    /// Moves what `body` writes one step in.
-    mutating func indented(_ body: (inout CodeWriter) -> Void) {
+    /// Writes `head`, and one step in what `body` writes.
+    mutating func indented(below head: String, _ body: (inout CodeWriter) -> Void) {
+        line(head)
         depth += 1
         body(&self)
         depth -= 1
+    }
+
+    /// The same for plain lines.
+    mutating func indented(below head: String, lines: [String]) {
+        indented(below: head) { code in for text in lines { code.line(text) } }
     }
 }

@@ -116,8 +116,7 @@ struct FieldCode {
         }
         let nullableWrite = "try writer.\(nullableMethod)(\(value), \(arguments(flexible)))"
         guard let condition = condition(nullable, inside: field.versions) else { return code.line(nullableWrite) }
-        code.line("if \(condition) {")
-        code.indented { $0.line(nullableWrite) }
+        code.indented(below: "if \(condition) {", lines: [nullableWrite])
         code.block("} else") {
             $0.line("try writer.\(method)(WireWriter.required(\(value), \(label)), \(arguments(flexible)))")
         }

@@ -68,10 +68,8 @@ struct IndexCode {
                 switching: "number"
             ) { code in
                 for record in records {
-                    code.line("case \(record.name).recordType:")
-                    code.indented {
-                        $0.line("self = .\(record.member)(try \(record.name)(from: &reader, version: version))")
-                    }
+                    let read = "self = .\(record.member)(try \(record.name)(from: &reader, version: version))"
+                    code.indented(below: "case \(record.name).recordType:", lines: [read])
                 }
                 code.line("default: return nil")
             }
@@ -95,10 +93,8 @@ struct IndexCode {
                 code.line("let type = try CoordinatorRecordFrame.recordType(ofKey: key)")
                 code.line("switch type {")
                 for record in records {
-                    code.line("case \(record.stem)Key.recordType:")
-                    code.indented {
-                        $0.line("self = .\(record.member)(")
-                        $0.indented {
+                    code.indented(below: "case \(record.stem)Key.recordType:") {
+                        $0.indented(below: "self = .\(record.member)(") {
                             $0.line("try CoordinatorRecordFrame.decodeKey(\(record.stem)Key.self, key),")
                             $0.line("try CoordinatorRecordFrame.decodeValue(\(record.stem)Value.self, value))")
                         }
@@ -118,10 +114,8 @@ struct IndexCode {
             code.block("public func encodedValue(version: Int16) throws(WireError) -> ByteBuffer?", switching: "self") {
                 code in
                 for record in records {
-                    code.line("case .\(record.member)(_, let value):")
-                    code.indented {
-                        $0.line("try CoordinatorRecordFrame.encodeValue(value, version: version)")
-                    }
+                    let write = "try CoordinatorRecordFrame.encodeValue(value, version: version)"
+                    code.indented(below: "case .\(record.member)(_, let value):", lines: [write])
                 }
                 code.line("case .unknown(let type): throw CoordinatorRecordFrame.unknownType(type)")
             }
@@ -131,10 +125,8 @@ struct IndexCode {
     func registry(to code: inout CodeWriter) {
         code.line("/// Every message, for tools that treat them all alike.")
         code.block("public enum WireRegistry") { code in
-            code.line("public static let messages: [any WireMessage.Type] = [")
-            code.indented { code in
-                for message in schemas.flatMap(\.messages) { code.line("\(message.name).self,") }
-            }
+            let types = schemas.flatMap(\.messages).map { "\($0.name).self," }
+            code.indented(below: "public static let messages: [any WireMessage.Type] = [", lines: types)
             code.line("]")
         }
     }

@@ -101,14 +101,9 @@ struct MessageCode {
         if keepsUnknownTags { code.line("public var unknownTaggedFields: [UnknownTaggedField]") }
         var parameters = fields.map { "\(Names.escaped($0.property)): \($0.declaredType) = \($0.defaultValue)" }
         if keepsUnknownTags { parameters.append("unknownTaggedFields: [UnknownTaggedField] = []") }
-        guard !parameters.isEmpty else { return code.line("public init() {}") }
+        guard let last = parameters.last else { return code.line("public init() {}") }
         code.line()
-        code.line("public init(")
-        code.indented { code in
-            for (index, parameter) in parameters.enumerated() {
-                code.line(parameter + (index + 1 < parameters.count ? "," : ""))
-            }
-        }
+        code.indented(below: "public init(", lines: parameters.dropLast().map { $0 + "," } + [last])
         code.block(")") { code in
             for field in fields { code.line("self.\(field.property) = \(Names.escaped(field.property))") }
             if keepsUnknownTags { code.line("self.unknownTaggedFields = unknownTaggedFields") }
@@ -209,15 +204,11 @@ struct MessageCode {
                 code.line("switch tag {")
                 for (tag, field) in tagged {
                     let guardClause = field.presence.map { " where \($0)" } ?? ""
-                    code.line("case \(tag)\(guardClause):")
-                    code.indented { $0.line("self.\(field.property) = try \(field.read("true"))") }
+                    let read = "self.\(field.property) = try \(field.read("true"))"
+                    code.indented(below: "case \(tag)\(guardClause):", lines: [read])
                 }
-                code.line("default:")
-                code.indented {
-                    $0.line(
-                        keepsUnknownTags
-                            ? "self.unknownTaggedFields.append(try reader.unknownTag(tag))" : "reader.skipTag()")
-                }
+                let keep = "self.unknownTaggedFields.append(try reader.unknownTag(tag))"
+                code.indented(below: "default:", lines: [keepsUnknownTags ? keep : "reader.skipTag()"])
                 code.line("}")
                 code.line("try reader.endTag(&tags)")
             }
@@ -236,8 +227,7 @@ struct MessageCode {
                 if field.field.isIgnorable {
                     code.block("if \(presence)") { field.write(flexible, to: &$0) }
                 } else {
-                    code.line("if \(presence) {")
-                    code.indented { field.write(flexible, to: &$0) }
+                    code.indented(below: "if \(presence) {") { field.write(flexible, to: &$0) }
                     code.block("} else if \(field.differsFromDefault)") { $0.line(refusal) }
                 }
             } else {
@@ -265,8 +255,7 @@ struct MessageCode {
             code.line("try writer.endTags(&tags\(keepsUnknownTags ? ", self.unknownTaggedFields" : ""))")
         }
         guard keepsUnknownTags, !alwaysFlexible else { return whenFlexible(&code, body) }
-        code.line("if flexible {")
-        code.indented(body)
+        code.indented(below: "if flexible {", body)
         code.block("} else if !self.unknownTaggedFields.isEmpty") {
             $0.line("throw WireWriter.unrepresentable(\"tagged fields\")")
         }
