@@ -154,22 +154,18 @@ struct MessageCode {
     private func coding(_ structure: Structure, access: String, to code: inout CodeWriter) {
         let isMessage = access == "public"
         let signature = isMessage ? "version: Int16" : "version: Int16, flexible: Bool"
-        if !isMessage { code.line("@inline(never)") }
-        code.block("\(access) init(from reader: inout WireReader, \(signature)) throws(WireError)") { code in
-            if isMessage { flexibility(to: &code) }
-            reading(structure, to: &code)
+        func method(_ head: String, to code: inout CodeWriter, _ body: (inout CodeWriter) -> Void) {
+            if !isMessage { code.line("@inline(never)") }
+            code.block("\(access) \(head), \(signature)) throws(WireError)") { code in
+                if isMessage, !alwaysFlexible, let first = message.firstFlexible {
+                    code.line("let flexible = version >= \(first)")
+                }
+                body(&code)
+            }
         }
+        method("init(from reader: inout WireReader", to: &code) { reading(structure, to: &$0) }
         code.line()
-        if !isMessage { code.line("@inline(never)") }
-        code.block("\(access) func encode(to writer: inout WireWriter, \(signature)) throws(WireError)") { code in
-            if isMessage { flexibility(to: &code) }
-            writing(structure, to: &code)
-        }
-    }
-
-    private func flexibility(to code: inout CodeWriter) {
-        guard !alwaysFlexible, let first = message.firstFlexible else { return }
-        code.line("let flexible = version >= \(first)")
+        method("func encode(to writer: inout WireWriter", to: &code) { writing(structure, to: &$0) }
     }
 
     private func whenFlexible(_ code: inout CodeWriter, _ body: (inout CodeWriter) -> Void) {
