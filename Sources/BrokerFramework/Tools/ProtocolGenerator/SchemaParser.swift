@@ -16,8 +16,8 @@ package struct SchemaParser {
     }
 
     private let file: String
-    private var lines: [Line] = []
-    private var next = 0
+    /// Those that are still to be read.
+    private var lines: ArraySlice<Line> = []
 
     package static func parse(_ text: String, file: String) throws -> Schema {
         var parser = try SchemaParser(text, file: file)
@@ -35,17 +35,15 @@ package struct SchemaParser {
         }
     }
 
-    private func failure(_ line: Line?, _ problem: String) -> SchemaError {
-        SchemaError(file: file, line: line?.number ?? lines.last?.number ?? 0, problem: problem)
+    private func failure(_ line: Line, _ problem: String) -> SchemaError {
+        SchemaError(file: file, line: line.number, problem: problem)
     }
 
     private mutating func schema() throws -> Schema {
-        guard let head = lines.first else { throw failure(nil, "empty file") }
+        guard let head = lines.popFirst() else { throw SchemaError(file: file, line: 0, problem: "empty file") }
         var heads: [String: Line] = [:]
-        next = 1
-        while next < lines.count, lines[next].depth == 0, lines[next].words.count > 1 {
-            heads[lines[next].words[0]] = lines[next]
-            next += 1
+        while let line = lines.first, line.depth == 0, line.words.count > 1 {
+            heads[line.words[0]] = lines.removeFirst()
         }
         guard let versionsLine = heads["versions"],
             let versions = Self.span(versionsLine.words[1], within: VersionSpan(first: 0, last: .max))
@@ -78,13 +76,11 @@ package struct SchemaParser {
         let name = words[words[0] == "coordinator" ? 2 : 1]
         var schema = Schema(name: name, kind: kind, versions: versions, firstFlexible: firstFlexible, messages: [])
         schema.isInUse = heads["swift"]?.words[1] != "none"
-        while next < lines.count { schema.messages.append(try section(of: schema)) }
+        while let line = lines.popFirst() { schema.messages.append(try section(line, of: schema)) }
         return schema
     }
 
-    private mutating func section(of schema: Schema) throws -> Message {
-        let line = lines[next]
-        next += 1
+    private mutating func section(_ line: Line, of schema: Schema) throws -> Message {
         guard line.depth == 0, line.words.count == 1 else { throw failure(line, "expected a section") }
         let part: (ending: String, role: Message.Role) =
             switch (line.words[0], schema.kind) {
@@ -110,22 +106,21 @@ package struct SchemaParser {
 
     private mutating func fields(depth: Int, versions: VersionSpan, into message: inout Message) throws -> [Field] {
         var fields: [Field] = []
-        while next < lines.count, lines[next].depth == depth {
-            let line = lines[next]
-            next += 1
+        while lines.first?.depth == depth {
+            let line = lines.removeFirst()
             guard line.words.count >= 2 else { throw failure(line, "a field needs a type") }
             if line.words[0] == "struct" {
                 try define(line.words[1], at: line, versions: message.versions, into: &message)
                 continue
             }
             let field = try field(line, within: versions)
-            if next < lines.count, lines[next].depth > depth {
+            if let next = lines.first, next.depth > depth {
                 guard let name = Self.structureName(field.type) else { throw failure(line, "not a struct") }
                 try define(name, at: line, versions: field.versions, into: &message)
             }
             fields.append(field)
         }
-        if next < lines.count, lines[next].depth > depth { throw failure(lines[next], "too deep") }
+        if let next = lines.first, next.depth > depth { throw failure(next, "too deep") }
         return fields
     }
 
