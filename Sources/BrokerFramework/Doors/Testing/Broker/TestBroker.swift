@@ -60,7 +60,9 @@ public final class TestBroker: Sendable {
         self.membership = membership
         let virtualClock = clock.makeClock()
         let world = virtualClock?.world ?? .system
-        var defaults = Self.defaults(hasVirtualClock: virtualClock != nil)
+        var defaults = Self.defaults
+        // A client that the test holds is not idle because the test lets an hour pass.
+        if virtualClock != nil { defaults["connections.max.idle.ms"] = "-1" }
         if membership != nil { defaults["offsets.topic.replication.factor"] = nil }
         // An address can be only one node's.
         self.config = defaults.merging(config.filter { nodeID == 1 || $0.key != "http.listener" }) { _, given in given }
@@ -111,16 +113,11 @@ public final class TestBroker: Sendable {
         return broker
     }
 
-    private static func defaults(hasVirtualClock: Bool) -> [String: String] {
-        var defaults = [
-            "num.network.threads": "1", "background.threads": "1", "log.dirs": "memory", "http.listener": "off",
-            "group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "1",
-            "offsets.topic.replication.factor": "1",
-        ]
-        // A client that the test holds is not idle because the test lets an hour pass.
-        if hasVirtualClock { defaults["connections.max.idle.ms"] = "-1" }
-        return defaults
-    }
+    private static let defaults: [String: String] = [
+        "num.network.threads": "1", "background.threads": "1", "log.dirs": "memory", "http.listener": "off",
+        "group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "1",
+        "offsets.topic.replication.factor": "1",
+    ]
 
     // MARK: Where it is
 
