@@ -62,7 +62,7 @@ struct FieldCode {
     /// The condition that the field is missing; only meaningful when `presence` is not nil.
     var absence: String {
         switch (field.versions.first > enclosing.first, field.versions.last < enclosing.last) {
-        case (true, true): "version < \(field.versions.first) || version > \(field.versions.last)"
+        case (true, true): "(version < \(field.versions.first) || version > \(field.versions.last))"
         case (true, false): "version < \(field.versions.first)"
         default: "version > \(field.versions.last)"
         }

@@ -217,8 +217,7 @@ struct MessageCode {
             let refusal = "throw WireWriter.unrepresentable(\(field.label))"
             if field.field.tag != nil {
                 guard field.presence != nil, !field.field.isIgnorable else { continue }
-                let absence = field.absence.contains("||") ? "(\(field.absence))" : field.absence
-                code.block("if \(absence), \(field.differsFromDefault)") { $0.line(refusal) }
+                code.block("if \(field.absence), \(field.differsFromDefault)") { $0.line(refusal) }
             } else if let presence = field.presence {
                 if field.field.isIgnorable {
                     code.block("if \(presence)") { field.write(flexible, to: &$0) }

@@ -65,14 +65,13 @@ enum CommandRunner {
         for argument in arguments {
             guard !argument.hasPrefix("-") else { return nil }
             let commands = command.configuration.subcommands
-            if let next = commands.first(where: { $0.names.contains(argument) }) {
-                command = next
-                path += " " + argument
-                continue
+            guard let next = commands.first(where: { $0.names.contains(argument) }) else {
+                return EditDistance.nearest(to: argument, among: commands.flatMap { $0.names }).map {
+                    "Did you mean '\(path) \($0)'?"
+                }
             }
-            return EditDistance.nearest(to: argument, among: commands.flatMap { $0.names }).map {
-                "Did you mean '\(path) \($0)'?"
-            }
+            command = next
+            path += " " + argument
         }
         return nil
     }

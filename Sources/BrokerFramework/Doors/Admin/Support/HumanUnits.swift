@@ -14,13 +14,12 @@ enum HumanUnits {
     static func milliseconds(_ text: String) -> Int64? {
         var total: Int64 = 0
         var rest = text[...]
-        guard !rest.isEmpty else { return nil }
-        while !rest.isEmpty {
+        repeat {
             let next = rest.drop(while: \.isNumber).drop { !$0.isNumber }
             guard let part = amount(rest[..<next.startIndex], in: durations), part <= .max - total else { return nil }
             total += part
             rest = next
-        }
+        } while !rest.isEmpty
         return total
     }
 
