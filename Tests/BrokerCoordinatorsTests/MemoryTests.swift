@@ -117,16 +117,16 @@ struct MemoryTests {
             bench.producer(bench.begin(id)).map { bench.code(bench.add(Array(0..<count), $0, to: id)) }
                 == ErrorCode.none
         }
-        #expect((20...30).contains((0..<100).prefix { transact("large\($0)", 500) }.count))
-        #expect((0..<100).allSatisfy { transact("small\($0)", 10) })
+        #expect((20...30).contains((0..<100).prefix { transact("large\($0)", 66) }.count))
+        #expect((0..<100).allSatisfy { transact("small\($0)", 1) })
     }
 
     @Test func `idle ids do not stop a large transaction, time and again`() throws {
         let bench = TransactionBench(room: 6_000_000, takenByOthers: 5_900_000)
         for _ in 0..<3 {
             let producer = try #require(bench.producer(bench.begin("large")))
-            #expect(bench.code(bench.add(Array(0..<500), producer, to: "large")) == .concurrentTransactions)
-            #expect(bench.code(bench.add(Array(0..<300), producer, to: "large")) == ErrorCode.none)
+            #expect(bench.code(bench.add(Array(0..<66), producer, to: "large")) == .concurrentTransactions)
+            #expect(bench.code(bench.add(Array(0..<40), producer, to: "large")) == ErrorCode.none)
             bench.end(producer, of: "large")
             bench.deliver()
         }
@@ -173,7 +173,7 @@ struct MemoryTests {
             bench.shard.memory.owner = user
             let producer = try #require(bench.producer(bench.begin(user)))
             bench.shard.memory.owner = "broker"
-            #expect(bench.code(bench.add(Array(0..<100), producer, to: user)) == ErrorCode.none)
+            #expect(bench.code(bench.add(Array(0..<13), producer, to: user)) == ErrorCode.none)
         }
     }
 
@@ -182,7 +182,7 @@ struct MemoryTests {
         for _ in 0..<50 {
             bench.shard.memory.owner = "modest"
             let producer = try #require(bench.producer(bench.begin("t")))
-            #expect(bench.code(bench.add(Array(0..<20), producer, to: "t")) == ErrorCode.none)
+            #expect(bench.code(bench.add(Array(0..<3), producer, to: "t")) == ErrorCode.none)
             bench.end(producer, of: "t")
             bench.shard.memory.owner = ""
             bench.deliver()

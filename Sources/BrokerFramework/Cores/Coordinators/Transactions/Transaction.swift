@@ -62,9 +62,9 @@ package struct Transaction: Hashable, Sendable {
     /// Whether the epoch is the one that shut out the producer: nobody may write in it, since none is left to end that.
     var isSpent: Bool { epoch == .max }
 
-    /// About how much memory it takes under that name.
+    /// About how much memory it takes under that name, with what each of its partitions keeps until it ends.
     func byteCount(as id: String) -> Int {
-        partitions.reduce(Self.idleByteCount(as: id)) { $0 + 60 + $1.topic.utf8.count }
+        partitions.reduce(Self.idleByteCount(as: id)) { $0 + 60 + producerStateByteCount + $1.topic.utf8.count }
     }
 
     static func idleByteCount(as id: String) -> Int { 300 + id.utf8.count + id.listingByteCount }
