@@ -43,7 +43,7 @@ extension Broker {
             let fetched: FetchedPartition
             do { fetched = try await perform(read, on: topic, partition) } catch { throw KafkaError(error) }
             let begun = next
-            guard let records = try fetched.records(from: &next) else { return [] }
+            guard let records = try fetched.records(from: &next, for: "") else { return [] }
             // Markers of transactions, and what was aborted, are no records.
             if !records.isEmpty { return records }
             guard next > begun else { throw KafkaError(.corruptMessage, "There is no whole batch at offset \(begun).") }

@@ -11,7 +11,7 @@ extension FetchedPartition {
     /// The records that were read, without those of aborted transactions; nil if nothing was.
     ///
     /// - Parameter offset: of the first one that is wanted; moves behind the last batch that was looked into.
-    func records(from offset: inout Offset) throws(KafkaError) -> [Record]? {
+    func records(from offset: inout Offset, for owner: String) throws(KafkaError) -> [Record]? {
         let bytes: ByteBuffer?
         switch records {
         case .bytes(let buffer): bytes = buffer
@@ -19,7 +19,7 @@ extension FetchedPartition {
         }
         guard let bytes else { throw KafkaError(.kafkaStorageError, "The records cannot be read.") }
         guard bytes.readableBytes > 0 else { return nil }
-        var place = LargeBatchPlace(for: partition.topic.topic)
+        var place = LargeBatchPlace(for: owner)
         do throws(RecordBatchError) { return try records(in: bytes, from: &offset, &place) } catch {
             do throws(PartitionError) { try place.check() } catch { throw KafkaError(error) }
             throw KafkaError(.corruptMessage, "\(partition.topic) from offset \(offset): \(error)")

@@ -47,7 +47,8 @@ struct ListOffsetsHandler: APIHandler {
                     }
                     return (
                         OffsetLookup(
-                            query: query, isolation: isolation, currentLeaderEpoch: wanted.currentLeaderEpoch),
+                            query: query, isolation: isolation, currentLeaderEpoch: wanted.currentLeaderEpoch,
+                            owner: call.owner),
                         try partitions.place(of: topic.name, wanted.partitionIndex)
                     )
                 }

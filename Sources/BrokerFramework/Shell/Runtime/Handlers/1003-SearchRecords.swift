@@ -34,7 +34,9 @@ struct SearchRecordsHandler: APIHandler {
                         guard
                             call.eventLoop.inEventLoop || (try? call.eventLoop.submit { call.isWanted }.wait()) == true
                         else { return call.respondNothing() }
-                        do throws(PartitionError) { call.respond(try Self.search(request, in: partition)) } catch {
+                        do throws(PartitionError) {
+                            call.respond(try Self.search(request, in: partition, for: call.owner))
+                        } catch {
                             refuse(error)
                         }
                     }
@@ -45,7 +47,7 @@ struct SearchRecordsHandler: APIHandler {
     }
 
     private static func search(
-        _ request: SearchRecordsRequest, in partition: Partition
+        _ request: SearchRecordsRequest, in partition: Partition, for owner: String
     ) throws(PartitionError) -> SearchRecordsResponse {
         let begun = partition.world.monotonicMilliseconds
         var answer = SearchRecordsResponse(
@@ -62,7 +64,7 @@ struct SearchRecordsHandler: APIHandler {
             let read = FetchRead(offset: next, maxBytes: 1 << 20, isolation: .readCommitted)
             let fetched = try partition.read(read)
             let records: [Record]?
-            do throws(KafkaError) { records = try fetched.records(from: &next) } catch {
+            do throws(KafkaError) { records = try fetched.records(from: &next, for: owner) } catch {
                 throw PartitionError(error.code, error.message)
             }
             guard let records else { break }

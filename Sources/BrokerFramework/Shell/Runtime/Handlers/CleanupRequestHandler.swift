@@ -44,17 +44,17 @@ struct CleanupRequestHandler<Request: CleanupRequest>: APIHandler {
     }
 
     private func serve(_ request: Request, _ partition: Partition, _ call: Call<Request>) {
-        var answer = self.answer(request, partition)
+        var answer = self.answer(request, partition, call.owner)
         if !call.rights.allows(.topic(.read, request.topicName)) { Request.hideReasons(in: &answer) }
         call.respond(answer) { request is RunCleanupRequest ? ["partition \(partition.topic)"] : [] }
         // Whoever was held up does not come again soon.
         if partition.log.mustBeCleaned { _ = try? cleaner.clean(partition) }
     }
 
-    private func answer(_ request: Request, _ partition: Partition) -> Request.Response {
+    private func answer(_ request: Request, _ partition: Partition, _ owner: String) -> Request.Response {
         do {
             let settings = try partitions.settings(of: request.topicName, trying: request.tried)
-            return try request.answer(for: partition, settings, cleaner)
+            return try request.answer(for: partition, settings, cleaner, owner)
                 ?? Request.Response(
                     KafkaError(.requestTimedOut, "The partition is being cleaned; ask again when that is done."))
         } catch let error as PartitionError { return Request.Response(KafkaError(error)) } catch {
@@ -76,7 +76,8 @@ protocol CleanupRequest: WireRequest where Response: TopLevelErrorResponse {
     static func hideReasons(in response: inout Response)
 
     /// Nil while somebody else cleans the partition. May block, for long.
-    func answer(for partition: Partition, _ settings: TopicSettings, _ cleaner: Cleaner) throws -> Response?
+    func answer(for partition: Partition, _ settings: TopicSettings, _ cleaner: Cleaner, _ owner: String) throws
+        -> Response?
 }
 
 extension CleanupRequest {
@@ -98,7 +99,7 @@ extension PlanCleanupRequest: CleanupRequest {
     }
 
     func answer(
-        for partition: Partition, _ settings: TopicSettings, _ cleaner: Cleaner
+        for partition: Partition, _ settings: TopicSettings, _ cleaner: Cleaner, _ owner: String
     ) throws -> PlanCleanupResponse? {
         try cleaner.inspect(partition, by: settings.plugins.cleanupPolicies) {
             try cleaner.plan(partition, by: $0, while: $1)
@@ -110,7 +111,7 @@ extension ExplainCleanupRequest: CleanupRequest {
     var tried: [String: String] { Dictionary(configs.map { ($0.name, $0.value) }) { $1 } }
 
     func answer(
-        for partition: Partition, _ settings: TopicSettings, _ cleaner: Cleaner
+        for partition: Partition, _ settings: TopicSettings, _ cleaner: Cleaner, _ owner: String
     ) throws -> ExplainCleanupResponse? {
         let log = partition.log
         let (start, end) = (log.logStartOffset, partition.highWatermark)
@@ -119,7 +120,7 @@ extension ExplainCleanupRequest: CleanupRequest {
                 .offsetOutOfRange,
                 start < end ? "The partition has offsets from \(start) to \(end - 1)." : "The partition is empty.")
         }
-        let placement = try partition.record(at: offset).flatMap { record in
+        let placement = try partition.record(at: offset, for: owner).flatMap { record in
             settings.plugins.partitioner?.explain(record, in: partition.topic, of: settings.plugins.partitionCount())
         }
         return try cleaner.inspect(partition, by: settings.plugins.cleanupPolicies) {
@@ -136,7 +137,7 @@ extension RunCleanupRequest: CleanupRequest {
     var operation: AclOperation { .alter }
 
     func answer(
-        for partition: Partition, _ settings: TopicSettings, _ cleaner: Cleaner
+        for partition: Partition, _ settings: TopicSettings, _ cleaner: Cleaner, _ owner: String
     ) throws -> RunCleanupResponse? {
         let before = partition.log.byteCount
         var sealed: Offset = -1

@@ -1,4 +1,4 @@
-package import BrokerCommitLog
+internal import BrokerCommitLog
 internal import BrokerMetadata
 package import BrokerModel
 internal import BrokerPrimitives
@@ -9,11 +9,11 @@ internal import Synchronization
 
 extension Partition {
     /// The record at an offset; nil if there is none any more. May block.
-    func record(at offset: Offset) throws -> Record? {
+    func record(at offset: Offset, for owner: String) throws -> Record? {
         let batches = try log.undisturbed(from: offset) {
             try log.read(from: offset, maxBytes: 1, upperBound: highWatermark).batches()
         }
-        var place = LargeBatchPlace(for: topic.topic)
+        var place = LargeBatchPlace(for: owner)
         guard let batch = batches.first, let payload = settings.admission.decompressed(batch, in: &place) else {
             try place.check()
             return nil
@@ -228,12 +228,11 @@ extension Partition {
     }
 
     /// Answers −1 in all fields if nothing is found.
-    package func offset(
-        at query: OffsetQuery, isolation: Isolation, currentLeaderEpoch: LeaderEpoch
-    ) throws(PartitionError) -> FoundOffset {
-        try check(currentLeaderEpoch)
+    func offset(_ lookup: OffsetLookup) throws(PartitionError) -> FoundOffset {
+        try check(lookup.currentLeaderEpoch)
+        let query = lookup.query
         let isCertain = !query.needsCommitted || state.withLock { $0.replica.knowsCommitted }
-        let found = try find(query, isolation) ?? FoundOffset(offset: -1, leaderEpoch: -1)
+        let found = try find(query, lookup.isolation, for: lookup.owner) ?? FoundOffset(offset: -1, leaderEpoch: -1)
         // A record that may be read stays the answer, whatever else turns out to be committed (KIP-207).
         guard isCertain || query != .latest && found.offset >= 0 else {
             throw PartitionError(.offsetNotAvailable, "The new leader does not know yet what is committed.")
@@ -241,8 +240,10 @@ extension Partition {
         return found
     }
 
-    private func find(_ query: OffsetQuery, _ isolation: Isolation) throws(PartitionError) -> FoundOffset? {
-        var place = LargeBatchPlace(for: topic.topic)
+    private func find(_ query: OffsetQuery, _ isolation: Isolation, for owner: String) throws(PartitionError)
+        -> FoundOffset?
+    {
+        var place = LargeBatchPlace(for: owner)
         func decompressed(_ batch: RecordBatch) -> ByteBuffer? { settings.admission.decompressed(batch, in: &place) }
         let found: FoundOffset?
         do throws(LogError) {

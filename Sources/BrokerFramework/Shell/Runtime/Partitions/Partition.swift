@@ -279,7 +279,7 @@ package final class Partition: Sendable {
             throw refusal
         }
         if admitted.surcharge > 0, batch.verification == nil { batch.sender.charge(produced: admitted.surcharge) }
-        if let placement = settings.plugins.placement { try verify(admitted.bytes, placement) }
+        if let placement = settings.plugins.placement { try verify(admitted.bytes, of: batch.sender, placement) }
         if settings.hasIntake, !batch.isPlaced {
             if settings.config.partitionerMode == .route {
                 guard !batch.isTransactional else {
@@ -347,8 +347,10 @@ package final class Partition: Sendable {
     }
 
     /// Counts or refuses records that stand where the topic's partitioner would not put them.
-    private func verify(_ bytes: ByteBuffer, _ placement: PlacementVerifier) throws(PartitionError) {
-        var place = LargeBatchPlace(for: topic.topic)
+    private func verify(_ bytes: ByteBuffer, of sender: any Sender, _ placement: PlacementVerifier)
+        throws(PartitionError)
+    {
+        var place = LargeBatchPlace(for: sender.connection?.owner ?? "")
         guard let batch = try? RecordBatch(bytes), let payload = settings.admission.decompressed(batch, in: &place)
         else {
             if placement.rejects { throw PartitionError(.requestTimedOut, "The batch cannot be read now. Try again.") }

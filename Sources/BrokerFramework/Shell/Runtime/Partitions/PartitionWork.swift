@@ -30,6 +30,7 @@ struct OffsetLookup: PartitionWork {
     var query: OffsetQuery
     var isolation: Isolation
     var currentLeaderEpoch: LeaderEpoch
+    var owner: String
 
     var use: RecordUse {
         switch query {
@@ -40,7 +41,7 @@ struct OffsetLookup: PartitionWork {
 
     func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) -> FoundOffset {
         if room == 0, use == .lookingInside { throw .lackOfRoom }
-        return try partition.offset(at: query, isolation: isolation, currentLeaderEpoch: currentLeaderEpoch)
+        return try partition.offset(self)
     }
 }
 

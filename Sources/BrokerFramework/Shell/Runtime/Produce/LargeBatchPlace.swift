@@ -19,7 +19,7 @@ struct LargeBatchPlace: ~Copyable {
     /// Nil until one was asked for.
     private var isTaken: Bool?
 
-    /// - Parameter taker: the owner that has sent the batch, or the topic that it is read from.
+    /// - Parameter taker: the owner that has sent the batch, or reads it.
     init(for taker: String) { self.taker = taker }
 
     deinit { if isTaken == true { Self.free.signal() } }
