@@ -263,15 +263,15 @@ def test_hundreds_that_read_slowly_from_memory_leave_each_other_room(start_broke
 
 def test_answers_that_are_read_faster_than_they_are_sent_do_not_pile_up(start_broker):
     broker = start_broker({"socket.send.buffer.bytes": 16384, "num.network.threads": 1, "queued.max.request.bytes": 40 * MIB})
-    name = create_topic(broker, storage="memory", max_message_bytes=4 * MIB)
-    wires = [broker.connect(timeout=60) for _ in range(600)]
+    name = create_topic(broker, storage="memory")
+    wires = [broker.connect(timeout=60) for _ in range(900)]
     for wire in wires:
         wire.send(FETCH, 11, max_wait=60_000, topics=[{"name": name, "partitions": [{"index": 0, "offset": 0}]}])
     with broker.connect(timeout=60) as wire:
-        assert produce(wire, name, batch([Record(bytes(3 * MIB))])).error == 0
+        assert produce(wire, name, batch([Record(bytes(900_000))])).error == 0
     for wire in wires:
-        assert wire.socket.recv(1, socket.MSG_PEEK) is not None
-    assert broker.peak_rss() < 500 * MIB
+        wire.socket.recv(1, socket.MSG_PEEK)
+    assert broker.peak_rss() < 350 * MIB
     for wire in wires:
         wire.close()
 
