@@ -247,6 +247,37 @@ struct LimitTests {
         }
     }
 
+    @Test func `records of more than a megabyte are taken while long requests have the budget`() async throws {
+        let handler = TestHandler { _, _, _ in }
+        try await withServer(handler, .test(maximumFrame: 10 << 20, inFlight: 128 << 20)) { _, port in
+            var connections: [RawConnection] = []
+            for (letter, count) in [("?", 9 << 20), ("?", 9 << 20), ("r", 3 << 19)] {
+                connections.append(try await RawConnection.open(port: port))
+                try await connections.last?.send(framed(String(repeating: letter, count: count)))
+                #expect(await handler.requests.first(1).first?.frame.readableBytes == count)
+            }
+            for connection in connections { try await connection.close() }
+        }
+    }
+
+    @Test func `answers on their way to the event loop are bounded, and leave room for another host's`() async throws {
+        let handler = TestHandler { _, _, _ in }
+        try await withServer(handler, .test(inFlight: 8 << 20)) { _, port in
+            var peers: [Peer] = []
+            for host in ["127.0.0.1", "127.0.0.2"] {
+                let connection = try await RawConnection.open(port: port, from: host)
+                try await connection.send(framed("x"))
+                peers += await handler.requests.first(1).map(\.peer)
+                try await connection.close()
+            }
+            var held = (0..<100).compactMap { _ in peers[0].room(for: 1 << 20) }
+            #expect(held.count == 8)
+            #expect(peers[0].room(for: 1000) != nil && peers[1].room(for: 50 << 20) != nil)
+            held.removeLast()
+            withExtendedLifetime(held) { #expect(peers[0].room(for: 1 << 20) != nil) }
+        }
+    }
+
     @Test func `one host's requests leave room for another's`() async throws {
         let handler = TestHandler()
         try await withServer(handler, .test(inFlight: 64 * 40_000)) { _, port in

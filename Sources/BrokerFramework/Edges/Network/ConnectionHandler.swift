@@ -246,8 +246,8 @@ final class ConnectionHandler: ChannelInboundHandler {
     @inline(never)
     private func isModest() -> Bool {
         guard replies.count == 0 else { return false }
-        let halves = accumulator.nextKey.map(handler.hasRecords) == false ? 3 : 4
-        let most = budget.isUsed(halves: halves) && !budget.mayLend(to: owner) ? Self.smallByteCount : 1 << 20
+        let (halves, largest) = accumulator.nextKey.map(handler.hasRecords) == false ? (3, 1 << 20) : (4, .max)
+        let most = budget.isUsed(halves: halves) && !budget.mayLend(to: owner) ? Self.smallByteCount : largest
         if accumulator.nextByteCount <= min(hasLeftTooMuch ? 256 : most, budget.limit / 64) { return true }
         guard let peer, let key = accumulator.nextKey, accumulator.nextByteCount <= 2 << 20 else { return false }
         return handler.isAwaited(key, from: peer)
