@@ -276,6 +276,15 @@ def test_answers_that_are_read_faster_than_they_are_sent_do_not_pile_up(start_br
         wire.close()
 
 
+def test_one_answer_may_be_larger_than_the_room_for_all(start_broker):
+    broker = start_broker({"queued.max.request.bytes": 100_000})
+    name, records = create_topic(broker, partitions=1001), batch([Record(bytes(10_000))])
+    with broker.connect(timeout=60) as wire:
+        assert {produce(wire, name, records, partition=index).error for index in range(20)} == {0}
+        wire.send(FETCH, 11, topics=[{"name": name, "partitions": [{"index": index, "offset": 0} for index in range(1001)]}])
+        assert len(wire.frame()) > 200_000
+
+
 def test_many_topics_go_that_many_groups_have_never_read(victim, request):
     name = create_topic(victim)
     names = [f"going-{number}" for number in range(2000)]

@@ -279,10 +279,11 @@ final class FetchOperation: Sendable {
         // A huge batch would wait in no budget.
         if round.answers.memoryByteCount > 2 * Self.fullByteCount { round.giveUp() }
         if call.eventLoop.inEventLoop, round.isComplete { return judge(round.answers) }
-        let held = call.peer.room(for: round.answers.memoryByteCount)
-        if held == nil { round.giveUp() }
+        let held = Mutex(call.peer.room(for: round.answers.memoryByteCount))
+        if held.withLock({ $0 == nil }) { round.giveUp() }
         round.finish(handler.timers, for: call) { results in
-            withExtendedLifetime(held) {}
+            // Or an answer that is larger than all room would be in its own way.
+            held.withLock { $0 = nil }
             if self.call.eventLoop.inEventLoop { return self.judge(results) }
             if self.isHuge, results.mustAnswer { return self.respond(results) }
             let room = self.call.peer.room(for: results.memoryByteCount)
