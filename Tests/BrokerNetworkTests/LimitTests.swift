@@ -46,6 +46,30 @@ struct LimitTests {
         }
     }
 
+    /// By their bytes alone all thirty would be begun.
+    @Test(arguments: [("?", nil, 5), ("r", 100_000, 3)] as [(String, Int?, Int)])
+    func `requests that wait together count for what they take when decoded`(
+        letter: String, counted: Int?, most: Int
+    ) async throws {
+        let level = Level()
+        let handler = TestHandler { _, _, reply in
+            level.rise()
+            if let counted { reply.count(as: counted) }
+        }
+        try await withServer(handler) { _, port in
+            let connection = try await RawConnection.open(port: port)
+            for _ in 0..<30 { try await connection.send(framed(String(repeating: letter, count: 8000))) }
+            var waiting = await handler.requests.first(most - 1)
+            for _ in most...30 {
+                waiting += await handler.requests.first(1)
+                level.fall()
+                waiting.removeFirst().reply.sendNothing()
+            }
+            #expect(level.highest == most)
+            for request in waiting { request.reply.sendNothing() }
+        }
+    }
+
     /// Without back-pressure all answers would be in memory before the client has read one.
     @Test func `a client that is slow to read is not answered faster than it reads`() async throws {
         let (size, count) = (256 << 10, 200)

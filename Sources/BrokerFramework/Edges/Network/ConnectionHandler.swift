@@ -298,7 +298,8 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     /// Counts a request as being in hand; answers its number.
     func open(_ frame: ByteBuffer) -> UInt64 {
-        let byteCount = frame.readableBytes > Self.smallByteCount ? weigh(large: frame) : frame.readableBytes
+        let isPlain = frame.readableBytes <= Self.smallByteCount && replies.count == 0
+        let byteCount = isPlain ? frame.readableBytes : weigh(frame)
         budget.take(byteCount)
         return replies.open(byteCount: byteCount)
     }
@@ -309,15 +310,15 @@ final class ConnectionHandler: ChannelInboundHandler {
         if credit != nil, replies.openByteCount == 0 { credit = nil }
     }
 
-    private static let lightByteCount = 32 << 10
-
     /// How much memory it may come to take when it is decoded; but no one request takes the room that is kept for records.
     /// Beyond the budget it counts against its owner.
     @inline(never)
-    private func weigh(large frame: ByteBuffer) -> Int {
-        var weight = frame.readableBytes
-        if weight > Self.lightByteCount, let key: Int16 = frame.peekInteger(), !handler.hasRecords(key) {
-            weight = max(weight, min(weight + 7 * (weight - Self.lightByteCount), budget.limit / 2))
+    private func weigh(_ frame: ByteBuffer) -> Int {
+        // A connection has a little of its own, but not for each of its requests.
+        let (light, call) = replies.count == 0 ? (32 << 10, 0) : (0, 1024)
+        var weight = frame.readableBytes + call
+        if frame.readableBytes > light, let key: Int16 = frame.peekInteger(), !handler.hasRecords(key) {
+            weight = max(weight, min(weight + 7 * (frame.readableBytes - light), budget.limit / 2))
         }
         if credit == nil, budget.isUsed(halves: 3) { credit = InFlightBudget.Credit(weight, of: owner, in: budget) }
         return weight
@@ -357,9 +358,10 @@ final class ConnectionHandler: ChannelInboundHandler {
         if isClosing { handleRest() } else { resume() }
     }
 
-    func releaseFrame(_ number: UInt64) {
-        release(replies.discard(number))
-        if replies.openByteCount == 0 { leftover = nil }
+    func count(_ number: UInt64, as byteCount: Int) {
+        release(-replies.recount(number, as: byteCount))
+        guard replies.openByteCount > 0 else { return leftover = nil }
+        if credit != nil || budget.isUsed(halves: 3) { credit = .init(replies.openByteCount, of: owner, in: budget) }
     }
 
     private func readIfAllowed() {
@@ -434,7 +436,7 @@ final class ConnectionHandler: ChannelInboundHandler {
             restLoop?.assumeIsolated().execute { self.handleRest() }
         }
         // What is still being worked on takes its memory, whether its client is there or not.
-        guard !isClosing else { return releaseFrame(number) }
+        guard !isClosing else { return count(number, as: 0) }
         if let byteCount = replies.endNext(number) {
             release(byteCount)
             give(outcome)

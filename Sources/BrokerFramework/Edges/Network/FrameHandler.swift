@@ -164,8 +164,11 @@ package struct Reply: Sendable {
     /// Hands in the next frame after all, though this one is not answered.
     package func letNext() { connection.eventLoop.execute { connection.value.endHold(for: number) } }
 
-    /// Nothing of the frame is kept any more: it takes no room from other requests while the answer is waited for.
-    package func releaseFrame() { connection.eventLoop.execute { connection.value.releaseFrame(number) } }
+    /// Says how much memory the request takes from now on; 0 for good if nothing of its frame is kept. From any thread.
+    package func count(as byteCount: Int) {
+        guard connection.eventLoop.inEventLoop else { return connection.eventLoop.execute { count(as: byteCount) } }
+        connection.value.count(number, as: byteCount)
+    }
 
     private func complete(_ outcome: ReplyOutcome, _ pause: Int64) {
         if connection.eventLoop.inEventLoop {

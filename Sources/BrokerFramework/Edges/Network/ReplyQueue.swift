@@ -68,12 +68,14 @@ struct ReplyQueue<Outcome> {
         budget.release(exchange(&heldByteCount, with: 0))
     }
 
-    /// Counts a request's bytes no more, though no answer is given out, and answers how many it had.
-    mutating func discard(_ number: UInt64) -> Int {
+    /// Counts so many bytes for a request from now on, unless it counts none any more; answers how many more that is.
+    mutating func recount(_ number: UInt64, as byteCount: Int) -> Int {
         guard number >= headNumber, number - headNumber < UInt64(count) else { return 0 }
         let index = Int(number - headNumber)
-        openByteCount -= entries[index].byteCount
-        return exchange(&entries[index].byteCount, with: 0)
+        let more = entries[index].byteCount == 0 ? 0 : byteCount - entries[index].byteCount
+        entries[index].byteCount += more
+        openByteCount += more
+        return more
     }
 
     /// The next answer whose turn it is, if it is there.

@@ -86,6 +86,7 @@ struct ProduceHandler: APIHandler {
             call.peer.noteRefusals(of: request, in: round.answers.response)
         }
         if round.isComplete { return finish(round.answers, request, call) }
+        call.count(partitions: request.entryCount)
         // The next request would overtake batches that turn out to be unverified, and a fast producer would fill the lane.
         if call.eventLoop.inEventLoop { call.holdNext() }
         round.finish(partitions.timers, for: call) { answers in
@@ -123,6 +124,7 @@ struct ProduceHandler: APIHandler {
         if call.peer.hasLeft.load(ordering: .relaxed) || isGivenUp(request, call) {
             return call.close(.networkException)
         }
+        call.count(partitions: request.entryCount)
         // What comes next may be the next batches of the same producer.
         if call.eventLoop.inEventLoop { call.holdNext() }
         let change = TransactionChange(
@@ -212,6 +214,7 @@ struct ProduceHandler: APIHandler {
         _ call: Call<ProduceRequest>
     ) {
         if call.hasProducerQuota, call.eventLoop.inEventLoop { call.holdNext() }
+        call.count(partitions: request.entryCount)
         let gathering = Gathering(response, left: unacknowledged.count)
         let acks = Acks(rawValue: request.acks) ?? .all
         // The request keeps its room meanwhile, also if its client leaves.

@@ -20,6 +20,9 @@ struct Arrival: Sendable {
         return try Request.decode(consuming: &body, version: version, isUntrusted: !isTrusted, isHurried: isHurried)
     }
 
+    /// Lets it count for what it takes while it waits for so many partitions: each has its closures, and its part of the answer.
+    func count(partitions: Int) { reply.count(as: byteCount + 512 * min(partitions, 500_000)) }
+
     var context: RequestContext {
         RequestContext(principal: peer.principal, host: peer.host, listener: peer.listener, clientID: clientID)
     }

@@ -95,7 +95,10 @@ package final class Call<Request: WireRequest>: Sender {
     }
 
     /// Says that what is needed of a request has been copied, for one whose answer may take days.
-    func releaseFrame() { reply.releaseFrame() }
+    func releaseFrame() { reply.count(as: 0) }
+
+    /// Says that it waits for so many partitions. For a small request with few that changes too little.
+    func count(partitions: Int) { if partitions > 4 || byteCount > 1 << 20 { arrival.count(partitions: partitions) } }
 
     /// When the request arrived, in monotonic nanoseconds.
     package var receivedAt: Int64 { reply.receivedAt }

@@ -192,6 +192,8 @@ package final class Dispatcher: FrameHandler {
 
     private func setAside(_ arrival: Arrival, _ key: APIKey) {
         arrival.reply.holdNext()
+        // Hundreds would be let in before the first shows how many batches it has.
+        if key == .produce { arrival.count(partitions: arrival.byteCount / 64) }
         // It may have lain unread for seconds, and its handler must know.
         if key == .writeTxnMarkers, arrival.reply.isHungUp { arrival.peer.hasLeft.store(true, ordering: .relaxed) }
     }
