@@ -39,8 +39,8 @@ package final class FetchSessions: Sendable {
     /// - Parameter maximumLag: `replica.lag.time.max.ms`.
     package init(slots: Int, maximumLag: Int64 = .max, world: World) {
         longestSleep = min(max(1, maximumLag / 8), 4000)
-        // A quarter of the memory, where topics have long names.
-        let limit = min(1_000_000, Machine.usableByteCount / 2048)
+        // A sixteenth of the memory, where topics have long names; and more partitions than a cluster of such nodes can have.
+        let limit = min(1_000_000, Machine.usableByteCount / 8192)
         state = UnfairMutex(State(cache: FetchSessionCache(slots: slots, partitionLimit: limit)))
         self.world = world
     }

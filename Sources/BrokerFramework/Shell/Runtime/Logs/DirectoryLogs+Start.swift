@@ -214,7 +214,7 @@ extension DirectoryLogs {
             // Those that were forgotten before the crash have been read again.
             let logs = state.withLock { state in round.compactMap { state.entries[$0.0]?.log } }
             let found = producerCount.add(logs.map(\.producerCount).reduce(0, +), ordering: .relaxed).newValue
-            guard found > Self.producerLimit / 4 else { return }
+            guard found > producerLimit / 4 else { return }
             producerCount.store(0, ordering: .relaxed)
             limitProducers()
         }

@@ -311,12 +311,12 @@ package final class DirectoryLogs: Sendable {
 
     // MARK: Cleaning
 
-    /// A sixth of the memory. What is forgotten leaves holes, and snapshots that wait have copies.
-    static let producerLimit = Machine.usableByteCount / 6 / producerStateByteCount
+    /// A flood takes twice as much: what is forgotten leaves holes, and snapshots that wait have copies.
+    var producerLimit: Int { Machine.usableByteCount / (storage == nil ? 12 : 48) / producerStateByteCount }
 
     /// May block.
     func limitProducers() {
-        guard let share = PartitionLog.limitProducers(of: all, to: Self.producerLimit) else { return }
+        guard let share = PartitionLog.limitProducers(of: all, to: producerLimit) else { return }
         logger.warning(
             "too many producers for the memory: the idlest are forgotten, and their repeats stored again; lower producer.id.expiration.ms",
             metadata: ["keptInEachPartition": "\(share)"])
