@@ -43,6 +43,14 @@ struct RoomTests {
         #expect(((try? cluster.controller.intakes(after: change, using: &cluster.generator)) != nil) == fits)
     }
 
+    @Test(arguments: [("aa", 33), ("a,", 0), ("é", 1)])
+    mutating func `a config counts for the work that it makes`(unit: String, most: Int) throws {
+        for number in 0...most {
+            let (value, topic) = (String(repeating: unit, count: 16_000), ConfigResource(.topic, "t\(number)"))
+            #expect(try fits([.config(.setting("partitioner.vip.keys", to: value, of: topic))]) == (number < most))
+        }
+    }
+
     /// A record with a long name in it, and the one that takes it away.
     private static func records(of kind: String, _ number: UInt64) -> (add: MetadataRecord, remove: MetadataRecord) {
         let name = String(repeating: "n", count: 32_000) + "\(number)"
