@@ -91,7 +91,7 @@ package final class NetworkServer: Sendable {
         let handshakes = Handshakes()
         let bootstrap = ServerBootstrap(group: group)
             // Kafka's 50 makes bursts of connections wait for seconds; more costs nothing.
-            .serverChannelOption(.backlog, value: Int32(clamping: max(config.backlog, 1024)))
+            .serverChannelOption(.backlog, value: Int32(clamping: max(config.backlog, 4096)))
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelOption(.autoRead, value: isAccepting.load(ordering: .relaxed))
             .serverChannelInitializer { [config] channel in
@@ -100,8 +100,8 @@ package final class NetworkServer: Sendable {
                     try channel.pipeline.syncOperations.addHandler(AcceptPause())
                 }
             }
-            // Few enough that a flood of connections does not hold up those of the same loop.
-            .serverChannelOption(.maxMessagesPerRead, value: 32)
+            // About a turn's time: a crowded loop looks only every 20 ms, and a queue that overflows drops everybody's.
+            .serverChannelOption(.maxMessagesPerRead, value: 512)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             // A connection whose request waits is never idle, though its client may have vanished.
             .childChannelOption(.socketOption(.so_keepalive), value: 1)

@@ -42,12 +42,14 @@ struct MetadataHandler: APIHandler {
 
     func isQuick(_ request: MetadataRequest) -> Bool {
         let topics = metadata.image.topics
-        guard let wanted = request.topics, !wanted.isEmpty else { return topics.partitionCount <= 1_000 }
+        // The authorizer is asked eight questions about each topic.
+        let most = request.includeTopicAuthorizedOperations ? 100 : 1_000
+        guard let wanted = request.topics, !wanted.isEmpty else { return topics.partitionCount <= most }
         var partitionCount = 0
         for topic in wanted {
             partitionCount += (topic.name.flatMap { topics[$0] } ?? topics[topic.topicID])?.partitions.count ?? 1
         }
-        return partitionCount <= 1_000
+        return partitionCount <= most
     }
 
     func handle(_ request: MetadataRequest, _ call: Call<MetadataRequest>) {
