@@ -28,7 +28,9 @@ extension BrokerKeys {
             "SO_RCVBUF of brokers' listeners. -1 lets it grow, which is faster with large batches and over long distances; "
                 + "but the requests of a producer that is held back may then lie there until it sends them again.",
             .range(-1...Int64(Int32.max))),
-        key("socket.listen.backlog.size", .int, "50", "How many connections may wait to be accepted.", .positive),
+        key(
+            "socket.listen.backlog.size", .int, "50", "How many connections may wait to be accepted; 4096 at least.",
+            .positive),
         inert(
             "socket.connection.setup.timeout.ms", .long, "10000", "How long connecting to another node may take.",
             .notNegative),
