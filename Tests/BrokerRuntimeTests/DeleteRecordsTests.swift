@@ -45,6 +45,17 @@ struct DeleteRecordsTests {
         await broker.stop()
     }
 
+    @Test func `a deletion does not wait for the checkpoints that have a line for every log`() async throws {
+        let broker = try await brokers.start()
+        let client = try await TestClient(broker)
+        try await client.create("t")
+        _ = try await client.produce(producerBatch(4).build(), to: "t")
+        storage.refuse(["recovery-point-offset-checkpoint", "replication-offset-checkpoint"])
+        #expect(try await client.deleteRecords("t", before: 3).lowWatermark == 3)
+        storage.refuse([])
+        await broker.stop()
+    }
+
     @Test func `internal topics keep their records`() async throws {
         let broker = try await brokers.start()
         let client = try await TestClient(broker)

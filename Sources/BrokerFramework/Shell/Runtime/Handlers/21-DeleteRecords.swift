@@ -69,7 +69,7 @@ struct DeleteRecordsHandler: APIHandler {
     /// What was told to be deleted must not be back after a crash, be it that an earlier request deleted it.
     private func secure(_ answers: Answers, deletedAt: Int64, _ call: Call<DeleteRecordsRequest>) {
         let checkpoint = SecuredAnswers.Work { partition throws(PartitionError) in
-            do { try partition.logs.checkpoint(after: deletedAt) } catch {
+            do { try partition.logs.checkpointLogStarts(after: deletedAt) } catch {
                 throw PartitionError(.kafkaStorageError, "\(error)")
             }
         }

@@ -13,14 +13,30 @@ extension DirectoryLogs {
     package func watch(metadataLog: PartitionLog) { state.withLock { $0.metadataLog = metadataLog } }
 
     /// Notes how far each log is flushed and where it starts. May block.
+    package func checkpoint() throws(StorageError) {
+        try checkpointing.withLock { _ throws(StorageError) in try writeCheckpoints() }
+    }
+
+    /// Notes where logs start, alone: few have lost their first records, while the other files have a line for each. May block.
     ///
-    /// - Parameter time: in monotonic nanoseconds; checkpoints that were begun later will do, so that those who wait share one.
-    package func checkpoint(after time: Int64 = .max) throws(StorageError) {
-        try checkpointing.withLock { lastBegun throws(StorageError) in
+    /// - Parameter time: in monotonic nanoseconds; a file that was begun later will do, so that those who wait share one.
+    func checkpointLogStarts(after time: Int64 = .max) throws(StorageError) {
+        try checkpointingStarts.withLock { lastBegun throws(StorageError) in
             guard lastBegun <= time else { return }
             let begun = world.monotonicNanoseconds()
-            try writeCheckpoints()
+            let (entries, waiters) = state.withLock { ($0.entries, exchange(&$0.startWaiters, with: [])) }
+            // Logs that were not opened keep what was noted of them before.
+            let starts = entries.compactMapValues { entry in
+                let start = entry.log?.logStartOffset ?? entry.facts.logStartOffset
+                return start > 0 && entry.leaves == nil ? start : nil
+            }
+            do throws(StorageError) { try directory.write(.logStart, starts) } catch {
+                state.withLock { $0.startWaiters += waiters }
+                if !waiters.isEmpty { needCheckpoint() }
+                throw error
+            }
             lastBegun = begun
+            for done in waiters { done() }
         }
     }
 
@@ -51,47 +67,40 @@ extension DirectoryLogs {
 
     func needCheckpoint() { state.withLock { $0.needsCheckpoint = true } }
 
-    /// Calls `done` once the checkpoints have what is true now. Those who wait share them; what fails is tried again each second.
-    func checkpoint(on threads: any WorkThreads, then done: @escaping @Sendable () -> Void) {
+    /// Calls `done` once the disk has where logs start now. Those who wait share a file; what fails is tried again each second.
+    func checkpointLogStarts(on threads: any WorkThreads, then done: @escaping @Sendable () -> Void) {
         let isFirst = state.withLock { state in
-            state.needsCheckpoint = true
-            state.checkpointWaiters.append(done)
-            return state.checkpointWaiters.count == 1
+            state.startWaiters.append(done)
+            return state.startWaiters.count == 1
         }
-        if isFirst { threads.runFirst { [self] in try? checkpointIfNeeded() } }
+        if isFirst { threads.runFirst { [self] in try? checkpointLogStarts() } }
     }
 
     func writeCheckpoints() throws(StorageError) {
-        let (entries, outdated, metadataLog, policies, wasNeeded, waiters) = state.withLock {
+        let (entries, outdated, metadataLog, policies, wasNeeded) = state.withLock {
             (
                 $0.entries, $0.outdated, $0.metadataLog, $0.checkpointedPolicies,
-                exchange(&$0.needsCheckpoint, with: false), exchange(&$0.checkpointWaiters, with: [])
+                exchange(&$0.needsCheckpoint, with: false)
             )
         }
         // What was needed stays so when this fails, whoever asked.
         var isWritten = false
-        defer {
-            if isWritten { for done in waiters { done() } } else { state.withLock { $0.checkpointWaiters += waiters } }
-            if wasNeeded, !isWritten { needCheckpoint() }
-        }
+        defer { if wasNeeded, !isWritten { needCheckpoint() } }
         var recovery: [TopicPartition: Offset] = [:]
-        var (starts, ends) = (recovery, recovery)
+        var ends = recovery
         var cleaned = Dictionary(uniqueKeysWithValues: policies.map { ($0, recovery) })
         // What is not committed may be cut by the next leader, and is not missed by the next start then.
         recovery[MetadataLog.partition] =
             metadataLog.map { min($0.recoveryPoint, $0.highWatermark) } ?? opened.recoveryPoints[MetadataLog.partition]
         for (partition, entry) in entries where entry.leaves == nil {
-            // Logs that were not opened keep what was noted of them before.
-            let start = entry.log?.logStartOffset ?? entry.facts.logStartOffset
             recovery[partition] = entry.recoveryPoint
-            starts[partition] = start > 0 ? start : nil
             ends[partition] = entry.committed
             for (policy, offset) in entry.cleaned where offset > 0 {
                 cleaned[policy, default: [:]][partition] = offset
             }
         }
         try directory.write(.recoveryPoint, recovery)
-        try directory.write(.logStart, starts)
+        try checkpointLogStarts()
         try directory.write(.highWatermark, ends)
         for (policy, offsets) in cleaned { try directory.write(.cleaner(policy), offsets) }
         isWritten = true

@@ -56,8 +56,8 @@ package final class DirectoryLogs: Sendable {
         /// Whether the checkpoints tell what a start must not believe: that policies have judged what they are to judge anew, or that a
         /// log begins where it no longer does.
         var needsCheckpoint = false
-        /// Called when the next checkpoints are on the disk.
-        var checkpointWaiters: [@Sendable () -> Void] = []
+        /// Called when the logs' starts are on the disk next.
+        var startWaiters: [@Sendable () -> Void] = []
         /// As the checkpoints that were written last have them.
         var recoveryPoints: [TopicPartition: Offset] = [:]
         /// Of those that were last noted alone: it shows without a copy of them whether any has moved.
@@ -87,8 +87,10 @@ package final class DirectoryLogs: Sendable {
     /// How many bytes an intake may have and still take records.
     let intakeRoom = Atomic(Int64.max)
     let state = UnfairMutex(State())
-    /// Held while checkpoints are gathered and written: an older one must not come last. It knows when the last were begun.
-    let checkpointing = Mutex(Int64.min)
+    /// Held while checkpoints are gathered and written: an older one must not come last.
+    let checkpointing = Mutex(())
+    /// The same for the one of logs' starts. It knows when the last was begun.
+    let checkpointingStarts = Mutex(Int64.min)
 
     package init(
         opened: LogDirectory.Opened, storage: String? = nil, threads: StorageThreads? = nil, world: World,

@@ -187,7 +187,7 @@ extension Partition {
         let former = log.logStartOffset
         guard (try? log.advanceLogStart(to: offset)) != nil else { return }
         state.withLock { $0.formerStarts.append(former) }
-        logs.checkpoint(on: flusher.threads(of: self)) { [weak self] in
+        logs.checkpointLogStarts(on: flusher.threads(of: self)) { [weak self] in
             _ = self?.state.withLock { $0.formerStarts.removeFirst() }
         }
         // Until its own next check it would need room for twice as much as its leader.
