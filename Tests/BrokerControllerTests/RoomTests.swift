@@ -43,10 +43,10 @@ struct RoomTests {
         #expect(((try? cluster.controller.intakes(after: change, using: &cluster.generator)) != nil) == fits)
     }
 
-    @Test(arguments: [("aa", 33), ("a,", 0), ("é", 1)])
-    mutating func `a config counts for the work that it makes`(unit: String, most: Int) throws {
+    @Test(arguments: [("aa", "aa", 33), ("a,", "aa", 0), ("aa", "é", 1)])
+    mutating func `a config counts for the work that it makes`(unit: String, last: String, most: Int) throws {
         for number in 0...most {
-            let (value, topic) = (String(repeating: unit, count: 16_000), ConfigResource(.topic, "t\(number)"))
+            let (value, topic) = (String(repeating: unit, count: 16_000) + last, ConfigResource(.topic, "t\(number)"))
             #expect(try fits([.config(.setting("partitioner.vip.keys", to: value, of: topic))]) == (number < most))
         }
     }

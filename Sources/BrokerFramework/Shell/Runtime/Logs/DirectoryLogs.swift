@@ -313,7 +313,7 @@ package final class DirectoryLogs: Sendable {
 
     // MARK: Cleaning
 
-    /// A flood takes twice as much: what is forgotten leaves holes, and snapshots that wait have copies.
+    /// A flood takes thrice as much: what is forgotten leaves holes, and snapshots that wait have copies.
     var producerLimit: Int { Machine.usableByteCount / (storage == nil ? 12 : 48) / producerStateByteCount }
 
     /// May block.

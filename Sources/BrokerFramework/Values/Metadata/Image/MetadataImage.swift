@@ -143,9 +143,10 @@ public struct MetadataImage: Sendable {
     private mutating func set(_ values: [String: String], of resource: ConfigResource) {
         func byteCount(of values: [String: String]) -> Int {
             let sum = values.reduce(0) { sum, config in
-                // An item of a list takes memory, and what is not ASCII takes time: it is normalized whenever it is hashed.
-                let value = config.value.utf8.reduce(0) { $0 + ($1 == UInt8(ascii: ",") ? 129 : $1 < 0x80 ? 1 : 32) }
-                return sum + resource.name.utf8.count + config.key.utf8.count + value
+                let items = config.value.utf8.count { $0 == UInt8(ascii: ",") }
+                // One accent has all of it normalized whenever it is hashed.
+                let value = config.value.utf8.count * (config.value.isASCII ? 1 : 32)
+                return sum + resource.name.utf8.count + config.key.utf8.count + value + 128 * items
             }
             // Topics and brokers are bounded in number, the rest only by this.
             if resource.kind == .topic || resource.kind == .broker { return max(0, sum - 1024) }
