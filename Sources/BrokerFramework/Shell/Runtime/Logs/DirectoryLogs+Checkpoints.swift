@@ -17,7 +17,7 @@ extension DirectoryLogs {
         try checkpointing.withLock { _ throws(StorageError) in try writeCheckpoints() }
     }
 
-    /// Notes where logs start, alone: few have lost their first records, while the other files have a line for each. May block.
+    /// Notes where logs start, alone: only those that have lost records have a line, which in the other files all have. May block.
     ///
     /// - Parameter time: in monotonic nanoseconds; a file that was begun later will do, so that those who wait share one.
     func checkpointLogStarts(after time: Int64 = .max) throws(StorageError) {
