@@ -114,8 +114,8 @@ let frameworkTargets: [Target] = [
     framework(
         "Edges/Network",
         [
-            "BrokerPrimitives", "BrokerWire", "BrokerPluginAPI", "BrokerCLibrary", "BrokerWorld", deque, nioCore,
-            nioPosix, nioTLS,
+            "BrokerPrimitives", "BrokerWire", "BrokerPluginAPI", "BrokerCLibrary", "BrokerWorld", deque, heap,
+            nioCore, nioPosix, nioTLS,
         ]),
     framework("Edges/Metrics", ["BrokerPrimitives"]),
     framework("Edges/HTTP", [nioCore, nioPosix, nioHTTP1, nioWebSocket]),

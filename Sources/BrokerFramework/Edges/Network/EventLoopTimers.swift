@@ -1,4 +1,5 @@
 package import BrokerWorld
+internal import HeapModule
 package import NIOCore
 internal import NIOPosix
 internal import Synchronization
@@ -25,10 +26,73 @@ extension Timers {
         Timers(now: now) { deadline, work in
             // A wait without an end is cut to a year, within what a loop can count.
             let delay = min(max(0, deadline.subtractingReportingOverflow(now()).partialValue), 365 * 86_400_000_000_000)
-            let scheduled =
-                MultiThreadedEventLoopGroup.currentEventLoop?.scheduleTask(in: .nanoseconds(delay), work)
-                ?? end.hasCome.withLock { $0 ? nil : group.any().scheduleTask(in: .nanoseconds(delay), work) }
-            return Timer { scheduled?.cancel() }
+            let current = MultiThreadedEventLoopGroup.currentEventLoop
+            let loop = current ?? group.any()
+            let timer = LoopTimers.Entry(at: loop.now + .nanoseconds(delay), work)
+            if current != nil {
+                LoopTimers.of(loop).add(timer)
+            } else {
+                end.hasCome.withLock { if !$0 { loop.execute { LoopTimers.of(loop).add(timer) } } }
+            }
+            return Timer { _ = timer.take() }
         }
+    }
+}
+
+/// The timers of one event loop, behind a single one of SwiftNIO's: that looks through all of a loop's timers to cancel one, and
+/// clients can have a hundred thousand set. Here what is cancelled stays, empty, until it is due or swept out.
+private final class LoopTimers {
+    final class Entry: Comparable, Sendable {
+        let deadline: NIODeadline
+        let work: Mutex<(@Sendable () -> Void)?>
+
+        init(at deadline: NIODeadline, _ work: @escaping @Sendable () -> Void) {
+            self.deadline = deadline
+            self.work = Mutex(work)
+        }
+
+        var isSet: Bool { work.withLock { $0 != nil } }
+        func take() -> (@Sendable () -> Void)? { work.withLock { $0.take() } }
+
+        static func < (left: Entry, right: Entry) -> Bool { left.deadline < right.deadline }
+        static func == (left: Entry, right: Entry) -> Bool { left.deadline == right.deadline }
+    }
+
+    // No thread sees another's value.
+    nonisolated(unsafe) private static let ofThread = ThreadSpecificVariable<LoopTimers>()
+    private let loop: any EventLoop
+    private var heap: Heap<Entry> = []
+    private var sweepCount = 64
+    private var alarm: (deadline: NIODeadline, task: Scheduled<Void>)?
+
+    private init(_ loop: any EventLoop) { self.loop = loop }
+
+    /// Only on that loop.
+    static func of(_ loop: any EventLoop) -> LoopTimers {
+        if let known = ofThread.currentValue, known.loop === loop { return known }
+        ofThread.currentValue = LoopTimers(loop)
+        return of(loop)
+    }
+
+    func add(_ timer: Entry) {
+        if heap.count >= sweepCount {
+            heap = Heap(heap.unordered.filter(\.isSet))
+            sweepCount = 2 * heap.count + 64
+        }
+        heap.insert(timer)
+        wake(by: timer.deadline)
+    }
+
+    private func wake(by deadline: NIODeadline) {
+        if let alarm, alarm.deadline <= deadline { return }
+        alarm?.task.cancel()
+        let task = loop.assumeIsolated().scheduleTask(deadline: deadline) { [self] in
+            // One that was cancelled when it was due runs all the same.
+            guard alarm?.deadline == deadline, case let now = loop.now else { return }
+            while let first = heap.min, first.deadline <= now || !first.isSet { heap.removeMin().take()?() }
+            alarm = nil
+            if let first = heap.min { wake(by: first.deadline) }
+        }
+        alarm = (deadline, task)
     }
 }
