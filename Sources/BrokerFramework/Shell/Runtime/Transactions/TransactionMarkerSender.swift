@@ -16,6 +16,8 @@ package final class TransactionMarkerSender: Sendable {
     private let threads: any WorkThreads
     /// How many markers wait for an answer.
     private let underWayCount = Atomic(0)
+    /// How many transactions wait for another attempt.
+    private let pausedCount = Atomic<Int64>(0)
     /// By these a broker knows a request that was given up, and has been sent again.
     private let senderID: Int64
     private let lostCounts = Mutex<[NodeID: Int64]>([:])
@@ -49,7 +51,7 @@ package final class TransactionMarkerSender: Sendable {
                 begin(renewed, partitions, turn, after: pause)
                 // A partition that does not answer holds the others up only as long as 5,000 markers a second would. One that has
                 // refused before may take longer to refuse again, and all connections would fill.
-                let patience = (pause == 0 ? 10 : Self.longestPause) + Int64(partitions.count / 5)
+                let patience = (pause == 0 ? 10 : 1_000) + Int64(partitions.count / 5)
                 _ = ends.partitions.timers.schedule(afterMilliseconds: patience) { [weak turn] in
                     turn?.end()
                 }
@@ -64,12 +66,9 @@ package final class TransactionMarkerSender: Sendable {
         send(errand, to: partitions) { [self] rest in
             underWayCount.subtract(partitions.count, ordering: .relaxed)
             turn?.end()
-            finish(errand, rest, pause: min(max(pause * 2, Self.shortestPause), Self.longestPause))
+            finish(errand, rest, after: pause)
         }
     }
-
-    private static let shortestPause: Int64 = 10
-    private static let longestPause: Int64 = 1_000
 
     /// - Parameter then: hears which of them have to be tried again.
     private func send(
@@ -144,10 +143,13 @@ package final class TransactionMarkerSender: Sendable {
         }
     }
 
-    private func finish(_ errand: Errand, _ rest: Set<TopicPartition>, pause: Int64) {
+    private func finish(_ errand: Errand, _ rest: Set<TopicPartition>, after last: Int64) {
         let markers = errand.wanted
         if rest.isEmpty { return errand.report { shard, now in shard.delivered(markers, at: now) } }
+        // Once a second; of those that have failed for long 1,000 a second, or they would take a processor for good.
+        let pause = min(max(last * 2, 10), max(1_000, pausedCount.add(1, ordering: .relaxed).newValue))
         _ = ends.partitions.timers.schedule(afterMilliseconds: pause) { [weak self] in
+            self?.pausedCount.subtract(1, ordering: .relaxed)
             self?.retries.inTurn { [weak self] in
                 guard let self, let renewed = errand.renewed else { return }
                 admit(renewed, rest, after: pause)
