@@ -6,12 +6,8 @@ import BrokerWire
 import NIOCore
 
 /// Takes what another broker brings to a partition here, since the topic places records itself.
-struct PlaceRecordsHandler: APIHandler {
+struct PlaceRecordsHandler: NodeRequestHandler {
     let partitions: ReplicaManager
-
-    func isFromNode(_ request: PlaceRecordsRequest) -> Bool { true }
-
-    func actions(for request: PlaceRecordsRequest) -> [AuthorizableAction] { [.cluster(.clusterAction)] }
 
     func handle(_ request: PlaceRecordsRequest, _ call: Call<PlaceRecordsRequest>) {
         guard call.rights.allows(.cluster(.clusterAction)) else {

@@ -6,7 +6,7 @@ import BrokerWire
 import NIOCore
 
 /// Takes requests that clients have sent to other brokers to this node's controller, with the clients' own rights (KIP-590).
-struct EnvelopeHandler: APIHandler {
+struct EnvelopeHandler: NodeRequestHandler {
     /// Answers a question to the controller: the request, its version, the client's rights, and where the answer goes.
     typealias Answer<Question: WireRequest> =
         @Sendable (Question, Int16, Rights, @escaping @Sendable (Question.Response) -> Void) -> Void
@@ -55,10 +55,6 @@ struct EnvelopeHandler: APIHandler {
             answer(try Question.decode(body, version: version), version, rights) { call.respond($0, to: header) }
         }
     }
-
-    func isFromNode(_ request: EnvelopeRequest) -> Bool { true }
-
-    func actions(for request: EnvelopeRequest) -> [AuthorizableAction] { [.cluster(.clusterAction)] }
 
     func handle(_ request: EnvelopeRequest, _ call: Call<EnvelopeRequest>) {
         guard call.rights.allows(.cluster(.clusterAction)) else { return call.refuse(.clusterAuthorizationFailed) }

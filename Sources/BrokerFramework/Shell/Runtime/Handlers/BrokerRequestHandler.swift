@@ -4,15 +4,20 @@ import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 
-/// Takes what other brokers tell or ask of their own accord to this node's controller: heartbeats, changes of who is in sync
-/// and all the others.
-struct BrokerRequestHandler<Request: ControllerCommand>: APIHandler {
-    let controller: ControllerDriver
-    private let connections = HighestSeen<Int, UInt64>()
+/// Serves an API that only nodes may use.
+protocol NodeRequestHandler: APIHandler {}
 
+extension NodeRequestHandler {
     func isFromNode(_ request: Request) -> Bool { true }
 
     func actions(for request: Request) -> [AuthorizableAction] { [.cluster(.clusterAction)] }
+}
+
+/// Takes what other brokers tell or ask of their own accord to this node's controller: heartbeats, changes of who is in sync
+/// and all the others.
+struct BrokerRequestHandler<Request: ControllerCommand>: NodeRequestHandler {
+    let controller: ControllerDriver
+    private let connections = HighestSeen<Int, UInt64>()
 
     func handle(_ request: Request, _ call: Call<Request>) {
         guard call.rights.allows(.cluster(.clusterAction)) else {

@@ -4,12 +4,8 @@ import BrokerPrimitives
 import BrokerWire
 
 /// Takes what other replicas of the metadata log ask to this node's: votes, fetches and all the others.
-struct QuorumRequestHandler<Request: QuorumRequest>: APIHandler {
+struct QuorumRequestHandler<Request: QuorumRequest>: NodeRequestHandler {
     let controller: ControllerDriver
-
-    func isFromNode(_ request: Request) -> Bool { true }
-
-    func actions(for request: Request) -> [AuthorizableAction] { [.cluster(.clusterAction)] }
 
     func isQuick(_ request: Request) -> Bool { true }
 
