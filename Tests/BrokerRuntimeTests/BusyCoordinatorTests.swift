@@ -38,6 +38,27 @@ struct BusyCoordinatorTests {
         try await client.call(InitProducerIdRequest(transactionalID: "x", transactionTimeoutMs: 60_000), version: 4)
     }
 
+    @Test func `who asks all shards waits for a busy one last`() async throws {
+        let (broker, _) = try await start()
+        let groups = broker.parts.data.groups
+        let (asked, begun) = (DispatchSemaphore(value: 0), AsyncStream.makeStream(of: Void.self))
+        let waited = Atomic(false)
+        // The shard of this key is the first of five.
+        groups.inTurn(of: "d", for: nil) {
+            try? groups.ask("d") { _, _ in
+                begun.continuation.finish()
+                if !(0..<4).allSatisfy({ _ in asked.wait(timeout: .now() + 10) == .success }) {
+                    waited.store(true, ordering: .relaxed)
+                }
+            }
+        }
+        for await _ in begun.stream {}
+        let count = try groups.askAll { _, _ in asked.signal() }.count
+        let hasWaited = waited.load(ordering: .relaxed)
+        #expect(count == 5 && !hasWaited)
+        await broker.stop()
+    }
+
     @Test func `a large batch that begins a transaction is not decompressed where the verdict arrives`() async throws {
         let (broker, client) = try await start()
         let producer = try await begin(client)

@@ -136,15 +136,15 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         for items: [Item], key: (Item) throws(KafkaError) -> String, _ body: (Shard, Item) -> Value
     ) -> [(item: Item, found: Result<Value, KafkaError>)] {
         var results = [Result<Value, KafkaError>](repeating: .failure(.init(.notCoordinator)), count: items.count)
-        var wanted: [ObjectIdentifier: (slot: Slot, keys: [(index: Int, key: String)])] = [:]
+        var wanted: [PartitionIndex: [(index: Int, key: String)]] = [:]
         for (index, item) in items.enumerated() {
             do throws(KafkaError) {
                 let key = try key(item)
-                let slot = try slot(of: key)
-                wanted[ObjectIdentifier(slot), default: (slot, [])].keys.append((index, key))
+                wanted[try slot(of: key).number, default: []].append((index, key))
             } catch { results[index] = .failure(error) }
         }
-        for (slot, keys) in wanted.values.sorted(by: { $0.slot.number < $1.slot.number }) {
+        for slot in idleFirst(slots.filter { wanted[$0.number] != nil }) {
+            let keys = wanted[slot.number] ?? []
             do throws(KafkaError) {
                 try ask(slot) { shard, _ in
                     for (index, key) in keys {
@@ -184,7 +184,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
             throw KafkaError(.coordinatorLoadInProgress)
         }
         var results: [Result] = []
-        for slot in slots {
+        for slot in idleFirst(slots) {
             do throws(KafkaError) { results.append(try ask(slot, body)) } catch {
                 if error.code == .coordinatorLoadInProgress { throw error }
             }
@@ -210,6 +210,11 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     }
 
     private var slots: [Slot] { state.withLock { $0.slots }.sorted { $0.key < $1.key }.map(\.value) }
+
+    /// In a fixed order, who asks them all could follow one owner's long steps from shard to shard, and wait for each.
+    private func idleFirst(_ slots: [Slot]) -> some Sequence<Slot> {
+        sequence(state: slots) { $0.isEmpty ? nil : $0.remove(at: $0.firstIndex(where: \.isIdle) ?? 0) }
+    }
 
     private func slot(of key: String) throws(KafkaError) -> Slot {
         let slot = state.withLock { $0.slots[CoordinatorPartitioning.partition(of: key, count: $0.partitionCount)] }

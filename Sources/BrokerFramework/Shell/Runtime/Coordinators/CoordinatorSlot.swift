@@ -86,6 +86,9 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
 
     var isActive: Bool { phase == .active }
 
+    /// Whether it is at no step just now.
+    var isIdle: Bool { state.withLockIfAvailable { _ in true } ?? false }
+
     var hasEnded: Bool { if case .ended = phase { true } else { false } }
 
     // MARK: Asking
