@@ -40,6 +40,8 @@ final class GroupBench {
         var isDeletion: Bool
     }
 
+    /// The owners whose turns the shard has asked for.
+    private(set) var paused: [String] = []
     private var isDeleting = false
     /// How often the shard was told that its deadline has come.
     private(set) var wakeCount = 0
@@ -239,6 +241,12 @@ final class GroupBench {
         move(to: end)
     }
 
+    /// It is the next owner's turn.
+    func resume() {
+        shard.resume(for: paused.removeFirst(), at: now)
+        settle()
+    }
+
     private func move(to monotonic: Int64) {
         now.wall += monotonic - now.monotonic
         now.monotonic = monotonic
@@ -257,6 +265,7 @@ final class GroupBench {
                         records.map { record in
                             transaction.map { .inTransaction(record, $0.producerID) } ?? .record(record)
                         }, token)
+                case .resume(let owner): paused.append(owner)
                 case .end(let end, let token): hold([.end(end.producerID, commits: end.commits)], token)
                 }
             }

@@ -159,7 +159,7 @@ final class TransactionBench {
                 case .perform(let markers):
                     self.markers.append(markers)
                     allMarkers.append(markers)
-                case .end: Issue.record("No client writes here.")
+                case .end, .resume: Issue.record("Only groups ask for that.")
                 }
             }
         }

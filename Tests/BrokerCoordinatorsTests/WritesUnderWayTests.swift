@@ -110,7 +110,7 @@ struct WritesUnderWayTests {
         }
         while !bench.held.isEmpty { bench.decide(writeFails ? .coordinatorNotAvailable : nil) }
         bench.hear(&consumers[9])
-        #expect(consumers[9].call != nil && bench.shard.nextDeadline == bench.now.monotonic)
+        #expect(consumers[9].call != nil && bench.paused.count == 1)
     }
 
     @Test("Whoever joins while the group is being deleted is in a group")
@@ -255,11 +255,12 @@ struct WritesUnderWayTests {
         #expect(bench.shard.committed("g", "t", 0)?.offset == 1)
     }
 
-    @Test func `owners take turns at their paused groups, however many each has`() {
+    @Test func `who has waited is served in its own turns, one at a time however many groups it has`() {
         let (bench, topics) = (GroupBench(stepMilliseconds: 200), BenchTopics(["t": 1]))
         bench.holdsWrites = true
         var last: [CallToken] = []
         for number in 0..<10 {
+            bench.shard.memory.owner = number < 9 ? "greedy" : "other"
             for epoch: Int32 in [0, 99, 99] {
                 var request = ConsumerGroupHeartbeatRequest(groupID: "g\(number)", memberID: "a", memberEpoch: epoch)
                 request.subscribedTopicNames = ["t"]
@@ -271,13 +272,14 @@ struct WritesUnderWayTests {
             }
             bench.settle()
         }
-        for number in 0..<10 {
-            bench.shard.memory.owner = number < 9 ? "greedy" : "other"
+        for _ in 0..<10 {
+            // As after a change that a timer has made.
+            bench.shard.memory.owner = ""
             bench.decide(nil)
         }
-        for _ in 0..<4 { bench.shard.passed(to: bench.now) }
-        bench.settle()
-        #expect(last.allSatisfy { bench.replies[$0] != nil } && bench.replies.count == 10 + 1 + 4)
+        #expect(bench.paused == ["greedy", "other"] && bench.replies.count == 10)
+        for _ in 0..<4 { bench.resume() }
+        #expect(last.allSatisfy { bench.replies[$0] != nil } && bench.replies.count == 10 + 4)
     }
 
     @Test func `those who have waited for a group are served in several steps where that takes long`() {
@@ -294,7 +296,7 @@ struct WritesUnderWayTests {
         for call in calls { bench.shard.heartbeat(heartbeat, call, at: bench.now) }
         release(bench)
         #expect(calls.map { bench.replies[$0] != nil } == [true, true, false])
-        bench.advance(0)
+        bench.resume()
         #expect(bench.replies[calls[2]] != nil && bench.answeredTwice.isEmpty)
     }
 

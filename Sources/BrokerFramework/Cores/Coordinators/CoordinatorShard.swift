@@ -28,6 +28,8 @@ package protocol CoordinatorShard: Sendable {
     mutating func passed(to now: CoordinatorTime, isAwaited: (String, Int64) -> Bool)
     /// A write is committed, or has failed: nothing of it counts then.
     mutating func written(_ token: WriteToken, _ failure: ErrorCode?, at now: CoordinatorTime)
+    /// It is the turn that was asked for. The step, with its writes, counts as that owner's.
+    mutating func resume(for owner: String, at now: CoordinatorTime)
     /// Another broker takes over: every parked call is answered with `code`.
     mutating func resigned(with code: ErrorCode)
     /// Topics were deleted. The names in `renewed` are those of others by now.
@@ -51,6 +53,7 @@ package protocol CoordinatorShard: Sendable {
 
 extension CoordinatorShard {
     package static func growth(after record: Record) -> Int { 0 }
+    package mutating func resume(for owner: String, at now: CoordinatorTime) {}
 
     /// Clients have no transactions in a log that only its coordinator writes.
     package mutating func replay(_ record: Record, ofTransactionBy producer: ProducerID) {}
@@ -96,6 +99,8 @@ package enum CoordinatorEffect<Shard: CoordinatorShard>: Sendable {
     case end(TransactionEnd, WriteToken)
     /// Answer a call.
     case reply(CallToken, Shard.Reply)
+    /// Call `resume` when it is this owner's turn again.
+    case resume(String)
     /// Have something done elsewhere.
     case perform(Shard.Errand)
 }

@@ -65,7 +65,9 @@ extension GroupShard {
         }
         let nameByteCount = heartbeat.request.nameByteCount
         if draft.byteCount + nameByteCount > Draft.maximumByteCount { write(&draft) }
-        guard !context.isChanging(id) else { return context.wait(for: id, .heartbeat(heartbeat, call)) }
+        guard !context.isChanging(id) else {
+            return context.wait(for: id, .heartbeat(heartbeat, call), of: memory.owner)
+        }
         if let owned = heartbeat.owned { consumerGroups[id]?.confirm(owned, of: heartbeat.memberID) }
         var group = draft.outcome(at: now.monotonic) ?? consumerGroups[id] ?? ConsumerGroup(id: id)
         var change = GroupContext.Change(heartbeat: heartbeat)
@@ -185,11 +187,13 @@ extension GroupShard {
     mutating func goOn(with id: String) {
         measure(id)
         var draft = Draft()
-        for waiting in context.endChange(of: id) {
-            if context.needsPause {
+        for (waiting, owner) in context.endChange(of: id) {
+            // A step that is nobody's waits for nobody's turn.
+            if context.needsPause || memory.owner.isEmpty && !owner.isEmpty {
                 write(&draft)
-                context.pause(id, of: memory.owner)
+                context.pause(id, of: owner)
             }
+            if !owner.isEmpty { memory.owner = owner }
             let begun = stopwatch()
             defer { context.servingNanoseconds += stopwatch() - begun }
             switch waiting {
@@ -206,16 +210,16 @@ extension GroupShard {
         write(&draft)
     }
 
-    /// Goes on with the groups of the owner whose turn it is. The rest of the step, with its writes, counts as that one's.
-    mutating func goOnWithPaused() {
-        context.servingNanoseconds = 0
-        guard !context.paused.isEmpty else { return }
-        let (owner, ids) = context.paused.removeFirst()
-        memory.owner = owner
-        var rest = ids[...]
-        while !context.needsPause, let id = rest.popFirst() { goOn(with: id) }
-        if !rest.isEmpty { context.paused[owner, default: []].insert(contentsOf: rest, at: 0) }
-        context.expectPaused()
+    package mutating func resume(for owner: String, at now: CoordinatorTime) {
+        (context.now, context.servingNanoseconds) = (now, 0)
+        var rest = (context.paused.removeValue(forKey: owner) ?? [])[...]
+        while !context.needsPause, let id = rest.popFirst() {
+            memory.owner = owner
+            goOn(with: id)
+        }
+        guard !rest.isEmpty else { return }
+        if context.paused[owner] == nil { context.effects.append(.resume(owner)) }
+        context.paused[owner, default: []].insert(contentsOf: rest, at: 0)
     }
 
     /// Takes members out of a group of either protocol; answers later, with `.left`.
@@ -225,7 +229,7 @@ extension GroupShard {
         context.now = now
         let isBusy = context.isChanging(id)
         // A member that closes does not ask again. And an upgrade that is being written would bring it back.
-        if isBusy, members.count == 1 { return context.wait(for: id, .leave(members[0], call)) }
+        if isBusy, members.count == 1 { return context.wait(for: id, .leave(members[0], call), of: memory.owner) }
         guard let group = consumerGroups[id] else {
             let answers = leave(id, members, at: now)
             return context.reply(call, .left(answers))

@@ -1,7 +1,6 @@
 internal import BrokerModel
 internal import BrokerPrimitives
 internal import BrokerWire
-internal import OrderedCollections
 
 /// What all groups of a shard share while they decide: the time, the settings, timers, and what they ask for.
 struct GroupContext: Sendable {
@@ -20,8 +19,6 @@ struct GroupContext: Sendable {
             case consumer(String)
             /// The time that such a member has to let go of partitions.
             case revocation(String)
-            /// Others have had their turns, and groups that were paused go on; of no group.
-            case pause
             /// The time to look for offsets to forget; of no group.
             case retention
         }
@@ -77,9 +74,9 @@ struct GroupContext: Sendable {
     var effects: [CoordinatorEffect<GroupShard>] = []
     private var writes: [WriteToken: Write] = [:]
     /// The groups of the newer protocol that a change is under way for, and who waits for its end.
-    private var changing: [String: [Waiting]] = [:]
-    /// The groups whose waiters go on in a later step, by the owner whose step has paused them, in the order of the owners' turns.
-    var paused: OrderedDictionary<String, [String]> = [:]
+    private var changing: [String: [(waiting: Waiting, owner: String)]] = [:]
+    /// The groups whose waiters go on in a later step, by the owner of the first.
+    var paused: [String: [String]] = [:]
     /// How many commits of each group are under way: outside of transactions, and in them.
     private var commitCounts: [String: Int] = [:]
     private var transactionalCommitCounts: [String: Int] = [:]
@@ -88,7 +85,7 @@ struct GroupContext: Sendable {
     /// How many rebalances were completed, for the metrics.
     var rebalanceCount = 0
     private var nextWrite: UInt64 = 1
-    /// How long it has taken to serve those who had waited, since the last step of the timers.
+    /// How long it has taken to serve those who had waited, since the last step of the timers or after a pause.
     var servingNanoseconds: Int64 = 0
     var needsPause: Bool { servingNanoseconds > 100_000_000 }
 
@@ -117,16 +114,12 @@ struct GroupContext: Sendable {
         write(changes.flatMap(\.records), for: .change(group: group, changes))
     }
 
-    /// Lets a group's requests wait as for a change, until a step of the timers is the owner's turn.
+    /// Lets a group's requests wait as for a change, until it is the owner's turn.
     mutating func pause(_ group: String, of owner: String) {
         guard !isChanging(group) else { return }
         changing[group] = []
+        if paused[owner] == nil { effects.append(.resume(owner)) }
         paused[owner, default: []].append(group)
-        expectPaused()
-    }
-
-    mutating func expectPaused() {
-        if !paused.isEmpty { timers.set(TimerKey(group: "", purpose: .pause), at: now.monotonic) }
     }
 
     mutating func answer(_ changes: [Change], _ failure: ErrorCode?) {
@@ -148,21 +141,21 @@ struct GroupContext: Sendable {
     func isChanging(_ group: String) -> Bool { changing[group] != nil }
 
     /// Each change has all who wait asked anew, so they are not many: the others ask again by themselves.
-    mutating func wait(for group: String, _ waiting: Waiting) {
+    mutating func wait(for group: String, _ waiting: Waiting, of owner: String) {
         guard changing[group]?.count ?? 0 < 1_000 else { return refuse(waiting, .coordinatorLoadInProgress) }
-        changing[group]?.append(waiting)
+        changing[group]?.append((waiting, owner))
     }
 
     /// It goes before all who wait, or a group that keeps changing would never come to it.
     mutating func dismissNext(_ members: [String], of group: String) {
-        if case .dismissal(let known)? = changing[group]?.first {
-            changing[group]?[0] = .dismissal(known.union(members))
+        if case .dismissal(let known)? = changing[group]?.first?.waiting {
+            changing[group]?[0].waiting = .dismissal(known.union(members))
         } else {
-            changing[group]?.insert(.dismissal(Set(members)), at: 0)
+            changing[group]?.insert((.dismissal(Set(members)), ""), at: 0)
         }
     }
 
-    mutating func endChange(of group: String) -> [Waiting] { changing.removeValue(forKey: group) ?? [] }
+    mutating func endChange(of group: String) -> [(Waiting, String)] { changing.removeValue(forKey: group) ?? [] }
 
     private mutating func begin(_ write: Write) -> WriteToken {
         defer { nextWrite += 1 }
@@ -190,7 +183,7 @@ struct GroupContext: Sendable {
 
     /// Gives up all writes; their calls are answered with `code`.
     mutating func abandonWrites(with code: ErrorCode) {
-        for waiting in changing.values.joined() { refuse(waiting, .notCoordinator) }
+        for (waiting, _) in changing.values.joined() { refuse(waiting, .notCoordinator) }
         for write in writes.values { answerCalls(of: write, code) }
         writes = [:]
         (commitCounts, transactionalCommitCounts) = ([:], [:])

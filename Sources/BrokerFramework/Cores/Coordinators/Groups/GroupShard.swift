@@ -215,7 +215,7 @@ package struct GroupShard: CoordinatorShard {
 
     package mutating func passed(to now: CoordinatorTime, isAwaited: (String, Int64) -> Bool = { _, _ in false }) {
         context.now = now
-        defer { goOnWithPaused() }
+        context.servingNanoseconds = 0
         var missing: OrderedDictionary<String, OrderedSet<String>> = [:]
         // A timer can cost as much as its group is large. After one group and a megabyte the rest stay due, and others have their turns.
         var (touched, byteCount) = (Set<String>(), 0)
@@ -232,7 +232,6 @@ package struct GroupShard: CoordinatorShard {
                 // Until it is written down that the member is gone, that is still to be done.
                 context.set(key.purpose, of: key.group, in: 100)
                 missing[key.group, default: []].append(id)
-            case .pause: break
             case .retention:
                 forgetExpiredOffsets()
                 context.set(.retention, of: "", in: context.settings.retentionCheckInterval)
@@ -294,7 +293,8 @@ package struct GroupShard: CoordinatorShard {
             return refuse(.invalidSessionTimeout)
         }
         guard !context.isChanging(id) else {
-            return join.isLarge ? refuse(.coordinatorLoadInProgress) : context.wait(for: id, .join(join))
+            return join.isLarge
+                ? refuse(.coordinatorLoadInProgress) : context.wait(for: id, .join(join), of: memory.owner)
         }
         if let group = consumerGroups[id], !group.members.isEmpty { return self.join(join, group) }
         guard groups[id] != nil || join.request.memberID.isEmpty else { return refuse(.unknownMemberId) }

@@ -106,10 +106,12 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     private func inTurn(of slot: Slot, _ key: String, for payer: (any Payer)?, _ work: @escaping @Sendable () -> Void) {
         guard let payer else { return slot.lane.inTurn(work) }
         let step = slot.expect(work, about: key, for: payer, at: world.monotonicMilliseconds)
-        // An owner waits for a thread before it waits for the lane: with steps for every shard it would be before everybody.
-        slot.turns.hand(step, of: payer.owner) { [threads] step in
-            threads.run(for: payer.owner) { slot.lane.inTurnHere(step) }
-        }
+        slot.turns.hand(step, of: payer.owner) { [self] in inTurn(of: slot, owner: payer.owner, $0) }
+    }
+
+    /// An owner waits for a thread before it waits for the lane: with steps for every shard it would be before everybody.
+    private func inTurn(of slot: Slot, owner: String, _ work: @escaping @Sendable () -> Void) {
+        if owner.isEmpty { slot.lane.inTurn(work) } else { threads.run(for: owner) { slot.lane.inTurnHere(work) } }
     }
 
     /// Where an owner's steps have piled up for the shard of `key`, the connection's next request waits until they are taken: so connections take
@@ -247,9 +249,11 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         }
     }
 
-    /// Has the slot take a step that nobody waits for, in its turn.
-    private func step(_ slot: Slot, _ step: @escaping @Sendable (CoordinatorTime) throws -> Slot.FollowUp) {
-        slot.lane.inTurn { [self] in if let followUp = try? step(now) { carryOut(followUp, slot) } }
+    /// Has the slot take a step that no request waits for, in the turn of the owner that has caused it, if any.
+    private func step(
+        _ slot: Slot, for owner: String = "", _ step: @escaping @Sendable (CoordinatorTime) throws -> Slot.FollowUp
+    ) {
+        inTurn(of: slot, owner: owner) { [self] in if let followUp = try? step(now) { carryOut(followUp, slot) } }
     }
 
     /// What is done outside of the slot's lock: answers, waiting for records to be committed, the next deadline.
@@ -266,10 +270,11 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
             }
             if let errand { perform(errand) }
         }
-        if let end = followUp.awaited {
+        for owner in followUp.paused { step(slot, for: owner) { try slot.resume(for: owner, at: $0) } }
+        if let (end, owner) = followUp.awaited {
             // Without an end: what the shard were told had failed would count for whoever loads the log.
             slot.log.partition.whenAcknowledged(below: end, by: .all, within: .max) { [self] error in
-                step(slot) { slot.committed(below: end, error?.code, at: $0) }
+                step(slot, for: owner) { slot.committed(below: end, error?.code, at: $0) }
             }
         }
         guard let (deadline, number) = followUp.deadline else { return }

@@ -15,8 +15,10 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         var answers: [@Sendable () -> Void] = []
         /// What the shard wants done elsewhere.
         var errands: [Shard.Errand] = []
-        /// How far the log must be committed, and the slot told with `committed`.
-        var awaited: Offset?
+        /// How far the log must be committed, and the slot told with `committed`; and for whom.
+        var awaited: (end: Offset, owner: String)?
+        /// The owners in whose turns the shard wants to go on.
+        var paused: [String] = []
         /// When the shard wants to be told of time, if no timer is set for as early; and which of its timers that is.
         var deadline: (time: Int64, number: UInt64)?
         /// Whether the log has something of a write that the shard does not count.
@@ -168,6 +170,15 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         }
     }
 
+    func resume(for owner: String, at now: CoordinatorTime) throws(KafkaError) -> FollowUp {
+        try state.withLock { state throws(KafkaError) in
+            try checkPhase()
+            defer { state.shard.memory.owner = "" }
+            state.shard.resume(for: owner, at: now)
+            return carryOut(&state, now)
+        }
+    }
+
     /// The log is committed below `end`, or `failure` keeps it from that.
     func committed(below end: Offset, _ failure: ErrorCode?, at now: CoordinatorTime) -> FollowUp {
         // A flush has failed, and the next may not.
@@ -271,6 +282,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
                     write(token, &state, &followUp, now) { () throws(PartitionError) in
                         try whileActive { () throws(PartitionError) in try log.partition.append(end) }
                     }
+                case .resume(let owner): followUp.paused.append(owner)
                 case .perform(let errand): followUp.errands.append(errand)
                 }
             }
@@ -303,7 +315,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
                 state.shard.written(token, nil, at: now)
             } else {
                 state.uncommitted.append(token, of: state.shard.memory.owner, end: appended.end)
-                followUp.awaited = max(appended.end, followUp.awaited ?? 0)
+                followUp.awaited = (max(appended.end, followUp.awaited?.end ?? 0), state.shard.memory.owner)
             }
         } catch { state.shard.written(token, error.code, at: now) }
     }
