@@ -8,20 +8,12 @@ internal import BrokerWorld
 internal import NIOCore
 
 /// Notes every request, and does to it what the faults say.
-final class TestInterceptor: RequestInterceptor {
-    private let faults: Faults
-    private let log: RequestLog
-    private let metadata: MetadataCache
-    private let world: World
-    private let timers: Timers
-
-    init(faults: Faults, log: RequestLog, metadata: MetadataCache, world: World, timers: Timers) {
-        self.faults = faults
-        self.log = log
-        self.metadata = metadata
-        self.world = world
-        self.timers = timers
-    }
+struct TestInterceptor: RequestInterceptor {
+    let faults: Faults
+    let log: RequestLog
+    let metadata: MetadataCache
+    let world: World
+    let timers: Timers
 
     func intercept<Request: WireRequest>(
         _ request: Request, _ call: Call<Request>, proceed: @escaping @Sendable (Request, Call<Request>) -> Void
