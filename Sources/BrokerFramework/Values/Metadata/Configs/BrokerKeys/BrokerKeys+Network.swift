@@ -68,7 +68,7 @@ extension BrokerKeys {
             "How many bytes of requests may be in hand before connections are no longer read; -1 for a twelfth of the "
                 + "memory. With what is half read or decoded, and their answers, they can take ten times as much.",
             .range(-1...Int64.max)),
-        key("queued.max.requests", .int, "500", "How many requests of one connection may be unanswered.", .positive),
+        key("queued.max.requests", .int, "500", "Unanswered requests of a connection; about 250 at most.", .positive),
         inert("request.timeout.ms", .int, "30000", "How long a request to another node may take.", .positive),
         key(
             "max.request.partition.size.limit", .int, "2000",
