@@ -17,6 +17,8 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
     private let searches: (usual: SharedLane, costly: SharedLane)
     /// What one heartbeat finds for its group's patterns serves all that wait behind it.
     private let refreshing = TurnsByName()
+    /// By owner, the bytes of what was found for heartbeats that are not answered yet.
+    private let foundByteCounts = UnfairMutex<[String: Int]>([:])
     private let world: World
     private static let busy = KafkaError(.coordinatorLoadInProgress, "Patterns are being looked up; try again.")
 
@@ -103,10 +105,18 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
                     let search = TopicSearch(matchers, among: visible, version: image.offset, at: now)
                     goOn(with: search, for: call, isKept: isKept) { found in
                         var informed = heartbeat
-                        informed.matchers = found
+                        informed.matchers = found.matchers
+                        let byteCount = found.byteCount
+                        foundByteCounts.withLock { $0.add(byteCount, to: call.owner) }
                         // The group has a new pattern only when that is written down.
                         let kept = pattern.isEmpty ? nil : turn
-                        withExtendedLifetime(turn) { submit(informed, call, isKept: isKept, holding: kept) }
+                        withExtendedLifetime(turn) {
+                            submit(informed, call, isKept: isKept) {
+                                withExtendedLifetime(kept) {
+                                    foundByteCounts.withLock { $0.add(-byteCount, to: call.owner) }
+                                }
+                            }
+                        }
                     }
                 }
             } catch { call.respond(ConsumerGroupHeartbeatResponse(error)) }
@@ -133,16 +143,16 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
     /// Behind whoever waits by now.
     private func goOn(
         with search: TopicSearch, for call: Call<ConsumerGroupHeartbeatRequest>, isKept: Bool,
-        then: @escaping @Sendable ([TopicMatcher]) -> Void
+        then: @escaping @Sendable (TopicSearch) -> Void
     ) {
         let waitingCount = searches.usual.count(of: call.owner) + searches.costly.count(of: call.owner)
-        guard waitingCount * search.byteCount < 256 << 20 else {
+        guard waitingCount * search.byteCount + foundByteCounts.withLock({ $0[call.owner] ?? 0 }) < 256 << 20 else {
             return call.respond(ConsumerGroupHeartbeatResponse(Self.busy))
         }
         inTurn(of: search.isCostly ? searches.costly : searches.usual, for: call, isKept: isKept) {
             var search = search
             if search.advance() {
-                then(search.matchers)
+                then(search)
             } else {
                 goOn(with: search, for: call, isKept: isKept, then: then)
             }
@@ -151,15 +161,17 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
 
     private func submit(
         _ heartbeat: ConsumerHeartbeat, _ call: Call<ConsumerGroupHeartbeatRequest>, isKept: Bool = false,
-        holding turn: TurnsByName.Turn? = nil
+        whenAnswered: @escaping @Sendable () -> Void = {}
     ) {
         groups.submit(heartbeat.request.groupID, for: isKept && call.isAbandoned ? nil : call) { shard, token, now in
             var heartbeat = heartbeat
             heartbeat.topics = SubscribableTopics(metadata.image)
             shard.heartbeat(heartbeat, token, at: now)
         } answer: { reply in
-            if case .heartbeat(let response) = reply { withExtendedLifetime(turn) { call.respond(response) } }
+            whenAnswered()
+            if case .heartbeat(let response) = reply { call.respond(response) }
         } refusal: {
+            whenAnswered()
             call.respond(ConsumerGroupHeartbeatResponse($0))
         }
     }
