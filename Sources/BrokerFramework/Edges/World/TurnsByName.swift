@@ -18,18 +18,37 @@ package final class TurnsByName: Sendable {
     }
 
     /// Has every name whose turn somebody has.
-    private let waiting = Mutex<[String: CircularBuffer<@Sendable (Turn) -> Void>]>([:])
+    private let waiting = Mutex<[String: CircularBuffer<(begin: @Sendable (Turn) -> Void, handed: Work?)>]>([:])
 
     package init() {}
 
+    /// How long a turn may go on with further work, in nanoseconds, that was waited for so long among so many: half of what the others
+    /// have had, each. With one piece a turn, who has many small ones would wait for as many of another's large ones.
+    package static func allowance(waited: Int64, among count: Int) -> Int64 {
+        min(waited / Int64(2 * max(1, count)), 100_000_000)
+    }
+
     /// Hands `work` to a queue in which each name has one place at a time, so that nobody waits for all that another has sent.
     ///
-    /// - Parameter queue: is called here, or where the name's work before it begins.
-    package func hand(_ work: @escaping Work, of name: String, to queue: @escaping @Sendable (@escaping Work) -> Void) {
-        wait(for: name) { turn in
-            queue {
-                turn.end()
+    /// - Parameters:
+    ///   - now: in nanoseconds, where a turn has its `allowance`.
+    ///   - queue: is called here, or where the name's work before it begins or ends.
+    package func hand(
+        _ work: @escaping Work, of name: String, now: @escaping @Sendable () -> Int64 = { 0 },
+        to queue: @escaping @Sendable (@escaping Work) -> Void
+    ) {
+        wait(for: name, handed: work) { [self] turn in
+            let queued = now()
+            queue { [self] in
+                defer { turn.end() }
+                let begun = now()
+                guard begun - queued > 1_000_000 else {
+                    turn.end()
+                    return work()
+                }
+                let end = begun + Self.allowance(waited: begun - queued, among: waiting.withLock { $0.count })
                 work()
+                while now() < end, let next = waiting.withLock({ $0[name]?.popFirst()?.handed }) { next() }
             }
         }
     }
@@ -39,16 +58,19 @@ package final class TurnsByName: Sendable {
 
     /// Answers false, and does nothing, if too many wait: their clients may have left long ago.
     ///
-    /// - Parameter begin: is called when all before it have let go of their turns, on the thread of the last: it must hand the
-    ///   turn on to a queue.
+    /// - Parameters:
+    ///   - handed: what an earlier turn may do in its place; for all of a name's or none.
+    ///   - begin: is called when all before it have let go of their turns, on the thread of the last: it must hand the turn on to a queue.
     @discardableResult
-    package func wait(for name: String, mostWaiting: Int = .max, _ begin: @escaping @Sendable (Turn) -> Void) -> Bool {
+    package func wait(
+        for name: String, mostWaiting: Int = .max, handed: Work? = nil, _ begin: @escaping @Sendable (Turn) -> Void
+    ) -> Bool {
         let count = waiting.withLock { waiting in
             let count = waiting[name]?.count
             if count == nil {
                 waiting[name] = .init(initialCapacity: 1)
             } else if count != mostWaiting {
-                waiting[name]?.append(begin)
+                waiting[name]?.append((begin, handed))
             }
             return count
         }
@@ -70,7 +92,7 @@ package final class TurnsByName: Sendable {
                 if next == nil { waiting[name] = nil }
                 return next
             }
-            next?(turn(of: name))
+            next?.begin(turn(of: name))
         }
     }
 }

@@ -138,7 +138,7 @@ package final class ControllerDriver: Sendable {
         guard let client = context.client else { return eventLoop.execute { work(then: then) } }
         guard context.isLarge else {
             let name = "\(Command.apiKey.rawValue) \(line) \(client.owner)"
-            return turns.hand({ work(then: then) }, of: name, to: inTurn)
+            return turns.hand({ work(then: then) }, of: name, now: timers.now, to: inTurn)
         }
         // One at a time, by turns of their owners, and with a pause in which all small ones get through.
         turns.wait(for: "large \(client.owner)") { [self] own in

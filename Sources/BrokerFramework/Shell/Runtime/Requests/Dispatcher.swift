@@ -260,7 +260,7 @@ package final class Dispatcher: FrameHandler {
     ) {
         if arrival.byteCount > 256 << 10 { return runLong(work, of: arrival) }
         let owner = owner(of: arrival, key, waitsForShards: waitsForShards)
-        largeRequests.hand(work, of: owner, to: (waitsForShards ? inquiries : side).runLong)
+        largeRequests.hand(work, of: owner, now: side.now, to: (waitsForShards ? inquiries : side).runLong)
     }
 
     /// An owner has one thread for what may take seconds, whatever it asks for.

@@ -1,3 +1,4 @@
+internal import BrokerWorld
 internal import DequeModule
 internal import NIOPosix
 
@@ -60,8 +61,14 @@ package final class SideThreads: WorkThreads {
 
     /// The next turn is waited for when this one is over: whose work is costly gets more threads only while nobody else wants them.
     private func takeTurn(of owner: String) {
+        let queued = now()
         run { [self] in
-            state.withLock { $0.owned[owner]?.popFirst() }?()
+            let begun = now()
+            let end = begun + TurnsByName.allowance(waited: begun - queued, among: state.withLock { $0.owned.count })
+            while let work = state.withLock({ $0.owned[owner]?.popFirst() }) {
+                work()
+                if now() >= end { break }
+            }
             let hasMore = state.withLock { state in
                 if state.owned[owner]?.isEmpty == true { state.owned[owner] = nil }
                 return state.owned[owner] != nil
@@ -69,6 +76,8 @@ package final class SideThreads: WorkThreads {
             if hasMore { takeTurn(of: owner) }
         }
     }
+
+    @Sendable package func now() -> Int64 { World.system.monotonicNanoseconds() }
 
     package func runFirst(_ work: @escaping @Sendable () -> Void) { add(work, to: \.firstQueue) }
 

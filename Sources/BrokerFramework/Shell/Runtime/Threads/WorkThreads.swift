@@ -13,6 +13,9 @@ package protocol WorkThreads: Sendable {
     /// The same for what another node waits for: it goes before what clients have asked for.
     func runFirst(_ work: @escaping @Sendable () -> Void)
 
+    /// In nanoseconds, by which turns on them are measured; it stands still where they are not.
+    @Sendable func now() -> Int64
+
     /// How much work was ever handed in.
     var begunCount: Int { get }
 
@@ -29,6 +32,8 @@ func workSize(of count: Int) -> Int { min(max(1, count / 200), 50) }
 
 extension WorkThreads {
     package func run(for owner: String, _ work: @escaping @Sendable () -> Void) { run(work) }
+
+    @Sendable package func now() -> Int64 { 0 }
 
     package func runLong(_ work: @escaping @Sendable () -> Void) { run(work) }
 
