@@ -42,15 +42,16 @@ struct LoopTurnsTests {
         await loop.advanceTime(by: .seconds(1))
     }
 
-    @Test func `each owner has one place at a time`() async throws {
+    @Test(arguments: [false, true])
+    func `each owner has one place at a time, and keeps it for what takes no time`(areLong: Bool) async throws {
         let loop = NIOAsyncTestingEventLoop()
-        let turns = LoopTurns(loop)
+        let turns = LoopTurns(loop, areLong: areLong)
         let order = Mutex("")
         try await loop.executeInContext {
-            for owner in ["a", "a", "a", "b", "b"] { turns.wait(of: owner) { order.withLock { $0 += owner } } }
+            for owner in ["a", "b", "a", "a", "b"] { turns.wait(of: owner) { order.withLock { $0 += owner } } }
         }
         await loop.advanceTime(by: .seconds(1))
-        #expect(order.withLock { $0 } == "ababa")
+        #expect(order.withLock { $0 } == (areLong ? "ababa" : "aaabb"))
     }
 
     @Test func `nobody overtakes those who found the loop crowded`() async throws {

@@ -83,9 +83,11 @@ final class LoopTurns: Sendable {
         eventLoop.afterPoll { [self] in
             isQueueing.store(false, ordering: .relaxed)
             busy.store(0, ordering: .relaxed)
-            while busy.load(ordering: .relaxed) < 20_000_000, let turn = queue.withLock({ $0.first?.work }) {
+            while case let before = busy.load(ordering: .relaxed), before < 20_000_000,
+                let turn = queue.withLock({ $0.first?.work })
+            {
                 turn()
-                queue.withLock { _ = $0.popFirst() }
+                queue.withLock { _ = $0.popFirst(after: busy.load(ordering: .relaxed) - before) }
             }
             guard queue.withLock({ $0.first != nil }) else { return }
             isQueueing.store(true, ordering: .relaxed)
@@ -127,9 +129,10 @@ final class LoopTurns: Sendable {
         var (isMore, count) = (true, 0)
         // A few at a time: what they leave for later is a part of them, and comes before the next.
         repeat {
+            let begun = eventLoop.now
             waiting.withLock { $0.first }?.work()
             isMore = waiting.withLock { waiting in
-                waiting.popFirst()
+                waiting.popFirst(after: areLong ? nil : (eventLoop.now - begun).nanoseconds)
                 return waiting.first != nil
             }
             count += 1

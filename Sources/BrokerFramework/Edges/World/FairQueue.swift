@@ -8,6 +8,8 @@ package struct FairQueue: Sendable {
     /// Has every owner that has a place.
     private var behind: [String: CircularBuffer<Work>] = [:]
     package private(set) var count = 0
+    /// How long the first place has been served, in nanoseconds.
+    private var served: Int64 = 0
 
     package init() {}
 
@@ -25,13 +27,25 @@ package struct FairQueue: Sendable {
         return count == 1
     }
 
+    /// - Parameter taken: how many nanoseconds that work has taken. Its owner then stays first for 5 ms, less if many wait: or each
+    ///   of a thousand small pieces would wait for a large one of another's.
     @discardableResult
-    package mutating func popFirst() -> Work? {
+    package mutating func popFirst(after taken: Int64? = nil) -> Work? {
         guard let (owner, work) = places.popFirst() else { return nil }
         count -= 1
         if count == 0, places.capacity > 16 { self = FairQueue() }
+        let sum = exchange(&served, with: 0) + (taken ?? 0)
         guard let owner else { return work }
-        if let next = behind[owner]?.popFirst() { places.append((owner, next)) } else { behind[owner] = nil }
+        guard let next = behind[owner]?.popFirst() else {
+            behind[owner] = nil
+            return work
+        }
+        if taken != nil, sum < 50_000_000 / max(10, places.count) {
+            served = sum
+            places.prepend((owner, next))
+        } else {
+            places.append((owner, next))
+        }
         return work
     }
 }

@@ -28,7 +28,7 @@ struct FindCoordinatorHandler: APIHandler {
         return ([request.key] + request.coordinatorKeys).map(kind.action)
     }
 
-    func isQuick(_ request: FindCoordinatorRequest) -> Bool { true }
+    func isQuick(_ request: FindCoordinatorRequest) -> Bool { request.coordinatorKeys.count <= 100 }
 
     func handle(_ request: FindCoordinatorRequest, _ call: Call<FindCoordinatorRequest>) {
         let keys = call.version >= 4 ? request.coordinatorKeys.once { $0 } : [request.key]
