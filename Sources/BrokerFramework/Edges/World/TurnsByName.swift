@@ -25,7 +25,7 @@ package final class TurnsByName: Sendable {
     /// How long a turn may go on with further work, in nanoseconds, that was waited for so long among so many: half of what the others
     /// have had, each. With one piece a turn, who has many small ones would wait for as many of another's large ones.
     package static func allowance(waited: Int64, among count: Int) -> Int64 {
-        min(waited / Int64(2 * max(1, count)), 100_000_000)
+        min(waited / Int64(2 * max(1, count)), 500_000_000)
     }
 
     /// Hands `work` to a queue in which each name has one place at a time, so that nobody waits for all that another has sent.
