@@ -42,16 +42,15 @@ struct LoopTurnsTests {
         await loop.advanceTime(by: .seconds(1))
     }
 
-    @Test(arguments: [false, true])
-    func `each owner has one place at a time, and keeps it for what takes no time`(areLong: Bool) async throws {
+    @Test func `each owner has one place at a time`() async throws {
         let loop = NIOAsyncTestingEventLoop()
-        let turns = LoopTurns(loop, areLong: areLong)
+        let turns = LoopTurns(loop)
         let order = Mutex("")
         try await loop.executeInContext {
-            for owner in ["a", "b", "a", "a", "b"] { turns.wait(of: owner) { order.withLock { $0 += owner } } }
+            for owner in ["a", "a", "a", "b", "b"] { turns.wait(of: owner) { order.withLock { $0 += owner } } }
         }
         await loop.advanceTime(by: .seconds(1))
-        #expect(order.withLock { $0 } == (areLong ? "ababa" : "aaabb"))
+        #expect(order.withLock { $0 } == "ababa")
     }
 
     @Test func `nobody overtakes those who found the loop crowded`() async throws {

@@ -132,7 +132,7 @@ final class LoopTurns: Sendable {
             let begun = eventLoop.now
             waiting.withLock { $0.first }?.work()
             isMore = waiting.withLock { waiting in
-                waiting.popFirst(after: areLong ? nil : (eventLoop.now - begun).nanoseconds)
+                waiting.popFirst(after: areLong ? 0 : (eventLoop.now - begun).nanoseconds)
                 return waiting.first != nil
             }
             count += 1

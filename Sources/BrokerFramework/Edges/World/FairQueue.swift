@@ -27,20 +27,20 @@ package struct FairQueue: Sendable {
         return count == 1
     }
 
-    /// - Parameter taken: how many nanoseconds that work has taken. Its owner then stays first for 5 ms, less if many wait: or each
+    /// - Parameter taken: how many nanoseconds that work has taken, if that is known. Its owner then stays first for 5 ms, less if many wait: or each
     ///   of a thousand small pieces would wait for a large one of another's.
     @discardableResult
-    package mutating func popFirst(after taken: Int64? = nil) -> Work? {
+    package mutating func popFirst(after taken: Int64 = 0) -> Work? {
         guard let (owner, work) = places.popFirst() else { return nil }
         count -= 1
         if count == 0, places.capacity > 16 { self = FairQueue() }
-        let sum = exchange(&served, with: 0) + (taken ?? 0)
+        let sum = exchange(&served, with: 0) + taken
         guard let owner else { return work }
         guard let next = behind[owner]?.popFirst() else {
             behind[owner] = nil
             return work
         }
-        if taken != nil, sum < 50_000_000 / max(10, places.count) {
+        if taken > 0, sum < 50_000_000 / max(10, places.count) {
             served = sum
             places.prepend((owner, next))
         } else {

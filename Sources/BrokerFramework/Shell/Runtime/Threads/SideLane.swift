@@ -8,7 +8,8 @@ package final class SideLane: Sendable {
     private struct State {
         var isWanted: Bool
         var waiting = FairQueue()
-        var isRunning = false
+        /// The first stays there until it is done.
+        var isRunning: Bool { waiting.count > 0 }
         /// How much other work is under way.
         var otherCount = 0
     }
@@ -41,7 +42,7 @@ package final class SideLane: Sendable {
     var isRunning: Bool { state.withLock { $0.isRunning } }
 
     /// How much has its turn, or waits for it.
-    var load: Int { state.withLock { $0.waiting.count + ($0.isRunning ? 1 : 0) } }
+    var load: Int { state.withLock { $0.waiting.count } }
 
     /// Whether plug-ins look at records from now on. What is on its way is still appended here.
     func setWanted(_ isWanted: Bool) {
@@ -78,17 +79,20 @@ package final class SideLane: Sendable {
     /// Answers whether it is the first.
     private func add(_ work: @escaping @Sendable () -> Void, of owner: String?) -> Bool {
         state.withLock { state in
-            state.waiting.append(work, of: owner)
             inUse.store(true, ordering: .relaxed)
-            return !exchange(&state.isRunning, with: true)
+            return state.waiting.append(work, of: owner)
         }
     }
 
     /// One at a time, so that lanes take turns on the threads.
     private func runNext() {
-        state.withLock { $0.waiting.popFirst() }?()
+        let (work, begun) = (state.withLock { $0.waiting.first?.work }, threads.now())
+        work?()
+        let taken = threads.now() - begun
+        // What it holds is let go outside of the lock, and may bring more.
+        defer { withExtendedLifetime(work) {} }
         let next = state.withLock { state in
-            state.isRunning = state.waiting.count > 0
+            state.waiting.popFirst(after: taken)
             stuckAppends.store(false, ordering: .relaxed)
             inUse.store(state.isWanted || state.isRunning, ordering: .relaxed)
             return state.waiting.first
