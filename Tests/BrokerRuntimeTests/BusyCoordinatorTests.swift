@@ -4,6 +4,7 @@ import BrokerCoordinators
 import BrokerModel
 import BrokerPluginAPI
 import BrokerPrimitives
+import BrokerTesting
 import BrokerWire
 import BrokerWorld
 import Dispatch
@@ -19,11 +20,11 @@ import Testing
 struct BusyCoordinatorTests {
     /// A broker with both coordinators, and the topic `t`.
     private func start(
-        _ settings: [String: String] = [:], authorizer: any Authorizer = AllowAll()
+        _ settings: [String: String] = [:], authorizer: any Authorizer = AllowAll(), clock: VirtualClock? = nil
     ) async throws -> (Broker, TestClient) {
         let broker = try await TestBroker(authorizer: authorizer).start(
             ["offsets.topic.num.partitions": "5", "transaction.state.log.num.partitions": "1"].merging(settings) { $1 },
-            isEphemeral: true)
+            isEphemeral: true, world: clock?.world ?? .system, timers: clock?.timers)
         let client = try await TestClient(broker)
         try await client.create("t")
         for type: Int8 in [0, 1] {
@@ -126,7 +127,8 @@ struct BusyCoordinatorTests {
     }
 
     @Test func `who sends a busy shard a hundred requests does not put all of them before another's`() async throws {
-        let (broker, client) = try await start()
+        // Where no time passes, a turn is one step.
+        let (broker, client) = try await start(clock: VirtualClock(start: 1_700_000_000_000))
         let door = DispatchSemaphore(value: 0)
         await holdShard(of: "g", broker, door)
         func commit(_ offset: Int64) -> OffsetCommitRequest {

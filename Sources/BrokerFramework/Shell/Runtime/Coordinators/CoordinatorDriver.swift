@@ -106,7 +106,9 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     private func inTurn(of slot: Slot, _ key: String, for payer: (any Payer)?, _ work: @escaping @Sendable () -> Void) {
         guard let payer else { return slot.lane.inTurn(work) }
         let step = slot.expect(work, about: key, for: payer, at: world.monotonicMilliseconds)
-        slot.turns.hand(step, of: payer.owner, now: threads.now) { [self] in inTurn(of: slot, owner: payer.owner, $0) }
+        slot.turns.hand(step, of: payer.owner, now: world.monotonicNanoseconds) { [self] in
+            inTurn(of: slot, owner: payer.owner, $0)
+        }
     }
 
     /// An owner waits for a thread before it waits for the lane: with steps for every shard it would be before everybody.
