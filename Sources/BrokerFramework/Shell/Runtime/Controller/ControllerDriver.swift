@@ -141,7 +141,7 @@ package final class ControllerDriver: Sendable {
             return turns.hand({ work(then: then) }, of: name, now: timers.now, to: inTurn)
         }
         // One at a time, by turns of their owners, and with a pause in which all small ones get through.
-        turns.wait(for: "large \(client.owner)") { [self] own in
+        turns.wait(for: "large \(line) \(client.owner)") { [self] own in
             turns.wait(for: "large") { [self] only in
                 inTurn { [self] in
                     let begun = timers.now()

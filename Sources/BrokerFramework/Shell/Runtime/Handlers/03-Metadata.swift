@@ -67,7 +67,10 @@ struct MetadataHandler: APIHandler {
         let quota = call.mutationQuota(strictSince: .max)
         // Another node may be away for long, and answers about topics that are well wait behind this one.
         let patience = controller.standing == .active ? 5000 : controller.leader < 0 ? 0 : Self.longestElection
-        controller.submit(creation, for: ControllerRequestContext(call, quota), givingUpAfter: patience) { result in
+        var context = ControllerRequestContext(call, quota)
+        // As large as another node will find it, or it would wait there on the connection for small ones.
+        context.byteCount += 16 * (missing.count + 1)
+        controller.submit(creation, for: context, givingUpAfter: patience) { result in
             creations.end(missing)
             let decided = (try? result.get())?.topics ?? []
             for topic in decided
