@@ -43,16 +43,19 @@ extension Timers {
 /// clients can have a hundred thousand set. Here what is cancelled stays, empty, until it is due or swept out.
 private final class LoopTimers {
     final class Entry: Comparable, Sendable {
+        /// A bare function would be wrapped once more by each look at it.
+        struct Work { let run: @Sendable () -> Void }
+
         let deadline: NIODeadline
-        let work: Mutex<(@Sendable () -> Void)?>
+        let work: Mutex<Work?>
 
         init(at deadline: NIODeadline, _ work: @escaping @Sendable () -> Void) {
             self.deadline = deadline
-            self.work = Mutex(work)
+            self.work = Mutex(Work(run: work))
         }
 
         var isSet: Bool { work.withLock { $0 != nil } }
-        func take() -> (@Sendable () -> Void)? { work.withLock { $0.take() } }
+        func take() -> Work? { work.withLock { $0.take() } }
 
         static func < (left: Entry, right: Entry) -> Bool { left.deadline < right.deadline }
         static func == (left: Entry, right: Entry) -> Bool { left.deadline == right.deadline }
@@ -89,7 +92,7 @@ private final class LoopTimers {
         let task = loop.assumeIsolated().scheduleTask(deadline: deadline) { [self] in
             // One that was cancelled when it was due runs all the same.
             guard alarm?.deadline == deadline, case let now = loop.now else { return }
-            while let first = heap.min, first.deadline <= now || !first.isSet { heap.removeMin().take()?() }
+            while let first = heap.min, first.deadline <= now || !first.isSet { heap.removeMin().take()?.run() }
             alarm = nil
             if let first = heap.min { wake(by: first.deadline) }
         }
