@@ -50,8 +50,10 @@ package final class TransactionMarkerSender: Sendable {
                 guard let renewed = errand.renewed else { return }
                 begin(renewed, partitions, turn, after: pause)
                 // A partition that does not answer holds the others up only as long as 5,000 markers a second would. One that has
-                // refused before may take longer to refuse again, and all connections would fill.
-                let patience = (pause == 0 ? 10 : 1_000) + Int64(partitions.count / 5)
+                // refused before may take longer to refuse again, and all connections would fill. Wide ones would pile up where
+                // brokers manage fewer, so for those all count that are under way.
+                let count = max(partitions.count, isWide ? underWayCount.load(ordering: .relaxed) : 0)
+                let patience = (pause == 0 ? 10 : 1_000) + Int64(count / 5)
                 _ = ends.partitions.timers.schedule(afterMilliseconds: patience) { [weak turn] in
                     turn?.end()
                 }
