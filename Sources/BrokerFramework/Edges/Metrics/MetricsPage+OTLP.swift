@@ -22,9 +22,9 @@ extension MetricsPage {
                 case .histogram: #""histogram":{"aggregationTemporality":2,\#(data)}"#
                 case .summary: #""summary":{\#(data)}"#
                 }
-            let unit = metric.unit.map { #""unit":\#(JSONValue.string(Self.code(of: $0))),"# } ?? ""
+            let unit = metric.unit.map { #""unit":\#(Self.code(of: $0).json),"# } ?? ""
             return
-                #"{"name":\#(JSONValue.string(metric.name)),"description":\#(JSONValue.string(metric.help)),\#(unit)\#(typed)}"#
+                #"{"name":\#(metric.name.json),"description":\#(metric.help.json),\#(unit)\#(typed)}"#
         }
         let owner = Self.attributes(resource.map { ($0.name, $0.value) })
         let scope = #"{"scope":{"name":"broker"},"metrics":[\#(metrics.joined(separator: ","))]}"#
@@ -32,7 +32,7 @@ extension MetricsPage {
     }
 
     private static func attributes(_ pairs: some Sequence<(String, String)>) -> String {
-        let all = pairs.map { #"{"key":\#(JSONValue.string($0)),"value":{"stringValue":\#(JSONValue.string($1))}}"# }
+        let all = pairs.map { #"{"key":\#($0.json),"value":{"stringValue":\#($1.json)}}"# }
         return #""attributes":[\#(all.joined(separator: ","))]"#
     }
 

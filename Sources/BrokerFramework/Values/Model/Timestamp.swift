@@ -1,3 +1,5 @@
+package import BrokerPrimitives
+
 /// A point in time in milliseconds since 1970-01-01T00:00Z; −1 where there is none.
 ///
 /// Producers choose the times of their records, up to the ends of the range. So nothing that is calculated with one traps:
@@ -40,3 +42,5 @@ extension Timestamp: ExpressibleByIntegerLiteral {
 extension Timestamp: CustomStringConvertible {
     public var description: String { "\(milliseconds)" }
 }
+
+extension Timestamp: JSONRepresentable { package var json: JSONValue { milliseconds.json } }

@@ -94,7 +94,7 @@ struct BuildCommand: AsyncParsableCommand {
             steps: [("\(program) start --data ./data", "starts it")]
                 + plugins.compactMap { $0["name"]?.text }.map { ("\(program) plugins describe \($0)", "how to use it") }
         )
-        let json: JSONValue = ["path": .string(out), "plugins": .array(plugins), "next": next.json]
+        let json: JSONValue = ["path": out, "plugins": plugins, "next": next]
         output.write(json: [json]) { answer in
             answer.line("Wrote \(out). Beside the built-in plug-ins, or in their place, it has:")
             answer.line("")

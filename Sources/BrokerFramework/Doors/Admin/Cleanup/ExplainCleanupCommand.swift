@@ -31,8 +31,7 @@ struct ExplainCleanupCommand: AsyncParsableCommand {
             let (verdicts, isInActiveSegment) = try await admin.explainCleanup(
                 of: offset, in: place, configs: tried.values)
             let json = place.json.merged([
-                "offset": .integer(offset), "inActiveSegment": .bool(isInActiveSegment),
-                "policies": .array(verdicts.map(Self.json)),
+                "offset": offset, "inActiveSegment": isInActiveSegment, "policies": verdicts.map(Self.json),
             ])
             output.write(json: [json]) { out in
                 for verdict in verdicts { out.line(Self.sentence(verdict)) }
@@ -56,8 +55,8 @@ struct ExplainCleanupCommand: AsyncParsableCommand {
 
     private static func json(_ verdict: CleanupVerdict) -> JSONValue {
         [
-            "name": .string(verdict.policy), "removes": verdict.isRemoved.map(JSONValue.bool) ?? .null,
-            "at": .optional(verdict.time.map(Timestamps.format)), "reason": .optional(verdict.reason),
+            "name": verdict.policy, "removes": verdict.isRemoved,
+            "at": verdict.time.map(Timestamps.format), "reason": verdict.reason,
         ]
     }
 }

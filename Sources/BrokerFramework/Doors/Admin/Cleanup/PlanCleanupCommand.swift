@@ -66,13 +66,11 @@ struct PlanCleanupCommand: AsyncParsableCommand {
 
     private func json(_ partition: PartitionIndex, _ forecast: CleanupForecast) -> JSONValue {
         [
-            "topic": .string(partitions.topic), "partition": .integer(partition), "policy": .string(forecast.policy),
-            "segments": .integer(forecast.segmentCount), "records": .integer(forecast.recordCount),
-            "bytes": .integer(forecast.byteCount), "oldest": .optional(forecast.oldest.map(Timestamps.format)),
-            "newest": .optional(forecast.newest.map(Timestamps.format)),
-            "samples": .array(
-                forecast.samples.map { ["offset": .integer($0.offset), "reason": .optional($0.reason)] }),
-            "judgedBelow": .optional(forecast.unjudgedOffset),
+            "topic": partitions.topic, "partition": partition, "policy": forecast.policy,
+            "segments": forecast.segmentCount, "records": forecast.recordCount, "bytes": forecast.byteCount,
+            "oldest": forecast.oldest.map(Timestamps.format), "newest": forecast.newest.map(Timestamps.format),
+            "samples": forecast.samples.objects { ["offset": $0.offset, "reason": $0.reason] },
+            "judgedBelow": forecast.unjudgedOffset,
         ]
     }
 }

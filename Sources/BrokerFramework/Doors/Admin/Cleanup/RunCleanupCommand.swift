@@ -38,8 +38,7 @@ struct RunCleanupCommand: AsyncParsableCommand {
                 after &+= sizes.after
                 guard output == .json else { continue }
                 var out = Output()
-                out.line(
-                    partition.json.merged(["bytesBefore": .integer(sizes.before), "bytesAfter": .integer(sizes.after)]))
+                out.line(partition.json.merged(["bytesBefore": sizes.before, "bytesAfter": sizes.after]))
             }
             guard output == .text else { return }
             var out = Output()

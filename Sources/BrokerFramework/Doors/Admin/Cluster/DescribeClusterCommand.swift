@@ -176,52 +176,43 @@ private struct ClusterReport {
 
     var json: JSONValue {
         [
-            "clusterId": .string(cluster.clusterID),
-            "controller": .optional(controller),
-            "brokers": .array(cluster.brokers.map(json)), "quorum": quorum.map(json) ?? .null,
-            "partitions": replicas.json, "features": features.map { .array($0.map(json)) } ?? .null,
+            "clusterId": cluster.clusterID, "controller": controller, "brokers": cluster.brokers.map(json),
+            "quorum": quorum.map(json), "partitions": replicas.json, "features": features?.map(json),
         ]
     }
 
     private func json(_ broker: BrokerNode) -> JSONValue {
         let json: JSONValue = [
-            "id": .integer(broker.id), "host": .string(broker.address.host), "port": .integer(broker.address.port),
-            "rack": .optional(broker.rack), "fenced": .bool(cluster.fencedBrokers.contains(broker.id)),
+            "id": broker.id, "host": broker.address.host, "port": broker.address.port, "rack": broker.rack,
+            "fenced": cluster.fencedBrokers.contains(broker.id),
         ]
         guard let told = versions.first(where: { $0.broker == broker.id }) else { return json }
         let apis = APIKey.allCases.compactMap { key -> JSONValue? in
             told.versions[key].map {
-                [
-                    "key": .integer(key.rawValue), "name": .string(key.name), "min": .integer($0.lowerBound),
-                    "max": .integer($0.upperBound),
-                ]
+                ["key": key.rawValue, "name": key.name, "min": $0.lowerBound, "max": $0.upperBound]
             }
         }
-        return json.merged(["apis": .array(apis)])
+        return json.merged(["apis": apis])
     }
 
     private func json(_ quorum: QuorumDescription) -> JSONValue {
         let replica = { (replica: QuorumDescription.Replica) -> JSONValue in
             [
-                "id": .integer(replica.id),
-                "directoryId": replica.directoryID == .zero ? .null : .string("\(replica.directoryID)"),
-                "logEndOffset": .integer(replica.logEndOffset),
-                "lastFetchTimestamp": .milliseconds(replica.lastFetchTimestamp),
-                "lastCaughtUpTimestamp": .milliseconds(replica.lastCaughtUpTimestamp),
+                "id": replica.id, "directoryId": replica.directoryID, "logEndOffset": replica.logEndOffset,
+                "lastFetchTimestamp": replica.lastFetchTimestamp,
+                "lastCaughtUpTimestamp": replica.lastCaughtUpTimestamp,
             ]
         }
         return [
-            "leader": .optional(quorum.leader), "leaderEpoch": .integer(quorum.leaderEpoch),
-            "highWatermark": .integer(quorum.highWatermark), "voters": .array(quorum.voters.map(replica)),
-            "observers": .array(quorum.observers.map(replica)),
+            "leader": quorum.leader, "leaderEpoch": quorum.leaderEpoch, "highWatermark": quorum.highWatermark,
+            "voters": quorum.voters.map(replica), "observers": quorum.observers.map(replica),
         ]
     }
 
     private func json(_ feature: ClusterFeature) -> JSONValue {
         [
-            "name": .string(feature.name), "level": .integer(feature.level),
-            "minSupported": .optional(feature.supportedLevels?.lowerBound),
-            "maxSupported": .optional(feature.supportedLevels?.upperBound),
+            "name": feature.name, "level": feature.level, "minSupported": feature.supportedLevels?.lowerBound,
+            "maxSupported": feature.supportedLevels?.upperBound,
         ]
     }
 }

@@ -92,20 +92,18 @@ struct LogDirsCommand: AsyncParsableCommand {
     }
 
     private func json(_ directory: LogDirectoryDescription) -> JSONValue {
-        let topics = bySize(directory).map { topic -> JSONValue in
-            let partitions = topic.replicas.map { replica -> JSONValue in
+        let topics = bySize(directory).objects { topic in
+            let partitions = topic.replicas.objects {
                 [
-                    "partition": .integer(replica.partition.partition), "bytes": .integer(replica.byteCount),
-                    "lag": .integer(replica.offsetLag), "future": .bool(replica.isFuture),
+                    "partition": $0.partition.partition, "bytes": $0.byteCount, "lag": $0.offsetLag,
+                    "future": $0.isFuture,
                 ]
             }
-            return ["name": .string(topic.name), "bytes": .integer(topic.bytes), "partitions": .array(partitions)]
+            return ["name": topic.name, "bytes": topic.bytes, "partitions": partitions]
         }
         return [
-            "broker": .integer(directory.broker), "path": .string(directory.path),
-            "error": .optional(directory.failure.map { "\($0)" }),
-            "totalBytes": .optional(directory.totalByteCount),
-            "usableBytes": .optional(directory.usableByteCount), "topics": .array(topics),
+            "broker": directory.broker, "path": directory.path, "error": directory.failure.map { "\($0)" },
+            "totalBytes": directory.totalByteCount, "usableBytes": directory.usableByteCount, "topics": topics,
         ]
     }
 }

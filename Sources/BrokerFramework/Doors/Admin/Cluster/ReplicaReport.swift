@@ -71,20 +71,15 @@ struct ReplicaReport {
 
     var json: JSONValue {
         [
-            "count": .integer(partitionCount),
-            "lacking": .array(
-                lacking.map { topic, partition in
-                    [
-                        "topic": .string(topic), "partition": .integer(partition.index),
-                        "leader": .optional(partition.leader),
-                        "replicas": partition.replicas.json, "inSync": partition.inSyncReplicas.json,
-                        "offline": partition.offlineReplicas.json,
-                        "catchingUp": .array(
-                            lags(topic, partition).map {
-                                ["id": .integer($0.id), "bytesBehind": .optional($0.byteCount)]
-                            }),
-                    ]
-                }),
+            "count": partitionCount,
+            "lacking": lacking.objects { topic, partition in
+                [
+                    "topic": topic, "partition": partition.index, "leader": partition.leader,
+                    "replicas": partition.replicas, "inSync": partition.inSyncReplicas,
+                    "offline": partition.offlineReplicas,
+                    "catchingUp": lags(topic, partition).objects { ["id": $0.id, "bytesBehind": $0.byteCount] },
+                ]
+            },
         ]
     }
 }

@@ -41,7 +41,7 @@ struct CompletionCommand: AsyncParsableCommand {
                 script.replace(registration + "broker", with: registration + name)
             }
         }
-        output.line(script, json: ["shell": .string(shell.rawValue), "script": .string(script)])
+        output.line(script, json: ["shell": shell.rawValue, "script": script])
     }
 
     /// The library's script for bash, which takes what stands behind `-c key=` for no option's value.

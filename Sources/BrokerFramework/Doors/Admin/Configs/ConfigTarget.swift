@@ -45,10 +45,10 @@ struct ConfigTarget: ParsableArguments {
     }
 
     var json: JSONValue {
-        if let topic { return ["type": .string("topic"), "name": .string(topic)] }
-        if let broker { return ["type": .string("broker"), "name": .string("\(broker)")] }
-        if let group { return ["type": .string("group"), "name": .string(group)] }
-        return ["type": .string("brokers"), "name": .null]
+        if let topic { return ["type": "topic", "name": topic] }
+        if let broker { return ["type": "broker", "name": "\(broker)"] }
+        if let group { return ["type": "group", "name": group] }
+        return ["type": "brokers", "name": JSONValue.null]
     }
 
     /// The keys such a thing can have, as far as this command knows them.

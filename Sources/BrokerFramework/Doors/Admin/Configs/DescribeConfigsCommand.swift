@@ -97,18 +97,14 @@ struct DescribeConfigsCommand: AsyncParsableCommand {
 
     private func json(_ entry: ConfigEntry) -> JSONValue {
         let json: JSONValue = [
-            "resource": target.json, "key": .string(entry.name), "value": .optional(entry.value),
-            "from": .string(entry.source), "default": .optional(standard(entry)),
-            "overridden": .bool(entry.isOverridden),
-            "readOnly": .bool(entry.isReadOnly), "sensitive": .bool(entry.isSensitive),
+            "resource": target.json, "key": entry.name, "value": entry.value, "from": entry.source,
+            "default": standard(entry), "overridden": entry.isOverridden, "readOnly": entry.isReadOnly,
+            "sensitive": entry.isSensitive,
         ]
         guard verbose else { return json }
         return json.merged([
-            "type": .optional(entry.type.map { "\($0)" }), "documentation": .optional(entry.documentation),
-            "levels": .array(
-                entry.levels.map {
-                    ["key": .string($0.name), "value": .optional($0.value), "from": .string($0.source)]
-                }),
+            "type": entry.type.map { "\($0)" }, "documentation": entry.documentation,
+            "levels": entry.levels.objects { ["key": $0.name, "value": $0.value, "from": $0.source] },
         ])
     }
 }

@@ -99,7 +99,7 @@ struct ConfigChangeOptions: ParsableArguments {
         let keys = changes.keys.sorted()
         output.line(
             "\(target.title): \(keys.joined(separator: ", ")) \(dryRun ? "could be \(verb)" : verb).",
-            json: ["resource": target.json, verb: .array(keys.map(JSONValue.string)), "changed": .bool(!dryRun)])
+            json: ["resource": target.json, verb: keys, "changed": !dryRun])
     }
 }
 

@@ -106,10 +106,7 @@ struct BundleCommand: AsyncParsableCommand {
     }
 
     private func write(_ question: String, _ answer: [String], ended code: Int?) {
-        let json: JSONValue = [
-            "question": .string(question), "code": .optional(code),
-            "answer": .string(answer.joined(separator: "\n")),
-        ]
+        let json: JSONValue = ["question": question, "code": code, "answer": answer.joined(separator: "\n")]
         output.write(json: [json]) { out in
             out.line("== \(question)\(code.map { " (\($0))" } ?? "")")
             for line in answer { out.line(TextTable.escaped(line)) }

@@ -29,9 +29,6 @@ struct Finding: Hashable, Sendable {
     }
 
     var json: JSONValue {
-        [
-            "check": .string(check), "verdict": .string(verdict.rawValue), "summary": .string(summary),
-            "advice": .optional(advice),
-        ]
+        ["check": check, "verdict": verdict.rawValue, "summary": summary, "advice": advice]
     }
 }

@@ -111,9 +111,9 @@ struct ExplainRouteCommand: AsyncParsableCommand {
             ? "partition \(route.partitions.lowerBound)"
             : "any of the partitions \(route.partitions.lowerBound) to \(route.partitions.upperBound - 1)"
         let json: JSONValue = [
-            "topic": .string(topic), "key": .optional(key), "partitioner": .string(name),
-            "partitions": .array(route.partitions.map { .integer($0) }),
-            "partitionCount": .integer(count), "reason": .string(route.reason), "mode": .optional(mode),
+            "topic": topic, "key": key, "partitioner": name, "partitions": Array(route.partitions),
+            "partitionCount": count,
+            "reason": route.reason, "mode": mode,
         ]
         output.line("\(place) of \(count), because \(route.reason) (partitioner \(name))", json: json)
     }
@@ -135,7 +135,7 @@ struct ExplainRouteCommand: AsyncParsableCommand {
             let share = total == 0 ? 0 : Double(keys) * 1000 / Double(total)
             return ["\(partition)", "\(keys)", "\(share.rounded() / 10) %"]
         } json: { partition, keys in
-            ["partition": .integer(partition), "keys": .integer(keys), "of": .integer(total)]
+            ["partition": partition, "keys": keys, "of": total]
         }
     }
 }

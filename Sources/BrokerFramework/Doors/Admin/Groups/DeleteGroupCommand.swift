@@ -27,11 +27,11 @@ struct DeleteGroupCommand: AsyncParsableCommand {
             var report = ChangeReport("deleted", output, connection)
             for (name, result) in zip(names, results) {
                 switch result {
-                case .success: report.add(["group": .string(name)], isDone: true, "Deleted group '\(name)'.")
+                case .success: report.add(["group": name], isDone: true, "Deleted group '\(name)'.")
                 case .failure(let error) where ifExists && error.server == .groupIdNotFound:
-                    report.add(["group": .string(name)], isDone: false, "Group '\(name)' is not there.")
+                    report.add(["group": name], isDone: false, "Group '\(name)' is not there.")
                 case .failure(let error):
-                    report.add(["group": .string(name)], failed: await admin.failure(error, ofGroup: name, connection))
+                    report.add(["group": name], failed: await admin.failure(error, ofGroup: name, connection))
                 }
             }
             try report.finish()

@@ -116,24 +116,22 @@ struct DescribeGroupCommand: AsyncParsableCommand {
 
     private func json(_ group: GroupDescription, _ lags: Lags) -> JSONValue {
         let owners = owners(group)
-        let partitions = lags.sorted { $0.key < $1.key }.map { partition, lag -> JSONValue in
+        let partitions = lags.sorted { $0.key < $1.key }.map { partition, lag in
             partition.json.merged([
-                "committed": .optional(lag.committed?.offset), "metadata": .optional(lag.committed?.metadata),
-                "start": .optional(lag.startOffset), "end": .optional(lag.endOffset), "lag": .optional(lag.lag),
-                "member": .optional(owners[partition]?.id),
+                "committed": lag.committed?.offset, "metadata": lag.committed?.metadata, "start": lag.startOffset,
+                "end": lag.endOffset, "lag": lag.lag, "member": owners[partition]?.id,
             ])
         }
-        let members = group.members.map { member -> JSONValue in
+        let members = group.members.objects { member in
             [
-                "id": .string(member.id), "instance": .optional(member.instanceID), "client": .string(member.clientID),
-                "host": .string(member.host), "assignment": member.assignment.map { .array($0.map(\.json)) } ?? .null,
+                "id": member.id, "instance": member.instanceID, "client": member.clientID, "host": member.host,
+                "assignment": member.assignment,
             ]
         }
         return [
-            "group": .string(group.id), "type": .string(group.type), "state": .string(group.state),
-            "protocol": .string(group.protocolType), "assignor": .string(group.assignor),
-            "coordinator": .integer(group.coordinator.id), "lag": .integer(Self.total(lags)),
-            "partitions": .array(partitions), "members": .array(members),
+            "group": group.id, "type": group.type, "state": group.state, "protocol": group.protocolType,
+            "assignor": group.assignor, "coordinator": group.coordinator.id, "lag": Self.total(lags),
+            "partitions": partitions, "members": members,
         ]
     }
 }

@@ -69,7 +69,7 @@ struct GroupLagCommand: AsyncParsableCommand {
         output.list(groups, ["GROUP", "LAG", "VERDICT"]) { group in
             [group.id, "\(group.lag)", group.verdict.map { "\($0.words.name)\($0.words.detail)" }]
         } json: { group in
-            ["group": .string(group.id), "lag": .integer(group.lag), "verdict": .optional(group.verdict?.words.name)]
+            ["group": group.id, "lag": group.lag, "verdict": group.verdict?.words.name]
         }
     }
 }

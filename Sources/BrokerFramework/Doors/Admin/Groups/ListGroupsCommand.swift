@@ -30,10 +30,7 @@ struct ListGroupsCommand: AsyncParsableCommand {
             ) {
                 [$0.id, $0.type, $0.state, $0.protocolType.isEmpty ? nil : $0.protocolType]
             } json: {
-                [
-                    "group": .string($0.id), "type": .string($0.type), "state": .string($0.state),
-                    "protocol": .string($0.protocolType),
-                ]
+                ["group": $0.id, "type": $0.type, "state": $0.state, "protocol": $0.protocolType]
             }
         }
     }

@@ -160,9 +160,8 @@ struct ResetOffsetsCommand: AsyncParsableCommand {
             ]
         } json: { partition in
             [
-                "group": .string(group), "topic": .string(partition.topic), "partition": .integer(partition.partition),
-                "from": .optional(committed[partition]),
-                "to": .optional(targets[partition]), "executed": .bool(execute),
+                "group": group, "topic": partition.topic, "partition": partition.partition,
+                "from": committed[partition], "to": targets[partition], "executed": execute,
             ]
         }
     }

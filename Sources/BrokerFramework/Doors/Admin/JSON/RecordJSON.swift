@@ -10,11 +10,10 @@ internal import NIOCore
 enum RecordJSON {
     static func line(_ record: ConsumerRecord) -> JSONValue {
         [
-            "topic": .string(record.topic), "partition": .integer(record.partition),
-            "offset": .integer(record.offset), "timestamp": .milliseconds(record.timestamp),
-            "timestampType": .string(record.timestampType == .createTime ? "create" : "append"),
+            "topic": record.topic, "partition": record.partition, "offset": record.offset,
+            "timestamp": record.timestamp, "timestampType": record.timestampType == .createTime ? "create" : "append",
             "key": value(record.key), "value": value(record.value),
-            "headers": .array(record.headers.map { ["key": .string($0.key), "value": value($0.value)] }),
+            "headers": record.headers.objects { ["key": $0.key, "value": value($0.value)] },
         ]
     }
 
@@ -52,7 +51,7 @@ enum RecordJSON {
     private static func value(_ bytes: ByteBuffer?) -> JSONValue {
         guard let bytes else { return .null }
         if let string = String(validating: bytes.readableBytesView, as: UTF8.self) { return .string(string) }
-        return ["base64": .string(Base64.encode(bytes.readableBytesView))]
+        return ["base64": Base64.encode(bytes.readableBytesView)]
     }
 
     private static func bytes(_ value: JSONValue?, _ name: String) throws(JSONError) -> ByteBuffer? {

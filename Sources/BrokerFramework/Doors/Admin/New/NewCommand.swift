@@ -46,9 +46,8 @@ struct NewPackageOptions: ParsableArguments {
         try PackageWriter.write(files, to: path)
         let next = NextSteps(steps: [("cd \(NextSteps.quoted(path))", "")] + next)
         let json: JSONValue = [
-            "path": .string(path), "kind": .string(kind), "name": .string(name.text),
-            "type": .string(name.typeName + template.typeSuffix), "files": .array(files.map { .string($0.path) }),
-            "next": next.json,
+            "path": path, "kind": kind, "name": name.text, "type": name.typeName + template.typeSuffix,
+            "files": files.map(\.path), "next": next,
         ]
         output.write(json: [json]) { out in
             out.line("Wrote \(what) to \(path). Next:")

@@ -123,11 +123,9 @@ struct CheckPluginsCommand: AsyncParsableCommand {
     static func json(_ result: ExamResult, of plugin: PluginRegistration) -> JSONValue {
         let word = result.omission != nil ? "skipped" : result.violations.isEmpty ? "passed" : "failed"
         return [
-            "kind": .string(plugin.kind.rawValue), "name": .string(plugin.name), "result": .string(word),
-            "kept": .array(result.kept.map(JSONValue.string)),
-            "violations": .array(
-                result.violations.map { ["promise": .string($0.promise), "observation": .string($0.observation)] }),
-            "reason": .optional(result.omission),
+            "kind": plugin.kind.rawValue, "name": plugin.name, "result": word, "kept": result.kept,
+            "violations": result.violations.objects { ["promise": $0.promise, "observation": $0.observation] },
+            "reason": result.omission,
         ]
     }
 }

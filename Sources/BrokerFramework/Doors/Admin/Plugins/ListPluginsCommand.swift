@@ -29,19 +29,15 @@ struct ListPluginsCommand: AsyncParsableCommand {
 extension PluginRegistration {
     var json: JSONValue {
         [
-            "kind": .string(kind.rawValue), "name": .string(name), "summary": .string(summary),
-            "type": .string(typeName),
-            "options": .array(
-                definitions.map { definition in
-                    [
-                        "key": .string(definition.name), "type": .string("\(definition.type)"),
-                        "expected": .string(definition.expected), "default": .optional(definition.toldStandard),
-                        "secret": .bool(definition.type == .password), "readOnly": .bool(definition.isReadOnly),
-                        "formerNames": .array(definition.formerNames.map(JSONValue.string)),
-                        "documentation": .string(definition.documentation),
-                        "words": .array(definition.examples.map(JSONValue.string)),
-                    ]
-                }),
+            "kind": kind.rawValue, "name": name, "summary": summary, "type": typeName,
+            "options": definitions.objects { definition in
+                [
+                    "key": definition.name, "type": "\(definition.type)", "expected": definition.expected,
+                    "default": definition.toldStandard, "secret": definition.type == .password,
+                    "readOnly": definition.isReadOnly, "formerNames": definition.formerNames,
+                    "documentation": definition.documentation, "words": definition.examples,
+                ]
+            },
         ]
     }
 }

@@ -26,12 +26,10 @@ final class Tally: Sendable {
             case .success(let record):
                 state.deliveredCount += 1
                 guard isListing else { return }
-                state.output.line(
-                    [
-                        "topic": .string(record.topic), "partition": .integer(record.partition),
-                        "offset": .optional(record.offset),
-                        "timestamp": .milliseconds(record.timestamp),
-                    ])
+                state.output.line([
+                    "topic": record.topic, "partition": record.partition, "offset": record.offset,
+                    "timestamp": record.timestamp,
+                ])
             case .failure(let error):
                 state.failedCount += 1
                 if state.failure == nil { state.failure = error }

@@ -74,9 +74,8 @@ struct ReassignmentDesk {
 
         var json: JSONValue {
             reassignment.partition.json.merged([
-                "replicas": reassignment.replicas.json, "adding": reassignment.adding.json,
-                "removing": reassignment.removing.json, "copiedBytes": .integer(copiedByteCount),
-                "bytes": .integer(byteCount),
+                "replicas": reassignment.replicas, "adding": reassignment.adding, "removing": reassignment.removing,
+                "copiedBytes": copiedByteCount, "bytes": byteCount,
             ])
         }
     }
@@ -154,13 +153,10 @@ struct ReassignmentDesk {
     }
 
     static func show(_ plan: ReassignmentPlan, _ output: OutputFormat) {
-        let changes = plan.changes.map { change -> JSONValue in
-            change.partition.json.merged([
-                "before": change.before.json, "after": change.after.json,
-                "bytesToCopy": .integer(change.copiedByteCount),
-            ])
+        let changes = plan.changes.map {
+            $0.partition.json.merged(["before": $0.before, "after": $0.after, "bytesToCopy": $0.copiedByteCount])
         }
-        let json: JSONValue = ["changes": .array(changes), "bytesToCopy": .integer(plan.copiedByteCount)]
+        let json: JSONValue = ["changes": changes, "bytesToCopy": plan.copiedByteCount]
         output.write(json: [json]) { out in
             guard !plan.changes.isEmpty else { return out.line("Everything is where it should be.") }
             out.table(plan.changes, ["PARTITION", "NOW", "THEN", "TO COPY"]) { change in

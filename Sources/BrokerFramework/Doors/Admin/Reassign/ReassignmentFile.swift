@@ -4,8 +4,8 @@ internal import BrokerPrimitives
 /// The file of `kafka-reassign-partitions`, which says where partitions' replicas are to be.
 enum ReassignmentFile {
     static func text(_ changes: [ReassignmentPlan.Change]) -> String {
-        let partitions = changes.map { $0.partition.json.merged(["replicas": $0.after.json]) }
-        let file: JSONValue = ["version": .integer(1), "partitions": .array(partitions)]
+        let partitions = changes.map { $0.partition.json.merged(["replicas": $0.after]) }
+        let file: JSONValue = ["version": 1, "partitions": partitions]
         return file.description + "\n"
     }
 

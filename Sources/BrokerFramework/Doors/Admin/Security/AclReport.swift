@@ -17,10 +17,9 @@ enum AclReport {
 
     static func json(_ entry: AccessControlEntry) -> JSONValue {
         [
-            "principal": .string(entry.principal), "permission": .string(entry.permission == .allow ? "allow" : "deny"),
-            "operation": .string(entry.operation?.words ?? "all"), "resource": .string(entry.resource.words),
-            "name": .string(entry.name), "pattern": .string(entry.pattern == .literal ? "literal" : "prefixed"),
-            "host": .string(entry.host),
+            "principal": entry.principal, "permission": entry.permission == .allow ? "allow" : "deny",
+            "operation": entry.operation?.words ?? "all", "resource": entry.resource.words, "name": entry.name,
+            "pattern": entry.pattern == .literal ? "literal" : "prefixed", "host": entry.host,
         ]
     }
 

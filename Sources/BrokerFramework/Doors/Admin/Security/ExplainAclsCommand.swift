@@ -53,9 +53,9 @@ struct ExplainAclsCommand: AsyncParsableCommand {
                     for entry in answer.entries { out.line("  " + AclReport.sentence(entry)) }
                 case .json:
                     out.line([
-                        "operation": .string(operation.words), "resource": .string(subject.resource.words),
-                        "name": .string(subject.name), "allowed": .bool(answer.isAllowed),
-                        "reason": .string(answer.reason), "acls": .array(answer.entries.map(AclReport.json)),
+                        "operation": operation.words, "resource": subject.resource.words, "name": subject.name,
+                        "allowed": answer.isAllowed, "reason": answer.reason,
+                        "acls": answer.entries.map(AclReport.json),
                     ])
                 }
             }

@@ -142,9 +142,8 @@ extension AdminClient {
 extension IssuedToken {
     fileprivate var json: JSONValue {
         [
-            "token": .string(id), "password": .string(Base64.encode(secret)), "owner": .string(owner),
-            "renewers": .array(renewers.map { .string($0) }), "expiry": .milliseconds(expiry),
-            "end": .milliseconds(end),
+            "token": id, "password": Base64.encode(secret), "owner": owner, "renewers": renewers, "expiry": expiry,
+            "end": end,
         ]
     }
 }

@@ -36,10 +36,10 @@ struct ListUsersCommand: AsyncParsableCommand {
             ) {
                 [$0.name, $0.iterations.keys.sorted().joined(separator: ", ")]
             } json: { user in
-                let mechanisms = user.iterations.sorted { $0.key < $1.key }.map { mechanism, iterations -> JSONValue in
-                    ["mechanism": .string(mechanism), "iterations": .integer(iterations)]
+                let mechanisms = user.iterations.sorted { $0.key < $1.key }.objects {
+                    ["mechanism": $0, "iterations": $1]
                 }
-                return ["user": .string(user.name), "mechanisms": .array(mechanisms)]
+                return ["user": user.name, "mechanisms": mechanisms]
             }
         }
     }

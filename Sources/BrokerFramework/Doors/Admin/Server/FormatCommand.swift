@@ -73,8 +73,7 @@ struct FormatCommand: AsyncParsableCommand {
             initialControllers: initialControllers, users: try addScram.map { try FirstUser.parse($0) })
         let verb = outcome.isNew ? "Formatted \(path)" : "\(path) is formatted already,"
         let value: JSONValue = [
-            "directory": .string(path), "clusterId": .string(outcome.clusterID),
-            "nodeId": .integer(outcome.nodeID), "formatted": .bool(outcome.isNew),
+            "directory": path, "clusterId": outcome.clusterID, "nodeId": outcome.nodeID, "formatted": outcome.isNew,
         ]
         output.line("\(verb) for node \(outcome.nodeID) of cluster \(outcome.clusterID).", json: value)
     }

@@ -15,13 +15,11 @@ struct JSONLogHandler: LogHandler {
     }
 
     func log(event: LogEvent) {
-        var members: [JSONValue.Member] = [
-            .init(name: "time", value: .milliseconds(World.system.wallTime())),
-            .init(name: "level", value: .string(event.level.rawValue)), .init(name: "logger", value: .string(label)),
-            .init(name: "message", value: .string(event.message.description)),
+        let line: JSONValue = [
+            "time": World.system.wallTime(), "level": event.level.rawValue, "logger": label,
+            "message": "\(event.message)",
         ]
-        let merged = metadata.merging(event.metadata ?? [:]) { _, new in new }
-        members += merged.sorted { $0.key < $1.key }.map { .init(name: $0.key, value: .string($0.value.description)) }
-        stream.write(JSONValue.object(members).description + "\n")
+        let rest = metadata.merging(event.metadata ?? [:]) { $1 }.sorted { $0.key < $1.key }
+        stream.write("\(line.merged(JSONValue(members: rest.map { ($0, "\($1)") })))\n")
     }
 }

@@ -15,25 +15,22 @@ struct ReadyLine {
         let listeners = ([broker] + others).flatMap(\.listeners)
             .map { BrokerAddress(host: Self.reachable($0), port: $0.port).description }
         var value: JSONValue = [
-            "event": .string("ready"), "nodeId": .integer(broker.nodeID), "clusterId": .string(broker.clusterID),
-            "bootstrapServers": .string(listeners.joined(separator: ",")),
-            "listeners": .array(broker.listeners.map(Self.json)),
+            "event": "ready", "nodeId": broker.nodeID, "clusterId": broker.clusterID,
+            "bootstrapServers": listeners.joined(separator: ","), "listeners": broker.listeners.map(Self.json),
         ]
-        if let topics { value = value.merged(["topics": .array(topics.map(JSONValue.string))]) }
+        if let topics { value = value.merged(["topics": topics]) }
         if let security {
-            let files = DevSecurity.users.map {
-                JSONValue.Member(name: $0, value: .string(security.clientFile(of: $0)))
-            }
-            value = value.merged(["clientSettings": .object(files)])
+            let files = JSONValue(members: DevSecurity.users.map { ($0, security.clientFile(of: $0)) })
+            value = value.merged(["clientSettings": files])
         }
         self.value = value.merged([
-            "millisecondsSinceExec": .number("\((ProcessUsage.current.ageSeconds * 1e5).rounded() / 100)"),
-            "http": broker.httpListener.map(Self.json) ?? .null,
+            "millisecondsSinceExec": JSONValue.number("\((ProcessUsage.current.ageSeconds * 1e5).rounded() / 100)"),
+            "http": broker.httpListener.map(Self.json),
         ])
     }
 
     private static func json(_ listener: Endpoint) -> JSONValue {
-        ["name": .string(listener.name), "host": .string(reachable(listener)), "port": .integer(listener.port)]
+        ["name": listener.name, "host": reachable(listener), "port": listener.port]
     }
 
     /// An address of this machine, where the broker listens on all of them.

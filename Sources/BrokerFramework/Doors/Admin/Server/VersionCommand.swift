@@ -18,10 +18,9 @@ struct VersionCommand: AsyncParsableCommand {
     func run() async throws {
         let kinds = PluginKind.allCases.map { ($0, AdminPlugins.current.all($0).map(\.name)) }
         let kafka = "Kafka \(BrokerRelease.kafkaVersion)"
-        let plugins = kinds.map { JSONValue.Member(name: $0.rawValue, value: .array($1.map(JSONValue.string))) }
+        let plugins = JSONValue(members: kinds.map { ($0.rawValue, $1) })
         let json: JSONValue = [
-            "version": .string(BrokerRelease.version), "protocol": .string(kafka),
-            "swift": .string(Self.swift), "plugins": .object(plugins),
+            "version": BrokerRelease.version, "protocol": kafka, "swift": Self.swift, "plugins": plugins,
         ]
         output.write(json: [json]) { out in
             out.line("broker \(BrokerRelease.version), speaks \(kafka)")

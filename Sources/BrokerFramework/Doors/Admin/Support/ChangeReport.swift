@@ -34,7 +34,7 @@ struct ChangeReport: ~Copyable {
 
     /// - Parameter isTold: whether people are told of it; programs are told of each.
     mutating func add(_ names: JSONValue, failed failure: CommandFailure, isTold: Bool = true) {
-        if format == .json { output.line(names.merged([verb: .bool(false), "error": failure.json])) }
+        if format == .json { output.line(names.merged([verb: false, "error": failure.json])) }
         guard isTold else { return }
         if let earlier = last, !Speech.isJSON { Speech.tell(earlier.words) }
         last = (error: failure, words: failure)

@@ -67,8 +67,8 @@ public struct CommandFailure: Error, Sendable, Hashable, CustomStringConvertible
 
     var json: JSONValue {
         [
-            "code": .string(kind.rawValue), "message": .string(message), "advice": .optional(advice),
-            "kafkaError": .optional(kafkaError), "exitCode": .integer(kind.exitCode),
+            "code": kind.rawValue, "message": message, "advice": advice, "kafkaError": kafkaError,
+            "exitCode": kind.exitCode,
         ]
     }
 }

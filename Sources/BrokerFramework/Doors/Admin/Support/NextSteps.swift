@@ -1,7 +1,7 @@
 import BrokerPrimitives
 
 /// Commands that a user may want next.
-struct NextSteps {
+struct NextSteps: JSONRepresentable {
     /// Each with a word on what it does; empty where the command says it.
     let steps: [(command: String, purpose: String)]
 
@@ -14,7 +14,7 @@ struct NextSteps {
         }
     }
 
-    var json: JSONValue { .array(steps.map { .string($0.command) }) }
+    var json: JSONValue { steps.map(\.command).json }
 
     /// As a shell takes it for one word.
     static func quoted(_ path: String) -> String {

@@ -60,7 +60,7 @@ struct AlterTopicCommand: AsyncParsableCommand {
             }
             output.line(
                 dryRun ? "'\(name)' could be altered like this." : "Altered '\(name)'.",
-                json: ["name": .string(name), "altered": .bool(!dryRun)])
+                json: ["name": name, "altered": !dryRun])
         }
     }
 

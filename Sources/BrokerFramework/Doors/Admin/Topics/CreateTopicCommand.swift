@@ -78,12 +78,12 @@ struct CreateTopicCommand: AsyncParsableCommand {
                 switch result {
                 case .success(let topic): add(topic, to: &report)
                 case .failure(let error) where ifNotExists && error.server == .topicAlreadyExists:
-                    report.add(["name": .string(name)], isDone: false, "'\(name)' is there already.")
+                    report.add(["name": name], isDone: false, "'\(name)' is there already.")
                 case .failure(let error) where error.server == .invalidConfig:
                     let failure = ConfigAdvice.failure(
                         error, config.map { ($0.key, $0.value) }, ofTopic: true, servers: connection.servers)
-                    report.add(["name": .string(name)], failed: failure)
-                case .failure(let error): report.add(["name": .string(name)], failed: error)
+                    report.add(["name": name], failed: failure)
+                case .failure(let error): report.add(["name": name], failed: error)
                 }
             }
             try report.finish()
@@ -93,8 +93,7 @@ struct CreateTopicCommand: AsyncParsableCommand {
     private func add(_ topic: CreatedTopic, to report: inout ChangeReport) {
         let replicas = topic.replicationFactor
         let names: JSONValue = [
-            "name": .string(topic.name), "id": topic.id == .zero ? .null : .string("\(topic.id)"),
-            "partitions": .integer(topic.partitionCount), "replicationFactor": .integer(replicas),
+            "name": topic.name, "id": topic.id, "partitions": topic.partitionCount, "replicationFactor": replicas,
         ]
         let shape =
             topic.partitionCount > 0

@@ -51,7 +51,7 @@ struct DeleteRecordsCommand: AsyncParsableCommand {
             let bounds = PartitionBounds(partitions: partitions, admin: admin)
             let starts = try await admin.deleteRecords(before: try await bounds.offsets(of: place))
             for (partition, start) in starts.sorted(by: { $0.key < $1.key }) {
-                let json = partition.json.merged(["startOffset": .integer(start)])
+                let json = partition.json.merged(["startOffset": start])
                 output.line("\(partition) begins at offset \(start) now.", json: json)
             }
         }

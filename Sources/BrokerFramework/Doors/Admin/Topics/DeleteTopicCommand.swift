@@ -27,10 +27,10 @@ struct DeleteTopicCommand: AsyncParsableCommand {
             var report = ChangeReport("deleted", output, connection)
             for (name, result) in zip(names, results) {
                 switch result {
-                case .success: report.add(["name": .string(name)], isDone: true, "Deleted '\(name)'.")
+                case .success: report.add(["name": name], isDone: true, "Deleted '\(name)'.")
                 case .failure(let error) where ifExists && error.server == .unknownTopicOrPartition:
-                    report.add(["name": .string(name)], isDone: false, "'\(name)' is not there.")
-                case .failure(let error): report.add(["name": .string(name)], failed: error)
+                    report.add(["name": name], isDone: false, "'\(name)' is not there.")
+                case .failure(let error): report.add(["name": name], failed: error)
                 }
             }
             try report.finish()

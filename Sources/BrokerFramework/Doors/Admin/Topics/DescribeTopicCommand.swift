@@ -85,22 +85,17 @@ struct DescribeTopicCommand: AsyncParsableCommand {
     private func json(
         _ topic: TopicMetadata, _ starts: Offsets, _ ends: Offsets, _ entries: [ConfigEntry]?
     ) -> JSONValue {
-        let partitions = topic.partitions.map { partition -> JSONValue in
+        let partitions = topic.partitions.objects { partition in
             let key = TopicPartition(topic: topic.name, partition: partition.index)
             return [
-                "partition": .integer(partition.index), "leader": .optional(partition.leader),
-                "leaderEpoch": .integer(partition.leaderEpoch),
-                "replicas": partition.replicas.json, "inSync": partition.inSyncReplicas.json,
-                "start": .optional(starts[key]),
-                "end": .optional(ends[key]),
+                "partition": partition.index, "leader": partition.leader, "leaderEpoch": partition.leaderEpoch,
+                "replicas": partition.replicas, "inSync": partition.inSyncReplicas, "start": starts[key],
+                "end": ends[key],
             ]
         }
-        let values = entries?.map { entry -> JSONValue in
-            ["key": .string(entry.name), "value": .optional(entry.value), "from": .string(entry.source)]
-        }
         return [
-            "name": .string(topic.name), "id": .string("\(topic.id)"), "internal": .bool(topic.isInternal),
-            "partitions": .array(partitions), "configs": values.map(JSONValue.array) ?? .null,
+            "name": topic.name, "id": "\(topic.id)", "internal": topic.isInternal, "partitions": partitions,
+            "configs": entries?.objects { ["key": $0.name, "value": $0.value, "from": $0.source] },
         ]
     }
 }

@@ -30,8 +30,8 @@ struct ListTopicsCommand: AsyncParsableCommand {
                 [$0.name, "\($0.partitions.count)", "\($0.partitions.first?.replicas.count ?? 0)"]
             } json: {
                 [
-                    "name": .string($0.name), "id": .string("\($0.id)"), "partitions": .integer($0.partitions.count),
-                    "replicas": .integer($0.partitions.first?.replicas.count ?? 0), "internal": .bool($0.isInternal),
+                    "name": $0.name, "id": "\($0.id)", "partitions": $0.partitions.count,
+                    "replicas": $0.partitions.first?.replicas.count ?? 0, "internal": $0.isInternal,
                 ]
             }
         }

@@ -72,9 +72,8 @@ struct FindHangingCommand: AsyncParsableCommand {
             ]
         } json: { partition, producer in
             partition.json.merged([
-                "producerId": .integer(producer.producerID), "producerEpoch": .integer(producer.producerEpoch),
-                "startOffset": .optional(producer.transactionStart),
-                "lastTimestamp": .milliseconds(producer.lastTimestamp),
+                "producerId": producer.producerID, "producerEpoch": producer.producerEpoch,
+                "startOffset": producer.transactionStart, "lastTimestamp": producer.lastTimestamp,
             ])
         }
     }

@@ -45,7 +45,7 @@ struct ListTransactionsCommand: AsyncParsableCommand {
             output.list(all, ["ID", "STATE", "PRODUCER"], none: "There are no such transactions.") {
                 [$0.id, $0.state, "\($0.producerID)"]
             } json: {
-                ["transactionalId": .string($0.id), "state": .string($0.state), "producerId": .integer($0.producerID)]
+                ["transactionalId": $0.id, "state": $0.state, "producerId": $0.producerID]
             }
         }
     }
@@ -65,12 +65,9 @@ struct DescribeTransactionCommand: AsyncParsableCommand {
         try await connection.withAdmin { admin in
             let found = try await admin.describeTransaction(id)
             let json: JSONValue = [
-                "transactionalId": .string(found.id), "state": .string(found.state),
-                "producerId": .integer(found.producerID), "producerEpoch": .integer(found.producerEpoch),
-                "timeoutMs": .integer(found.timeoutMilliseconds),
-                "startTimeMs": .milliseconds(found.started),
-                "coordinator": .integer(found.coordinator.id),
-                "partitions": .array(found.partitions.map(\.json)),
+                "transactionalId": found.id, "state": found.state, "producerId": found.producerID,
+                "producerEpoch": found.producerEpoch, "timeoutMs": found.timeoutMilliseconds,
+                "startTimeMs": found.started, "coordinator": found.coordinator.id, "partitions": found.partitions,
             ]
             output.write(json: [json]) { out in
                 out.line(

@@ -76,8 +76,8 @@ struct ConsoleDoor: Sendable {
     /// What the page must know before it can ask a broker.
     var facts: String {
         let facts: JSONValue = [
-            "node": .integer(nodeID), "mechanisms": .array(mechanisms.map(JSONValue.string)),
-            "readOnly": .bool(isReadOnly), "pluginKinds": .array(PluginKind.allCases.map { .string($0.prefix) }),
+            "node": nodeID, "mechanisms": mechanisms, "readOnly": isReadOnly,
+            "pluginKinds": PluginKind.allCases.map(\.prefix),
         ]
         return "\(facts)"
     }

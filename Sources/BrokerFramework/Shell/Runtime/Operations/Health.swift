@@ -30,22 +30,18 @@ package struct HealthCheck: Hashable, Sendable {
 package struct HealthReport: Hashable, Sendable {
     package var checks: [HealthCheck]
     /// Figures that go with the answer.
-    package var figures: [JSONValue.Member] = []
+    package var figures: JSONValue = [:]
 
     package var isOK: Bool { checks.allSatisfy(\.isOK) }
 
     /// The report as JSON. Checks that are fine are told only if `isVerbose`.
     package func json(isVerbose: Bool) -> String {
         let status = !isOK ? "unavailable" : checks.contains { $0.verdict == .degraded } ? "degraded" : "ok"
-        var members = [JSONValue.Member(name: "status", value: .string(status))] + figures
-        let told = isVerbose ? checks : checks.filter { $0.verdict != .ok }
-        if !told.isEmpty {
-            let rows = told.map { check -> JSONValue in
-                ["name": .string(check.name), "ok": .bool(check.verdict == .ok), "detail": .string(check.detail)]
-            }
-            members.append(.init(name: "checks", value: .array(rows)))
+        let told = (isVerbose ? checks : checks.filter { $0.verdict != .ok }).objects {
+            ["name": $0.name, "ok": $0.verdict == .ok, "detail": $0.detail]
         }
-        return "\(JSONValue.object(members))"
+        return
+            "\(JSONValue(members: [("status", status)]).merged(figures).merged(told.isEmpty ? [:] : ["checks": told]))"
     }
 }
 
@@ -66,9 +62,8 @@ extension HealthReport {
         return HealthReport(
             checks: [HealthCheck("started", isOK: progress.phase >= .started, detail)],
             figures: [
-                .init(name: "partitionsToRecover", value: .integer(progress.partitionCount)),
-                .init(name: "partitionsRecovered", value: .integer(progress.recoveredCount)),
-                .init(name: "bytesRecovered", value: .integer(progress.recoveredByteCount)),
+                "partitionsToRecover": progress.partitionCount, "partitionsRecovered": progress.recoveredCount,
+                "bytesRecovered": progress.recoveredByteCount,
             ])
     }
 

@@ -12,18 +12,15 @@ package enum JSONValue: Hashable, Sendable {
     package struct Member: Hashable, Sendable {
         package var name: String
         package var value: JSONValue
+    }
 
-        package init(name: String, value: JSONValue) {
-            self.name = name
-            self.value = value
-        }
+    /// The members of an object; none for anything else.
+    package var members: [Member] {
+        if case .object(let members) = self { members } else { [] }
     }
 
     /// The member of that name; the last one if it is repeated.
-    package subscript(name: String) -> JSONValue? {
-        guard case .object(let members) = self else { return nil }
-        return members.last { $0.name == name }?.value
-    }
+    package subscript(name: String) -> JSONValue? { members.last { $0.name == name }?.value }
 
     /// The text of a string; nil for anything else.
     package var text: String? {
@@ -40,20 +37,44 @@ package enum JSONValue: Hashable, Sendable {
         if case .array(let elements) = self { elements } else { [] }
     }
 
-    /// An object with the other one's members behind its own; anything else as it is.
-    package func merged(_ other: JSONValue) -> JSONValue {
-        guard case .object(let members) = self, case .object(let more) = other else { return self }
-        return .object(members + more)
-    }
-
-    package static func optional(_ text: String?) -> JSONValue { text.map(JSONValue.string) ?? .null }
-    package static func integer(_ value: some BinaryInteger) -> JSONValue { .integer(Int64(clamping: value)) }
+    /// An object with the other one's members behind its own.
+    package func merged(_ other: JSONValue) -> JSONValue { .object(members + other.members) }
 }
 
-extension JSONValue: ExpressibleByDictionaryLiteral {
-    package init(dictionaryLiteral elements: (String, JSONValue)...) {
-        self = .object(elements.map { Member(name: $0.0, value: $0.1) })
+/// What can be a member of an object.
+package protocol JSONRepresentable { var json: JSONValue { get } }
+
+extension JSONValue: JSONRepresentable, ExpressibleByDictionaryLiteral {
+    package var json: JSONValue { self }
+
+    package init(dictionaryLiteral members: (String, any JSONRepresentable)...) { self.init(members: members) }
+
+    package init(members: [(String, any JSONRepresentable)]) {
+        self = .object(members.map { Member(name: $0, value: $1.json) })
     }
+}
+
+extension BinaryInteger { package var json: JSONValue { .integer(Int64(clamping: self)) } }
+extension Int: JSONRepresentable {}
+extension Int16: JSONRepresentable {}
+extension Int32: JSONRepresentable {}
+extension Int64: JSONRepresentable {}
+extension Bool: JSONRepresentable { package var json: JSONValue { .bool(self) } }
+extension String: JSONRepresentable { package var json: JSONValue { .string(self) } }
+
+extension KafkaUUID: JSONRepresentable { package var json: JSONValue { self == .zero ? .null : .string("\(self)") } }
+
+extension Optional: JSONRepresentable where Wrapped: JSONRepresentable {
+    package var json: JSONValue { self?.json ?? .null }
+}
+
+extension Array: JSONRepresentable where Element: JSONRepresentable {
+    package var json: JSONValue { .array(map(\.json)) }
+}
+
+extension Sequence {
+    /// The same as `map`, for a literal that would be taken for a dictionary there.
+    package func objects(_ object: (Element) -> JSONValue) -> [JSONValue] { map(object) }
 }
 
 extension JSONValue: CustomStringConvertible {
