@@ -50,11 +50,6 @@ final class WriteTxnMarkersHandler: APIHandler {
         }
         // Coordinators send the rest again, Kafka's too.
         let gathering = Gathering(request.response(with: .requestTimedOut), left: count)
-        // One timer for all: to cancel one takes a search among all others.
-        let looks = Mutex<[@Sendable () -> Void]?>([])
-        let watch = ends.partitions.timers.every(milliseconds: 1_000) {
-            for look in looks.withLock({ $0 }) ?? [] { look() }
-        }
         var left = count
         for (number, marker) in request.markers.enumerated() {
             let end = TransactionEnd(
@@ -64,21 +59,15 @@ final class WriteTxnMarkersHandler: APIHandler {
                 for (index, partition) in topic.partitionIndexes.prefix(left).enumerated() {
                     left -= 1
                     let name = TopicPartition(topic: topic.name, partition: partition)
-                    let look = ends.write(end, to: name, for: call.peer) { [self] code in
+                    ends.write(end, to: name, for: call.peer) { [self] code in
                         let done = gathering.settle {
                             $0.markers[number].topics[topicIndex].partitions[index].errorCode = code
                         }
-                        if let done {
-                            room.withLock { $0 += count }
-                            watch.cancel()
-                            // They and the timer hold each other.
-                            looks.withLock { $0 = nil }
-                            call.respond(
-                                done, changing: isOfNode ? nil : { request.markers.map { "producer \($0.producerID)" } }
-                            )
-                        }
+                        guard let done else { return }
+                        room.withLock { $0 += count }
+                        call.respond(
+                            done, changing: isOfNode ? nil : { request.markers.map { "producer \($0.producerID)" } })
                     }
-                    looks.withLock { $0?.append(look) }
                 }
             }
         }

@@ -95,19 +95,13 @@ struct DescribeConfigsHandler: APIHandler {
                         + resource.name.excerpt)
             }
             return (config.schemas.broker, { brokerValue($0, image) })
-        case .group:
-            guard !resource.name.isEmpty else {
-                throw KafkaError(.invalidRequest, "Group name must not be empty.")
-            }
-            return (ConfigSchema.group, { ConfigValue.of($0, set: set, by: .group, image: image, config: config) })
-        case .clientMetrics:
-            guard !resource.name.isEmpty else {
-                throw KafkaError(.invalidRequest, "Client metrics subscription name must not be empty.")
-            }
-            return (
-                ConfigSchema.clientMetrics,
-                { ConfigValue.of($0, set: set, by: .clientMetrics, image: image, config: config) }
-            )
+        case .group, .clientMetrics:
+let isGroup = resource.kind == .group
+guard !resource.name.isEmpty else {
+throw KafkaError(.invalidRequest, "\(isGroup ? "Group" : "Client metrics subscription") name must not be empty.")
+}
+let (schema, source): (ConfigSchema, ConfigSource) = isGroup ? (.group, .group) : (.clientMetrics, .clientMetrics)
+return (schema, { ConfigValue.of($0, set: set, by: source, image: image, config: config) })
         case .brokerLogger:
             throw KafkaError(
                 .invalidRequest, "This broker has one log level, which --log-level sets at its start.")

@@ -2,6 +2,7 @@ package import BrokerCoordinators
 package import BrokerModel
 internal import BrokerNetwork
 package import BrokerPrimitives
+internal import BrokerWorld
 internal import Synchronization
 
 /// Writes the ends of transactions into partitions of this broker. Safe on any thread.
@@ -30,30 +31,23 @@ package struct TransactionEnds: Sendable {
 
     /// The same for another broker, which is told soon if too few replicas are in sync by now: a request that waits takes one of the
     /// few connections between the two. What it asks again is refused at once until there are enough.
-    ///
-    /// - Returns: what looks whether they are too few, to be called now and then.
     func write(
         _ end: TransactionEnd, to topic: TopicPartition, for peer: Peer, then: @escaping @Sendable (ErrorCode) -> Void
-    )
-        -> @Sendable () -> Void
-    {
+    ) {
         // Who has left has sent it again. If the producer keeps its epoch, this one would end its next transaction.
-        guard !peer.hasLeft.load(ordering: .relaxed) else {
-            then(.requestTimedOut)
-            return {}
-        }
+        guard !peer.hasLeft.load(ordering: .relaxed) else { return then(.requestTimedOut) }
         let first = Once()
-        write(end, to: topic) { code in
-            // At these Kafka's coordinator gives the transaction up, which then never ends.
-            let isOfGroups = [ErrorCode.coordinatorLoadInProgress, .coordinatorNotAvailable, .notCoordinator].contains(
-                code)
-            if first.claim() { then(isOfGroups ? .notLeaderOrFollower : code) }
-        }
-        return { [partitions] in
+        let watch = partitions.timers.every(milliseconds: 1_000) { [partitions] in
             guard case .here(let partition)? = try? partitions.place(of: topic.topic, topic.partition),
                 !partition.hasEnoughInSync, first.claim()
             else { return }
             then(.notEnoughReplicasAfterAppend)
+        }
+        write(end, to: topic) { code in
+            watch.cancel()
+            // At these Kafka's coordinator gives the transaction up, which then never ends.
+            let ofGroups: [ErrorCode] = [.coordinatorLoadInProgress, .coordinatorNotAvailable, .notCoordinator]
+            if first.claim() { then(ofGroups.contains(code) ? .notLeaderOrFollower : code) }
         }
     }
 
