@@ -6,13 +6,10 @@ import BrokerWire
 import NIOCore
 
 /// Takes what another broker brings to a partition here, since the topic places records itself.
-struct PlaceRecordsHandler: NodeRequestHandler {
+struct PlaceRecordsHandler: NodeRequestHandler, GuardedHandler {
     let partitions: ReplicaManager
 
-    func handle(_ request: PlaceRecordsRequest, _ call: Call<PlaceRecordsRequest>) {
-        guard call.rights.allows(.cluster(.clusterAction)) else {
-            return call.respond(PlaceRecordsResponse(errorCode: .clusterAuthorizationFailed))
-        }
+    func serve(_ request: PlaceRecordsRequest, _ call: Call<PlaceRecordsRequest>) {
         do throws(RecordBatchError) {
             let batch = try RecordBatch(request.records.buffer ?? ByteBuffer())
             try batch.validateChecksum()

@@ -4,17 +4,15 @@ import BrokerPrimitives
 import BrokerWire
 
 /// Lets members go at once, without waiting for the end of their sessions.
-struct LeaveGroupHandler: APIHandler {
+struct LeaveGroupHandler: GuardedHandler {
     let groups: GroupCoordinator
 
     func actions(for request: LeaveGroupRequest) -> [AuthorizableAction] { [.group(.read, request.groupID)] }
 
     func isQuick(_ request: LeaveGroupRequest) -> Bool { true }
 
-    func handle(_ request: LeaveGroupRequest, _ call: Call<LeaveGroupRequest>) {
-        @Sendable func refuse(_ code: ErrorCode) { call.respond(LeaveGroupResponse(errorCode: code)) }
-        guard call.rights.allows(.group(.read, request.groupID)) else { return refuse(.groupAuthorizationFailed) }
-        guard !request.groupID.isEmpty else { return refuse(.invalidGroupId) }
+    func serve(_ request: LeaveGroupRequest, _ call: Call<LeaveGroupRequest>) throws(KafkaError) {
+        guard !request.groupID.isEmpty else { throw KafkaError(.invalidGroupId) }
         // Since version 3 several members may leave at once.
         let members =
             call.version >= 3
@@ -27,7 +25,7 @@ struct LeaveGroupHandler: APIHandler {
             if call.version >= 3 { return call.respond(LeaveGroupResponse(members: answers)) }
             call.respond(LeaveGroupResponse(errorCode: answers.first?.errorCode ?? .none))
         } refusal: {
-            refuse($0.code)
+            call.respond(LeaveGroupResponse($0))
         }
     }
 }

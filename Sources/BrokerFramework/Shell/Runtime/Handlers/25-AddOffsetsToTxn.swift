@@ -6,7 +6,7 @@ import BrokerPrimitives
 import BrokerWire
 
 /// Makes a group's offsets part of a transaction.
-struct AddOffsetsToTxnHandler: APIHandler {
+struct AddOffsetsToTxnHandler: GuardedHandler {
     let coordinator: TransactionCoordinator
     let groups: CoordinatorTopic
     let metadata: MetadataCache
@@ -15,11 +15,8 @@ struct AddOffsetsToTxnHandler: APIHandler {
         [.transaction(.write, request.transactionalID), .group(.read, request.groupID)]
     }
 
-    func handle(_ request: AddOffsetsToTxnRequest, _ call: Call<AddOffsetsToTxnRequest>) {
-        do throws(KafkaError) {
-            for action in actions(for: request) { try call.rights.check(action) }
-            guard !request.transactionalID.isEmpty else { throw KafkaError(.invalidRequest) }
-        } catch { return call.respond(AddOffsetsToTxnResponse(errorCode: error.code)) }
+    func serve(_ request: AddOffsetsToTxnRequest, _ call: Call<AddOffsetsToTxnRequest>) throws(KafkaError) {
+        guard !request.transactionalID.isEmpty else { throw KafkaError(.invalidRequest) }
         groups.ensure { [self] failure in
             if let failure { return call.respond(AddOffsetsToTxnResponse(errorCode: failure.code)) }
             let place = metadata.image.topics.home(of: request.groupID, in: groups.name)

@@ -5,7 +5,7 @@ import BrokerPrimitives
 import BrokerWire
 
 /// Tells the cluster's ACLs, where the authorizer goes by them.
-struct DescribeAclsHandler: APIHandler {
+struct DescribeAclsHandler: GuardedHandler {
     private typealias Resource = DescribeAclsResponse.DescribeAclsResource
 
     private struct Pattern: Hashable, Comparable {
@@ -24,20 +24,14 @@ struct DescribeAclsHandler: APIHandler {
 
     func actions(for request: DescribeAclsRequest) -> [AuthorizableAction] { [.cluster(.describe)] }
 
-    func handle(_ request: DescribeAclsRequest, _ call: Call<DescribeAclsRequest>) {
-        do throws(KafkaError) {
-            guard call.rights.allows(.cluster(.describe)) else { throw KafkaError.noRight }
-            guard keepsAcls else { throw KafkaError.noAcls }
-            let filter = try AclFilter(
-                resource: request.resourceTypeFilter, pattern: request.patternTypeFilter,
-                name: request.resourceNameFilter, principal: request.principalFilter, host: request.hostFilter,
-                operation: request.operation, permission: request.permissionType)
-            call.respond(
-                DescribeAclsResponse(
-                    errorMessage: nil, resources: Self.resources(metadata.image.acls.all.filter(filter.matches))))
-        } catch {
-            call.respond(DescribeAclsResponse(error))
-        }
+    func serve(_ request: DescribeAclsRequest, _ call: Call<DescribeAclsRequest>) throws(KafkaError) {
+        guard keepsAcls else { throw KafkaError.noAcls }
+        let filter = try AclFilter(
+            resource: request.resourceTypeFilter, pattern: request.patternTypeFilter,
+            name: request.resourceNameFilter, principal: request.principalFilter, host: request.hostFilter,
+            operation: request.operation, permission: request.permissionType)
+        let resources = Self.resources(metadata.image.acls.all.filter(filter.matches))
+        call.respond(DescribeAclsResponse(errorMessage: nil, resources: resources))
     }
 
     /// What applies to the same names stands together.

@@ -5,7 +5,7 @@ import BrokerPrimitives
 import BrokerWire
 
 /// Tells what lies in the log directories, how large it is, and how much room their volumes have (KIP-113, KIP-827).
-struct DescribeLogDirsHandler: APIHandler {
+struct DescribeLogDirsHandler: GuardedHandler {
     private typealias Topic = DescribeLogDirsResponse.DescribeLogDirsTopic
 
     let cluster: ClusterInfo
@@ -16,10 +16,7 @@ struct DescribeLogDirsHandler: APIHandler {
 
     func actions(for request: DescribeLogDirsRequest) -> [AuthorizableAction] { [.cluster(.describe)] }
 
-    func handle(_ request: DescribeLogDirsRequest, _ call: Call<DescribeLogDirsRequest>) {
-        guard call.rights.allows(.cluster(.describe)) else {
-            return call.respond(DescribeLogDirsResponse(errorCode: .clusterAuthorizationFailed))
-        }
+    func serve(_ request: DescribeLogDirsRequest, _ call: Call<DescribeLogDirsRequest>) {
         // Logs that are not open are measured by their files. Whoever asks waits for every storage, and nobody else.
         let work = call.unlessAbandoned { [self] in
             call.respond(DescribeLogDirsResponse(results: describe(request.topics)))

@@ -8,7 +8,7 @@ import BrokerWorld
 import NIOCore
 
 /// Tells which delegation tokens there are, and their secrets, to those they belong to and who may see them (KIP-48, KIP-373).
-struct DescribeDelegationTokenHandler: APIHandler {
+struct DescribeDelegationTokenHandler: GuardedHandler {
     private typealias Token = DescribeDelegationTokenResponse.DescribedDelegationToken
 
     let metadata: MetadataCache
@@ -18,13 +18,11 @@ struct DescribeDelegationTokenHandler: APIHandler {
 
     func isLong(_ request: DescribeDelegationTokenRequest) -> Bool { true }
 
-    func handle(_ request: DescribeDelegationTokenRequest, _ call: Call<DescribeDelegationTokenRequest>) {
-        guard call.peer.hasProof else {
-            return call.respond(DescribeDelegationTokenResponse(errorCode: KafkaError.noProof.code))
-        }
-        guard let secrets else {
-            return call.respond(DescribeDelegationTokenResponse(errorCode: KafkaError.noTokens.code))
-        }
+    func serve(_ request: DescribeDelegationTokenRequest, _ call: Call<DescribeDelegationTokenRequest>)
+        throws(KafkaError)
+    {
+        guard call.peer.hasProof else { throw .noProof }
+        guard let secrets else { throw .noTokens }
         let (now, asker) = (world.wallTime(), call.context.principal)
         let owners = request.owners.map { Set($0.map { "\($0.principalType):\($0.principalName)" }) }
         let wanted = metadata.image.delegationTokens.all.filter { token in

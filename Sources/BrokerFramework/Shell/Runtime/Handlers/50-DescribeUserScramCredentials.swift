@@ -1,11 +1,10 @@
-import BrokerController
 import BrokerMetadata
 import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 
 /// Tells which users have SCRAM credentials, and with how many iterations; never what they are (KIP-554).
-struct DescribeUserScramCredentialsHandler: APIHandler {
+struct DescribeUserScramCredentialsHandler: GuardedHandler {
     private typealias Result = DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResult
 
     let metadata: MetadataCache
@@ -14,10 +13,7 @@ struct DescribeUserScramCredentialsHandler: APIHandler {
         [.cluster(.describe)]
     }
 
-    func handle(
-        _ request: DescribeUserScramCredentialsRequest, _ call: Call<DescribeUserScramCredentialsRequest>
-    ) {
-        guard call.rights.allows(.cluster(.describe)) else { return call.respond(.init(KafkaError.noRight)) }
+    func serve(_ request: DescribeUserScramCredentialsRequest, _ call: Call<DescribeUserScramCredentialsRequest>) {
         var response = DescribeUserScramCredentialsResponse(errorMessage: nil)
         let scram = metadata.image.scram
         let asked = (request.users ?? []).map(\.name)

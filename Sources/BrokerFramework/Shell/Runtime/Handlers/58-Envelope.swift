@@ -6,7 +6,7 @@ import BrokerWire
 import NIOCore
 
 /// Takes requests that clients have sent to other brokers to this node's controller, with the clients' own rights (KIP-590).
-struct EnvelopeHandler: NodeRequestHandler {
+struct EnvelopeHandler: NodeRequestHandler, GuardedHandler {
     /// Answers a question to the controller: the request, its version, the client's rights, and where the answer goes.
     typealias Answer<Question: WireRequest> =
         @Sendable (Question, Int16, Rights, @escaping @Sendable (Question.Response) -> Void) -> Void
@@ -56,8 +56,7 @@ struct EnvelopeHandler: NodeRequestHandler {
         }
     }
 
-    func handle(_ request: EnvelopeRequest, _ call: Call<EnvelopeRequest>) {
-        guard call.rights.allows(.cluster(.clusterAction)) else { return call.refuse(.clusterAuthorizationFailed) }
+    func serve(_ request: EnvelopeRequest, _ call: Call<EnvelopeRequest>) {
         // One that comes after its repeat would undo what its client has done since.
         let isCurrent = lostCounts.note(request.lostCount, of: request.senderID)
         guard isCurrent, controller.trusts(call) else { return call.refuse(.notController) }

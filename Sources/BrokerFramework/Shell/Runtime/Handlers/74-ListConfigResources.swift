@@ -5,21 +5,16 @@ import BrokerWire
 
 /// Tells what has configs: topics, brokers, and the groups and client metrics subscriptions that some are set for
 /// (KIP-1142). Version 0 asks for client metrics subscriptions alone.
-struct ListConfigResourcesHandler: APIHandler {
+struct ListConfigResourcesHandler: GuardedHandler {
     let metadata: MetadataCache
 
     func actions(for request: ListConfigResourcesRequest) -> [AuthorizableAction] {
         [.cluster(.describeConfigs)]
     }
 
-    func handle(_ request: ListConfigResourcesRequest, _ call: Call<ListConfigResourcesRequest>) {
-        guard call.rights.allows(.cluster(.describeConfigs)) else {
-            return call.respond(ListConfigResourcesResponse(errorCode: .clusterAuthorizationFailed))
-        }
+    func serve(_ request: ListConfigResourcesRequest, _ call: Call<ListConfigResourcesRequest>) throws(KafkaError) {
         let asked = request.resourceTypes.map { ConfigResource.Kind(rawValue: $0) ?? .unknown }
-        guard !asked.contains(.unknown) else {
-            return call.respond(ListConfigResourcesResponse(errorCode: .unsupportedVersion))
-        }
+        guard !asked.contains(.unknown) else { throw KafkaError(.unsupportedVersion) }
         let all: [ConfigResource.Kind] = [.topic, .broker, .brokerLogger, .clientMetrics, .group]
         let kinds = call.version == 0 ? [.clientMetrics] : all.filter { asked.isEmpty || asked.contains($0) }
         let image = metadata.image

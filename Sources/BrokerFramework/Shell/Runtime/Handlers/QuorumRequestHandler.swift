@@ -4,18 +4,13 @@ import BrokerPrimitives
 import BrokerWire
 
 /// Takes what other replicas of the metadata log ask to this node's: votes, fetches and all the others.
-struct QuorumRequestHandler<Request: QuorumRequest>: NodeRequestHandler {
+struct QuorumRequestHandler<Request: QuorumRequest>: NodeRequestHandler, GuardedHandler {
     let controller: ControllerDriver
 
     func isQuick(_ request: Request) -> Bool { true }
 
-    func handle(_ request: Request, _ call: Call<Request>) {
-        guard call.rights.allows(.cluster(.clusterAction)) else {
-            return call.respond(.init(topLevelError: .clusterAuthorizationFailed))
-        }
-        guard var message = request.message(version: call.version) else {
-            return call.respond(.init(topLevelError: .invalidRequest))
-        }
+    func serve(_ request: Request, _ call: Call<Request>) throws(KafkaError) {
+        guard var message = request.message(version: call.version) else { throw KafkaError(.invalidRequest) }
         // This node would log in there.
         if !controller.trusts(call) { message.forgetEndpoints() }
         controller.received(message) { reply in

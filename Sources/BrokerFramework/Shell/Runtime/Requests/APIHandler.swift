@@ -1,4 +1,5 @@
 package import BrokerPluginAPI
+internal import BrokerPrimitives
 package import BrokerWire
 
 /// Serves one API: one type per API, named as Kafka names it.
@@ -59,4 +60,18 @@ extension APIHandler {
     package static var quickByteCount: Int { 16 << 10 }
 
     package static var largestByteCount: Int { .max }
+}
+
+/// Serves an API that is refused as a whole: to who lacks a right to any of its actions, and with what `serve` throws.
+protocol GuardedHandler: APIHandler where Request.Response: TopLevelErrorResponse {
+    func serve(_ request: Request, _ call: Call<Request>) throws(KafkaError)
+}
+
+extension GuardedHandler {
+    func handle(_ request: Request, _ call: Call<Request>) {
+        do throws(KafkaError) {
+            for action in actions(for: request) { try call.rights.check(action) }
+            try serve(request, call)
+        } catch { call.respond(Request.Response(error)) }
+    }
 }

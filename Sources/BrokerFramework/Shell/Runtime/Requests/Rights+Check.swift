@@ -10,7 +10,7 @@ extension AuthorizableAction {
 
 extension Rights {
     func check(_ action: AuthorizableAction) throws(KafkaError) {
-        guard allows(action) else { throw KafkaError(action.refusal) }
+        guard allows(action) else { throw KafkaError(action.refusal, "Not authorized.") }
     }
 
     func checkTopic(_ operation: AclOperation, _ name: String) throws(PartitionError) {
