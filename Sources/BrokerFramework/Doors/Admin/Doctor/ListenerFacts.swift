@@ -1,7 +1,7 @@
 internal import BrokerClient
 internal import BrokerNetwork
 internal import BrokerPrimitives
-internal import BrokerRuntime
+internal import BrokerWorld
 internal import NIOCore
 internal import NIOPosix
 
@@ -74,6 +74,6 @@ struct ListenerFacts: Hashable, Sendable {
                 try await bootstrap.bind(to: $0).get().close()
             }
             return nil
-        } catch { return ListenFailure.reason(error) }
+        } catch { return SystemError.words(for: error) }
     }
 }

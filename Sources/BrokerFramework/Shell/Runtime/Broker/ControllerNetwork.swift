@@ -69,7 +69,7 @@ extension NetworkServer {
                     name: listener.name, host: listener.host, port: listener.port, security: security)
             } catch {
                 throw BrokerStartError(
-                    "Cannot listen on \(listener): \(ListenFailure.reason(error)). "
+                    "Cannot listen on \(listener): \(SystemError.words(for: error)). "
                         + "Choose another port with --port, or 0 for a free one.")
             }
         }

@@ -4,6 +4,7 @@ import BrokerMetrics
 import BrokerNetwork
 import BrokerPluginAPI
 import BrokerPrimitives
+import BrokerWorld
 import Logging
 import NIOCore
 
@@ -54,7 +55,7 @@ struct OperationsServer: Sendable {
                 return OperationsServer(
                     listener: .init(name: "HTTP", host: endpoint.host, port: port), encryption: encryption,
                     server: server)
-            } catch { failure = ListenFailure.reason(error) }
+            } catch { failure = SystemError.words(for: error) }
         }
         await server.stop()
         guard !plan.isWanted else {
