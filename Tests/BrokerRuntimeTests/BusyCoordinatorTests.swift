@@ -294,7 +294,7 @@ struct BusyCoordinatorTests {
     @Test func `the time that a group takes over a request counts against its client's quota`() async throws {
         var (test, world) = (TestBroker(), World.system)
         let slow = SlowAssignor()
-        test.policies.groupAssignors = [.init("slow", slow)]
+        test.policies.groupAssignors = [("slow", slow)]
         world.monotonicNanoseconds = { World.system.monotonicNanoseconds() + slow.nanoseconds.load(ordering: .relaxed) }
         let broker = try await test.start(["offsets.topic.num.partitions": "1"], isEphemeral: true, world: world)
         let client = try await TestClient(broker)

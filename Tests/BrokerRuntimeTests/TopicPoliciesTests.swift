@@ -28,7 +28,7 @@ private final class Judge: TopicPolicy {
 /// What topic policies do to a running broker.
 struct TopicPoliciesTests {
     private func brokers(_ policies: [(String, any TopicPolicy)]) -> TestBroker {
-        TestBroker(policies: BrokerPolicies(topicPolicies: policies.map { .init($0, $1) }))
+        TestBroker(policies: BrokerPolicies(topicPolicies: policies.map { ($0, $1) }))
     }
 
     private func create(

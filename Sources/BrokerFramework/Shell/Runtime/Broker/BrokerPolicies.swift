@@ -4,32 +4,10 @@ public import BrokerPluginAPI
 /// The plug-ins that rule over a broker as a whole, beside what it stores and who may do what. Where one is missing, the
 /// broker does what Kafka does without.
 public struct BrokerPolicies: Sendable {
-    /// A group assignor under the name that clients ask for.
-    public struct NamedGroupAssignor: Sendable {
-        public var name: String
-        public var assignor: any GroupAssignor
-
-        public init(_ name: String, _ assignor: any GroupAssignor) {
-            self.name = name
-            self.assignor = assignor
-        }
-    }
-
-    /// A topic policy under the name that users know it by.
-    public struct NamedTopicPolicy: Sendable {
-        public var name: String
-        public var policy: any TopicPolicy
-
-        public init(_ name: String, _ policy: any TopicPolicy) {
-            self.name = name
-            self.policy = policy
-        }
-    }
-
-    /// Share out the partitions of groups, the usual one first; none shares them out evenly.
-    public var groupAssignors: [NamedGroupAssignor] = []
+    /// Share out the partitions of groups, each under the name that clients ask for, the usual one first; none shares them out evenly.
+    public var groupAssignors: [(name: String, assignor: any GroupAssignor)] = []
     /// Judge changes of topics, in this order; none lets everything pass.
-    public var topicPolicies: [NamedTopicPolicy]
+    public var topicPolicies: [(name: String, policy: any TopicPolicy)]
     /// Chooses the brokers of new partitions; nil stripes them over the racks.
     public var replicaPlacer: (any ReplicaPlacer)?
     /// Chooses the replicas that consumers read from; nil for the leaders.
@@ -41,7 +19,9 @@ public struct BrokerPolicies: Sendable {
     /// The same, for listeners whose certificates are named by rules of their own.
     private(set) var listenerPrincipalBuilders: [String: any PrincipalBuilder] = [:]
 
-    public init(topicPolicies: [NamedTopicPolicy] = [], principalBuilder: (any PrincipalBuilder)? = nil) {
+    public init(
+        topicPolicies: [(name: String, policy: any TopicPolicy)] = [], principalBuilder: (any PrincipalBuilder)? = nil
+    ) {
         self.topicPolicies = topicPolicies
         self.principalBuilder = principalBuilder
     }
@@ -61,12 +41,11 @@ public struct BrokerPolicies: Sendable {
         self.init()
         for name in config.list(PluginKind.topicPolicy.prefix) {
             guard let chosen = config.schemas.plugins[.topicPolicy, name] else { continue }
-            topicPolicies.append(.init(name, try chosen.instance(in: context(.topicPolicy, name)) { config.text($0) }))
+            topicPolicies.append((name, try chosen.instance(in: context(.topicPolicy, name)) { config.text($0) }))
         }
         for name in config.list(PluginKind.groupAssignor.prefix) {
             guard let chosen = config.schemas.plugins[.groupAssignor, name] else { continue }
-            groupAssignors.append(
-                .init(name, try chosen.instance(in: context(.groupAssignor, name)) { config.text($0) }))
+            groupAssignors.append((name, try chosen.instance(in: context(.groupAssignor, name)) { config.text($0) }))
         }
         replicaPlacer = try Self.chosen(.replicaPlacer, config, context)
         replicaSelector = try Self.chosen(.replicaSelector, config, context)

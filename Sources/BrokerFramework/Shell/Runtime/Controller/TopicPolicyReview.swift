@@ -31,7 +31,8 @@ package final class TopicPolicyReview: Sendable {
     private let logger: Logger
 
     package init(
-        _ policies: [BrokerPolicies.NamedTopicPolicy], containment: PluginContainment, timers: Timers, world: World,
+        _ policies: [(name: String, policy: any TopicPolicy)], containment: PluginContainment, timers: Timers,
+        world: World,
         logger: Logger
     ) {
         self.policies = policies.map { ($0.policy, containment.use(.topicPolicy, $0.name, topic: nil)) }
