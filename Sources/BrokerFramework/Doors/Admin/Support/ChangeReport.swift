@@ -22,7 +22,7 @@ struct ChangeReport: ~Copyable {
     mutating func add(_ names: JSONValue, isDone: Bool, _ text: String) {
         switch format {
         case .text: output.line(text)
-        case .json: output.line(names.merged([verb: .bool(isDone)]))
+        case .json: output.line(names.merged([verb: isDone]))
         }
     }
 

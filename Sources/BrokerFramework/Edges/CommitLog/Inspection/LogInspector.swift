@@ -142,8 +142,8 @@ package struct LogInspector {
             .with("isControl", header.attributes.contains(.control))
             .with("deleteHorizon", header.attributes.contains(.deleteHorizon)).with("position", position)
             .with("maxTimestamp", header.maxTimestamp).with("size", header.totalByteCount)
-            .with("magic", header.magic).with("compression", header.attributes.compression.name)
-            .with("crc", header.checksum)
+            .with("magic", Int(header.magic)).with("compression", header.attributes.compression.name)
+            .with("crc", Int(header.checksum))
     }
 
     private func inspectRecords(_ batch: RecordBatch, _ tell: (InspectedLine) -> Void) {

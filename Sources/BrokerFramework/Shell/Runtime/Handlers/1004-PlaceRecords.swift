@@ -7,6 +7,8 @@ import NIOCore
 
 /// Takes what another broker brings to a partition here, since the topic places records itself.
 struct PlaceRecordsHandler: NodeRequestHandler, GuardedHandler {
+    typealias Request = PlaceRecordsRequest
+
     let partitions: ReplicaManager
 
     func serve(_ request: PlaceRecordsRequest, _ call: Call<PlaceRecordsRequest>) {

@@ -1,3 +1,4 @@
+import BrokerController
 import BrokerMetadata
 import BrokerPluginAPI
 import BrokerPrimitives

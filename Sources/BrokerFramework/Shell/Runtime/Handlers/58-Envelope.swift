@@ -7,6 +7,7 @@ import NIOCore
 
 /// Takes requests that clients have sent to other brokers to this node's controller, with the clients' own rights (KIP-590).
 struct EnvelopeHandler: NodeRequestHandler, GuardedHandler {
+    typealias Request = EnvelopeRequest
     /// Answers a question to the controller: the request, its version, the client's rights, and where the answer goes.
     typealias Answer<Question: WireRequest> =
         @Sendable (Question, Int16, Rights, @escaping @Sendable (Question.Response) -> Void) -> Void
