@@ -59,15 +59,15 @@ struct SessionTests {
         isIn = session.loggedIn(alice, until: 100)
         #expect(isIn)
         session.identified()
-        #expect(!session.isOver(at: 99))
-        #expect(session.isOver(at: 100))
+        #expect(!session.isOver(readAt: 99, takenUpAt: 99))
+        #expect(session.isOver(readAt: 100, takenUpAt: 100))
         isIn = session.loggedIn(SASLLogin(mechanism: "PLAIN", user: "bob"), until: 900)
         #expect(!isIn)
         #expect(session.stage == .open)
         isIn = session.loggedIn(alice, until: 200)
         #expect(isIn)
         #expect(session.stage == .authenticated)
-        #expect(!session.isOver(at: 199))
+        #expect(!session.isOver(readAt: 199, takenUpAt: 199))
     }
 
     @Test func `a connection that takes no files gets their bytes, all or none`() throws {

@@ -132,8 +132,7 @@ package struct ControllerRequestContext: Sendable {
     }
 
     /// What a broker itself wants.
-    package static let broker = ControllerRequestContext(version: .max, client: nil, rights: .everything) { _, _ in nil
-    }
+    package static let broker = Self(version: .max, client: nil, rights: .everything) { _, _ in nil }
 }
 
 extension Array where Element: Hashable {

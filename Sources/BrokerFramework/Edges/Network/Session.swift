@@ -52,12 +52,10 @@ struct Session: Sendable {
         if stage == .authenticated { stage = .open }
     }
 
-    /// Whether the client has not logged in again in time.
-    func isOver(at now: Int64) -> Bool { end.map { now >= $0 } ?? false }
-
-    /// Whether a request is too late. One that came in time may have had to wait, but cannot be put by for later.
+    /// Whether the client has not logged in again in time for a request. One that came in time may have had to wait, but
+    /// cannot be put by for later.
     func isOver(readAt read: Int64, takenUpAt now: @autoclosure () -> Int64) -> Bool {
-        guard end != nil else { return false }
-        return isOver(at: max(read, now() - 60_000))
+        guard let end else { return false }
+        return max(read, now() - 60_000) >= end
     }
 }

@@ -1,5 +1,6 @@
 internal import BrokerClient
 internal import BrokerModel
+internal import BrokerPrimitives
 
 /// Where `reset-offsets` takes a group.
 enum OffsetGoal: Hashable, Sendable {
@@ -31,13 +32,13 @@ enum OffsetGoal: Hashable, Sendable {
             case .offset(let offset): place = offset
             case .time: place = times[partition] ?? end
             case .shift(let count):
-                guard let (sum, isTooFar) = committed[partition]?.addingReportingOverflow(count) else {
+                guard let offset = committed[partition] else {
                     throw CommandFailure(
                         "The group has committed nothing for \(partition), so there is nothing to shift.",
                         kind: .notFound,
                         advice: "Begin with --to-earliest, --to-latest or --to-current.")
                 }
-                place = isTooFar ? (count < 0 ? start : end) : sum
+                place = offset.later(by: count)
             }
             targets[partition] = min(max(place, start), end)
         }

@@ -58,9 +58,8 @@ struct PackageTemplate: Sendable {
     /// What can be meant beside a template's main type: types and modules of the framework that end as such types do.
     private static let taken: Set<String> = [
         "AclAuthorizer", "BackgroundPlugin", "CleanupPolicy", "CompactPolicy", "CompressionCodec", "ContextualPlugin",
-        "DefaultBroker",
-        "DefaultPlugins", "DeletePolicy", "ExplainablePartitioner", "FileStorage", "GzipCodec", "KeyHashPartitioner",
-        "LZ4Codec", "MemoryStorage", "QuotaPolicy", "RecordCleanupPolicy", "RecordInterceptor",
+        "DefaultBroker", "DefaultPlugins", "DeletePolicy", "ExplainablePartitioner", "FileStorage", "GzipCodec",
+        "KeyHashPartitioner", "LZ4Codec", "MemoryStorage", "QuotaPolicy", "RecordCleanupPolicy", "RecordInterceptor",
         "RoundRobinPartitioner", "SnappyCodec", "StickyPartitioner", "TopicPolicy", "ZstdCodec",
     ]
 

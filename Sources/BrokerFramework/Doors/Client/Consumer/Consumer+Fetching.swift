@@ -157,8 +157,7 @@ extension Consumer {
             groups[source, default: []].append(
                 Asked(
                     partition: partition, topicID: reading.topicID ?? topic.id, toldID: topic.id, offset: offset,
-                    lastEpoch: reading.lastEpoch,
-                    generation: generation))
+                    lastEpoch: reading.lastEpoch, generation: generation))
         }
         for (source, asked) in groups.sorted(by: { $0.key < $1.key }) {
             fetching.insert(source)

@@ -9,8 +9,6 @@ final class ContainedReplicaSelector: ReplicaSelector {
     init(selector: any ReplicaSelector, use: PluginUse) { (self.selector, self.use) = (selector, use) }
 
     func replica(for request: SelectionRequest) -> NodeID? {
-        let outcome = use.call(flaw: request.problem) { () throws(PluginError) in try selector.replica(for: request) }
-        guard case .answer(let replica) = outcome else { return nil }
-        return replica
+        use.call(flaw: request.problem) { () throws(PluginError) in try selector.replica(for: request) }.value ?? nil
     }
 }

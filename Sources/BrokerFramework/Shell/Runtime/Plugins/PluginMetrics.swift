@@ -131,12 +131,7 @@ private final class PluginSeries: CounterHandler, FloatingPointCounterHandler, M
         }
     }
 
-    private func add(_ value: Double) {
-        state.withLock { state in
-            state.value += value
-            state.count += 1
-        }
-    }
+    private func add(_ value: Double) { state.withLock { $0 = ($0.value + value, $0.count + 1) } }
 
     func increment(by amount: Int64) { add(Double(amount)) }
     func increment(by amount: Double) { add(amount) }

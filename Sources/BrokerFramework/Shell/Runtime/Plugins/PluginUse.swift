@@ -117,8 +117,7 @@ package final class PluginUse: Sendable {
     /// it took beyond `extra`.
     private func measure<Answer, Failure: Error>(
         _ begun: Int64, extra: Int64, _ fault: (Failure) -> String?, flaw: (Answer) -> String?,
-        sample: UInt64? = nil,
-        _ body: () throws(Failure) -> Answer
+        sample: UInt64? = nil, _ body: () throws(Failure) -> Answer
     ) -> (result: Result<Answer, Failure>, problem: String?, took: Int64) {
         monitor.begin(self, at: begun, extra: extra)
         let outer = monitor.trace.enter()

@@ -147,8 +147,7 @@ struct ServerLogins: LoginHandler {
             let lifetime = self.lifetime(expiry, connection, exchange.mechanism)
             return .success(
                 SASLLogin(mechanism: exchange.mechanism, user: user, isDelegated: isDelegated),
-                until: lifetime.map { world.monotonicMilliseconds.addingReportingOverflow($0) }
-                    .flatMap { $0.overflow ? nil : $0.partialValue }, frame)
+                until: lifetime.map(world.monotonicMilliseconds.later), frame)
         } catch {
             progress.exchange = nil
             complain("it could not log in by \(exchange.mechanism): \(error.message)", connection)
