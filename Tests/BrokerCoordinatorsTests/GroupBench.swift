@@ -265,6 +265,7 @@ final class GroupBench {
                         records.map { record in
                             transaction.map { .inTransaction(record, $0.producerID) } ?? .record(record)
                         }, token)
+                case .resume(GroupShard.upkeep): shard.resume(for: GroupShard.upkeep, at: now)
                 case .resume(let owner): paused.append(owner)
                 case .end(let end, let token): hold([.end(end.producerID, commits: end.commits)], token)
                 }

@@ -7,10 +7,11 @@ import time
 import pytest
 
 from conftest import create_topic
-from groups import Member, fresh, serving, subscription
-from messages import CREATE_TOPICS, DESCRIBE_GROUPS, DESCRIBE_QUORUM, METADATA, OFFSET_FETCH
+from groups import Member, commit, fresh, serving, subscription
+from messages import CREATE_TOPICS, DELETE_TOPICS, DESCRIBE_GROUPS, DESCRIBE_QUORUM, METADATA, OFFSET_COMMIT, OFFSET_FETCH
+from offsets_topic import partition_of
 from records import Record, batch
-from talk import produce
+from talk import end_offset, produce
 from wire import Api, Connection, framed, request_bytes
 
 pytestmark = pytest.mark.alone
@@ -115,3 +116,17 @@ def test_a_question_about_many_groups_waits_for_a_busy_shard_once(start_broker, 
             assert select.select([wire.socket], [], [], 120)[0]
             assert before - unanswered() < 10 < before
             broker.kill()
+
+
+def test_a_commit_does_not_wait_until_all_shards_have_forgotten_a_deleted_topic(start_broker):
+    broker = start_broker()
+    wide, own = create_topic(broker, partitions=10_000), create_topic(broker)
+    groups = {partition_of(name): name for name in map("group-{}".format, range(1000))}
+    offsets = [{"name": wide, "partitions": [{"index": index, "offset": 1} for index in range(10_000)]}]
+    with broker.connect(timeout=60) as wire:
+        mine = serving(broker, groups.pop(0))
+        for name in groups.values():
+            assert wire.call(OFFSET_COMMIT, 9, group=serving(broker, name), topics=offsets).topics[0].partitions[0].error == 0
+        wire.call(DELETE_TOPICS, 5, names=[wide])
+        assert commit(wire, mine, own, 1) == 0
+        assert sum(end_offset(wire, "__consumer_offsets", shard) > 10_000 for shard in groups) < 40

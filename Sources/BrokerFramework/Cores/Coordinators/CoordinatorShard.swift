@@ -52,6 +52,8 @@ package protocol CoordinatorShard: Sendable {
 }
 
 extension CoordinatorShard {
+    /// The owner of what all shards have to do at once, and nobody waits for: it takes turns like a client.
+    package static var upkeep: String { " upkeep" }
     package static func growth(after record: Record) -> Int { 0 }
     package mutating func resume(for owner: String, at now: CoordinatorTime) {}
 

@@ -212,6 +212,7 @@ extension GroupShard {
 
     package mutating func resume(for owner: String, at now: CoordinatorTime) {
         (context.now, context.servingNanoseconds) = (now, 0)
+        if owner == Self.upkeep { return forgetExpiredOffsets() }
         var rest = (context.paused.removeValue(forKey: owner) ?? [])[...]
         while !context.needsPause, let id = rest.popFirst() {
             memory.owner = owner

@@ -233,7 +233,7 @@ package struct GroupShard: CoordinatorShard {
                 context.set(key.purpose, of: key.group, in: 100)
                 missing[key.group, default: []].append(id)
             case .retention:
-                forgetExpiredOffsets()
+                context.effects.append(.resume(Self.upkeep))
                 context.set(.retention, of: "", in: context.settings.retentionCheckInterval)
             }
         }

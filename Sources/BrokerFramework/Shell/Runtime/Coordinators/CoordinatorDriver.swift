@@ -255,11 +255,13 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     private func step(
         _ slot: Slot, for owner: String = "", _ step: @escaping @Sendable (CoordinatorTime) throws -> Slot.FollowUp
     ) {
-        inTurn(of: slot, owner: owner) { [self] in if let followUp = try? step(now) { carryOut(followUp, slot) } }
+        inTurn(of: slot, owner: owner) { [self] in
+            if let followUp = try? step(now) { carryOut(followUp, slot, for: owner) }
+        }
     }
 
     /// What is done outside of the slot's lock: answers, waiting for records to be committed, the next deadline.
-    private func carryOut(_ followUp: Slot.FollowUp, _ slot: Slot) {
+    private func carryOut(_ followUp: Slot.FollowUp, _ slot: Slot, for causer: String = "") {
         if followUp.isTorn { reload(slot) }
         for answer in followUp.answers { answer() }
         for wanted in followUp.errands {
@@ -276,7 +278,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         if let (end, owner) = followUp.awaited {
             // Without an end: what the shard were told had failed would count for whoever loads the log.
             slot.log.partition.whenAcknowledged(below: end, by: .all, within: .max) { [self] error in
-                step(slot, for: owner) { slot.committed(below: end, error?.code, at: $0) }
+                step(slot, for: owner.isEmpty ? causer : owner) { slot.committed(below: end, error?.code, at: $0) }
             }
         }
         guard let (deadline, number) = followUp.deadline else { return }
@@ -318,7 +320,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
                 return all.count == removed.count
             }
             guard isFirst else { continue }
-            step(slot) { [partitions] in
+            step(slot, for: Shard.upkeep) { [partitions] in
                 let removed = slot.removedTopics.withLock { exchange(&$0, with: []) }
                 return try slot.ask(at: $0) { shard, now in
                     // As of this step: commits for a new topic of the name may have overtaken it.
