@@ -39,11 +39,13 @@ struct SlowDiskTests {
         await broker.stop()
     }
 
-    @Test(.timeLimit(.minutes(2))) func `topics take turns at being flushed`() async throws {
+    @Test(.timeLimit(.minutes(2)), arguments: [false, true])
+    func `topics take turns at being flushed, and so do owners`(hasManyTopics: Bool) async throws {
         let broker = try await TestBroker().start(["background.threads": "1"])
         let client = try await TestClient(broker)
         var all: [Partition] = []
-        for (topic, count) in [("wide", 20), ("narrow", 1)] as [(String, Int32)] {
+        let wide: [(String, Int32)] = hasManyTopics ? (0..<20).map { ("wide\($0)", 1) } : [("wide0", 20)]
+        for (topic, count) in wide + [("narrow", 1)] {
             try await client.create(topic, partitions: count)
             for number in 0..<count {
                 _ = try await broker.produce(to: topic, partition: number, key: "k", value: "v")
@@ -51,13 +53,20 @@ struct SlowDiskTests {
             }
         }
         let (workers, hold) = (broker.parts.threads.workers, DispatchSemaphore(value: 0))
-        workers.run { hold.wait() }
-        for partition in all { partition.flusher.flush(partition, upTo: 1) }
+        workers.run(for: "w") { [queued = workers.now()] in
+            // Until this owner's turn is used up.
+            let end = 2 * workers.now() - queued
+            hold.wait()
+            while workers.now() <= end {}
+        }
+        for partition in all {
+            partition.flusher.flush(partition, upTo: 1, for: hasManyTopics ? "\(partition.topic.topic.prefix(1))" : nil)
+        }
         let flushed = await withCheckedContinuation { [all] continuation in
             workers.run { continuation.resume(returning: all.filter { $0.log.recoveryPoint == 1 }.map(\.topic.topic)) }
             hold.signal()
         }
-        #expect(flushed == ["wide", "narrow"])
+        #expect(flushed == (hasManyTopics ? ["narrow"] : ["wide0", "narrow"]))
         await broker.stop()
     }
 

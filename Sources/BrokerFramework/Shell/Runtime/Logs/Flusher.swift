@@ -25,26 +25,29 @@ package final class Flusher: Sendable {
     }
 
     /// Brings everything below `end` to the disk soon.
-    package func flush(_ partition: Partition, upTo end: Offset) {
+    package func flush(_ partition: Partition, upTo end: Offset, for owner: String? = nil) {
         let key = ObjectIdentifier(partition)
         let begins = pending.withLock { pending in
             let begins = pending[key] == nil
             pending[key] = (max(pending[key]?.end ?? 0, end), pending[key]?.since ?? world.monotonicMilliseconds)
             return begins
         }
-        if begins { runInTurn(partition) }
+        if begins { runInTurn(partition, for: owner) }
     }
 
-    /// Topics take turns: followers wait for their flushes, and must not wait for the thousands of a wide topic.
-    private func runInTurn(_ partition: Partition) {
-        turns.hand({ [self] in begin(partition) }, of: partition.topic.topic, to: threads(of: partition).run)
+    /// Topics take turns, and their producers' owners: followers wait for their flushes, and must not wait for thousands of others.
+    private func runInTurn(_ partition: Partition, for owner: String?) {
+        let threads = threads(of: partition)
+        turns.hand({ [self] in begin(partition, for: owner) }, of: partition.topic.topic) { work in
+            if let owner { threads.run(for: owner, work) } else { threads.run(work) }
+        }
     }
 
     /// Each segment takes several fsyncs, and clients can make many: such flushes leave most workers to others.
-    private func begin(_ partition: Partition) {
-        guard partition.logs.threads == nil, partition.log.unflushedSegmentCount > 2 else { return run(partition) }
+    private func begin(_ partition: Partition, for owner: String?) {
+        if partition.logs.threads != nil || partition.log.unflushedSegmentCount <= 2 { return run(partition, owner) }
         pending.withLock { $0[ObjectIdentifier(partition)]?.since = .max }
-        lanes.min { $0.load < $1.load }?.inTurn { [self] in run(partition) }
+        lanes.min { $0.load < $1.load }?.inTurn { [self] in run(partition, owner) }
     }
 
     /// The same where nobody waits, and the caller asks again: thousands may be due together, and leave most workers to others.
@@ -67,7 +70,7 @@ package final class Flusher: Sendable {
         return world.monotonicMilliseconds - milliseconds > since && partition.unflushedEnd != nil
     }
 
-    private func run(_ partition: Partition) {
+    private func run(_ partition: Partition, _ owner: String?) {
         let key = ObjectIdentifier(partition)
         let end = pending.withLock { exchange(&$0[key], with: (0, world.monotonicMilliseconds))?.end ?? 0 }
         if end > 0 { secure(partition, upTo: end) }
@@ -77,7 +80,7 @@ package final class Flusher: Sendable {
             return end > 0
         }
         // Behind others: a partition that is always written would keep its thread for good.
-        if isMore { runInTurn(partition) }
+        if isMore { runInTurn(partition, for: owner) }
     }
 
     private func secure(_ partition: Partition, upTo end: Offset) {

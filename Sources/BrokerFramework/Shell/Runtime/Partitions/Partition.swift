@@ -314,7 +314,7 @@ package final class Partition: Sendable {
         return AppendedBatch(
             partition: self, baseOffset: result.baseOffset, end: result.lastOffset + 1,
             logAppendTime: result.logAppendTime, logStartOffset: result.logStartOffset,
-            isAcknowledged: appended(result, byteCount: admitted.header.totalByteCount, acks: needed(batch.acks)))
+            isAcknowledged: appended(result, admitted.header.totalByteCount, of: batch.sender, needed(batch.acks)))
     }
 
     /// Who must have a batch that has been appended: it may be that very append which stood still.
@@ -389,11 +389,11 @@ package final class Partition: Sendable {
         {
             state.withLock { $0.traffic.misplacedRecords &+= UInt64(clamping: header.recordCount) }
         }
-        return (result.lastOffset + 1, appended(result, byteCount: batch.readableBytes, acks: .all))
+        return (result.lastOffset + 1, appended(result, batch.readableBytes, of: nil, .all))
     }
 
     /// Counts what was appended, and tells the replica and who waits for records of it. Answers whether it is acknowledged.
-    private func appended(_ result: AppendResult, byteCount: Int, acks: Acks) -> Bool {
+    private func appended(_ result: AppendResult, _ byteCount: Int, of sender: (any Sender)?, _ acks: Acks) -> Bool {
         let end = result.lastOffset + 1
         let (isAcknowledged, waiters, readable, followers) = state.withLock {
             state -> (Bool, [DelayedFetch], Int, [DelayedFetch]) in
@@ -412,7 +412,7 @@ package final class Partition: Sendable {
             )
         }
         for follower in followers { follower.appended(byteCount) }
-        if result.mustFlush { flusher.flush(self, upTo: end) }
+        if result.mustFlush { flusher.flush(self, upTo: end, for: sender?.connection?.owner) }
         for waiter in waiters { waiter.appended(readable) }
         return isAcknowledged
     }
