@@ -139,6 +139,20 @@ struct RoutingTests {
         await broker.stop()
     }
 
+    @Test(.timeLimit(.minutes(1))) func `a deleted topic leaves no router behind`() async throws {
+        let broker = try await TestBroker().start()
+        let client = try await TestClient(broker)
+        try await client.create("t", partitions: 2, configs: Self.vip)
+        #expect(try await send(["acme"], by: client).errorCode == .none)
+        weak let router = try broker.partitions.leading("t", 0).router()
+        while router?.isIdle == false { await Task.yield() }
+        _ = broker.partitions.releaseIntakes()
+        _ = try await client.call(DeleteTopicsRequest(topics: [.init(name: "t")]), version: 6)
+        while router != nil, !Task.isCancelled { await Task.yield() }
+        #expect(router == nil)
+        await broker.stop()
+    }
+
     @Test func `an intake has one router, also if a partition that is gone asks for another`() async throws {
         let broker = try await TestBroker().start()
         try await TestClient(broker).create("t", partitions: 2, configs: Self.vip)

@@ -181,7 +181,8 @@ final class Router: Sendable {
     /// The intake was deleted, or this broker leads it no more.
     func end() {
         state.withLock { state in
-            state.isOver = true
+            // It holds the partitions that hold this.
+            (state.isOver, state.release) = (true, nil)
             return state.waiting.settled()
         }.give()
     }
@@ -482,7 +483,7 @@ final class Router: Sendable {
         let next = ReleaseRound.Release(
             position: position, ends: round.ends(of: topic), producersEnd: producersEnd ?? 0,
             since: world.monotonicMilliseconds)
-        state.withLock { $0.release = next }
+        state.withLock { if !$0.isOver { $0.release = next } }
         _ = round.flush(next.ends)
     }
 }
