@@ -90,6 +90,8 @@ struct TopicConfigTests {
         #expect(config.level(of: .zstd) == 3)
         #expect(config.level(of: .snappy) == nil)
         #expect(config.level(of: .gzip, for: 100 << 20) == 1)
+        let highest = TopicConfig { $0 == "compression.gzip.level" ? "9" : nil }
+        #expect(highest.level(of: .gzip, for: 1 << 20) == 9 && highest.level(of: .gzip, for: 2 << 20) == nil)
     }
 
     @Test func `text is read without blanks, and a boolean in any case`() throws {

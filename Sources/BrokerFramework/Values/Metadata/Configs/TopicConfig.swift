@@ -96,13 +96,13 @@ public struct TopicConfig: Hashable, Sendable {
 
     /// The level the topic sets for a codec of ours; nil where the codec's own default holds.
     ///
-    /// - Parameter byteCount: how much is to be compressed. Beyond 4 MiB no level is higher than the usual one, and beyond 16 MiB
-    ///   gzip's is the fastest: a batch of a few kilobytes could otherwise keep a thread for a minute.
+    /// - Parameter byteCount: how much is to be compressed. Beyond 4 MiB, for gzip 1 MiB, no level is higher than the usual one, and
+    ///   beyond 16 MiB gzip's is the fastest: a batch of a few kilobytes could otherwise keep a thread for a minute.
     public func level(of compression: CompressionType, for byteCount: Int = 0) -> Int? {
         let isLarge = byteCount > 4 << 20
         return switch compression {
         case .gzip where byteCount > 16 << 20: 1
-        case .gzip: gzipLevel == -1 || isLarge && gzipLevel > 6 ? nil : gzipLevel
+        case .gzip: gzipLevel == -1 || byteCount > 1 << 20 && gzipLevel > 6 ? nil : gzipLevel
         case .lz4: isLarge ? nil : lz4Level
         case .zstd: isLarge ? min(zstdLevel, 3) : zstdLevel
         case .none, .snappy, .custom5, .custom6, .custom7: nil
