@@ -219,9 +219,34 @@ def test_routed_records_that_were_deleted_while_a_leader_was_silent_do_not_come_
         assert end(others, "t", {3}) == count < 20
 
 
+ONE_COORDINATOR = "transaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\ntransaction.state.log.num.partitions=1\n"
+
+
+def test_the_markers_of_a_wide_transaction_do_not_run_ahead_of_followers(executable):
+    with running(under_one_controller(executable, 2, more=PATIENT + ONE_COORDINATOR)) as nodes, nodes[0].connect(30) as wire:
+        port = until(lambda: (found := wire.call(FIND_COORDINATOR, 3, key="x", type=1)).error == 0 and found.port, 30)
+        own, partitions = int(port != nodes[0].port), list(range(600))
+        wire.call(CREATE_TOPICS, 5, topics=[
+            {"name": "t", "assignments": [{"index": index, "brokers": [own + 1, 2 - own]} for index in partitions]}])
+        until_known(nodes, "t")
+        with nodes[own].connect(30) as coordinator:
+            def marked():
+                return sum(path.stat().st_size > 0 for path in nodes[own].data.glob("t-*/*.log"))
+
+            begun = until(lambda: (found := coordinator.call(INIT_PRODUCER_ID, 4, transactional_id="x")).error == 0 and found, 30)
+            coordinator.call(ADD_PARTITIONS_TO_TXN, 3, transactional_id="x", producer_id=begun.producer_id,
+                             topics=[{"name": "t", "partitions": partitions}])
+            nodes[1 - own].freeze()
+            coordinator.send(INIT_PRODUCER_ID, 4, transactional_id="x")
+            until(lambda: marked() >= 500, 30)
+            time.sleep(0.5)
+            assert marked() == 500
+            nodes[1 - own].process.send_signal(signal.SIGCONT)
+            until(lambda: marked() == 600, 60)
+
+
 def test_a_wide_transaction_ends_in_all_partitions_of_another_broker(executable):
-    more = PATIENT + "transaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\ntransaction.state.log.num.partitions=1\n"
-    with running(under_one_controller(executable, 2, more=more)) as nodes, nodes[0].connect(30) as wire:
+    with running(under_one_controller(executable, 2, more=PATIENT + ONE_COORDINATOR)) as nodes, nodes[0].connect(30) as wire:
         port = until(lambda: (found := wire.call(FIND_COORDINATOR, 3, key="x", type=1)).error == 0 and found.port, 30)
         other, partitions = int(port == nodes[0].port), list(range(2100))
         wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "configs": [{"name": "storage", "value": "memory"}],

@@ -7,6 +7,7 @@ import Synchronization
 
 /// What a broker does from time to time: flushes that are due, checkpoints, retention, removals.
 final class PeriodicTasks: Sendable {
+    private typealias Work = @Sendable (PeriodicTasks) throws -> Void
     private typealias StorageWork = @Sendable (PeriodicTasks, DirectoryLogs) throws -> Void
 
     private let config: BrokerConfig
@@ -19,6 +20,7 @@ final class PeriodicTasks: Sendable {
     private let tasks = Mutex<[Timers.Timer]>([])
     private let cleaning = Mutex<(milliseconds: Int64, timer: Timers.Timer)?>(nil)
     private let isStopped = Atomic(false)
+    private let seconds = Atomic(0)
     /// One round at a time of each kind, however long it takes.
     private let running = Mutex<Set<String>>([])
 
@@ -45,32 +47,33 @@ final class PeriodicTasks: Sendable {
         }
         let first = threads.timers.schedule(afterMilliseconds: config.long("log.initial.task.delay.ms"), retain)
         let later = threads.timers.every(milliseconds: config.long("log.retention.check.interval.ms"), retain)
-        tasks.withLock { $0 += [first, later] }
+        let looks = threads.timers.every(milliseconds: 1000) { [weak self] in self?.lookAtPartitions() }
+        tasks.withLock { $0 += [first, later, looks] }
         if config.flag("log.cleaner.enable") {
             data.config.onChange { [weak self] config in
                 self?.scheduleCleaning(every: config.long("log.cleaner.backoff.ms"))
             }
         }
-        every(1000, "replicas", on: threads.replicas) { tasks in
+        every(10_000, "following") { $0.data.partitions.retryFollowing() }
+        every(10_000, "routing") { $0.clean($0.data.partitions.releaseIntakes()) }
+        every(1000, "removal") { tasks, logs in logs.removeDeleted { !tasks.isStopped.load(ordering: .relaxed) } }
+        every(1000, "producers") { $1.limitProducers() }
+        every(20_000, "memory") { Machine.returnFreedMemory(onEachThread: $0.threads.runOnEach) }
+    }
+
+    /// Less often where they are many: or the looks would take the processors from those who copy them.
+    private func lookAtPartitions() {
+        let period = min(5, 1 + data.partitions.count / 20_000)
+        guard seconds.add(1, ordering: .relaxed).newValue.isMultiple(of: period) else { return }
+        begin("replicas", by: threads.replicas.runFirst) { tasks in
             for partition in tasks.data.partitions.all {
                 if let proposal = partition.passed() { tasks.inSync.propose(proposal, for: partition) }
             }
         }
-        every(10_000, "following") { $0.data.partitions.retryFollowing() }
-        every(10_000, "routing") { tasks in
-            tasks.clean(tasks.data.partitions.releaseIntakes())
-        }
-        every(1000, "intakes") { tasks, logs in try tasks.data.partitions.limitIntakes(in: logs) }
-        every(1000, "flush") { tasks, logs in
+        beginInEach("intakes") { try $0.data.partitions.limitIntakes(in: $1) }
+        beginInEach("flush") { tasks, logs in
             tasks.flushWhatIsDue(in: logs)
             try logs.checkpointIfNeeded()
-        }
-        every(1000, "removal") { tasks, logs in
-            logs.removeDeleted { !tasks.isStopped.load(ordering: .relaxed) }
-        }
-        every(1000, "producers") { $1.limitProducers() }
-        every(20_000, "memory") { tasks in
-            Machine.returnFreedMemory(onEachThread: tasks.threads.runOnEach)
         }
     }
 
@@ -99,13 +102,8 @@ final class PeriodicTasks: Sendable {
     }
 
     /// Does `work` from time to time.
-    private func every(
-        _ milliseconds: Int64, _ name: String, on own: (any WorkThreads)? = nil,
-        _ work: @escaping @Sendable (PeriodicTasks) throws -> Void
-    ) {
-        let task = threads.timers.every(milliseconds: milliseconds) { [weak self] in
-            self?.begin(name, by: own?.runFirst, work)
-        }
+    private func every(_ milliseconds: Int64, _ name: String, _ work: @escaping Work) {
+        let task = threads.timers.every(milliseconds: milliseconds) { [weak self] in self?.begin(name, work) }
         tasks.withLock { $0.append(task) }
     }
 
@@ -127,7 +125,7 @@ final class PeriodicTasks: Sendable {
     ///   - run: has it done in place of the workers, or of those logs' own threads.
     private func begin(
         _ name: String, in logs: DirectoryLogs? = nil, by run: ((@escaping @Sendable () -> Void) -> Void)? = nil,
-        _ work: @escaping @Sendable (PeriodicTasks) throws -> Void
+        _ work: @escaping Work
     ) {
         let name = logs?.storage.map { "\(name) in \($0)" } ?? name
         guard running.withLock({ $0.insert(name).inserted }) else { return }

@@ -34,11 +34,12 @@ package final class FetchSessions: Sendable {
     private let state: UnfairMutex<State>
     private let world: World
     /// Within so many milliseconds each partition that sleeps is read: by that its leader knows that the follower keeps up.
-    private let longestSleep: Int64
+    /// 2,000 a second, where that is in the range: a slow fetch has to read more of them, and gets slower still.
+    private let sleep: ClosedRange<Int64>
 
     /// - Parameter maximumLag: `replica.lag.time.max.ms`.
     package init(slots: Int, maximumLag: Int64 = .max, world: World) {
-        longestSleep = min(max(1, maximumLag / 8), 4000)
+        sleep = min(max(1, maximumLag / 8), 4000)...max(1, maximumLag / 3)
         // A sixteenth of the memory, where topics have long names; and more partitions than a cluster of such nodes can have.
         let limit = min(1_000_000, Machine.usableByteCount / 8192)
         state = UnfairMutex(State(cache: FetchSessionCache(slots: slots, partitionLimit: limit)))
@@ -83,8 +84,9 @@ package final class FetchSessions: Sendable {
             session.update(adding: requests, forgetting: forgotten)
             session.advanceEpoch()
             var read = session.requests
+            let period = min(max(sleep.lowerBound, Int64(session.count / 2)), sleep.upperBound)
             // Last: producers wait for what the follower says of the others.
-            if read.count < session.count { read += session.dueSleepers(at: now, period: longestSleep) }
+            if read.count < session.count { read += session.dueSleepers(at: now, period: period) }
             return (read, before, session.count)
         }
         if count == 0 {

@@ -277,9 +277,7 @@ package final class ReplicaManager: Sendable {
         let log: PartitionLog
         do throws(LogError) {
             logs = try storages.logs(in: settings.config.storage)
-            log = try logs.log(
-                of: name, topicID: topic.id,
-                configuration: configuration(settings))
+            log = try logs.log(of: name, topicID: topic.id, configuration: configuration(settings))
         } catch {
             guard metadata.image.topics[topic.id] != nil else { throw PartitionError(.unknownTopicOrPartition) }
             state.withLock { [error] in $0.unopenable[key] = error }
@@ -330,16 +328,18 @@ package final class ReplicaManager: Sendable {
         }
     }
 
-    /// The partitions that were touched, and those that are copied from others.
-    package var all: [Partition] { state.withLock { Array($0.partitions.values) + $0.followed.values } }
+    /// The partitions that were touched, and those that are copied from others. Listed outside the lock, which every request needs.
+    package var all: [Partition] { state.withLock { [$0.partitions, $0.followed] }.flatMap(\.values) }
+
+    var count: Int { state.withLock { $0.partitions.count + $0.followed.count } }
 
     /// The partitions that this broker leads, and that were touched.
-    var led: [Partition] { state.withLock { Array($0.partitions.values) } }
+    var led: [Partition] { Array(state.withLock { $0.partitions }.values) }
 
     /// What has gone in and out here, by topic; nil for those that were deleted.
     var traffic: [String?: Traffic] {
-        let (present, departed) = state.withLock { (Array($0.partitions.values) + $0.followed.values, $0.departed) }
-        return present.reduce(into: departed) { $0[$1.topic.topic, default: Traffic()] += $1.traffic }
+        let (present, departed) = state.withLock { ([$0.partitions.values, $0.followed.values], $0.departed) }
+        return present.joined().reduce(into: departed) { $0[$1.topic.topic, default: Traffic()] += $1.traffic }
     }
 
     /// Follows the metadata: leader epochs, configurations, deletions.

@@ -39,6 +39,9 @@ extension ReplicaFetcher {
         var isStopped = false
         var session = Session()
 
+        /// To name so many anew would hold them all up for longer than a new one waits for `replica.fetch.wait.max.ms`.
+        var isWide: Bool { partitions.count > 5_000 }
+
         func isLeftOut(_ key: Key) -> Bool { resting[key] != nil || aside.contains(key) }
 
         mutating func set(_ keys: [Key], aside isAside: Bool) {

@@ -41,10 +41,10 @@ final class ReplicaFetcher: Sendable {
             if state.partitions[key] === partition, state.session.told[key]?.leaderEpoch == partition.leaderEpoch {
                 return nil
             }
-            state.partitions[key] = partition
+            defer { state.partitions[key] = partition }
             (state.resting[key], state.backoffs[key]) = (nil, nil)
             state.unflushed.insert(key)
-            return exchange(&state.hasNew, with: true) ? nil : state.unanswered
+            return exchange(&state.hasNew, with: true) || state.isWide ? nil : state.unanswered
         }
         begin()
         // The leader holds that back until there are records, and knows nothing of this partition; others may be added, too.
@@ -210,7 +210,8 @@ final class ReplicaFetcher: Sendable {
             // One that has interrupted another is answered soon, and not interrupted: partitions may come faster than answers.
             state.unanswered = exchange(&state.hasNew, with: false) ? nil : state.requestCount
             let now = surroundings.timers.now()
-            if state.session.epoch == 0 || (now - state.allStirredAt) / 1_000_000 > limits.quietWaitMilliseconds {
+            let period = max(Int(limits.quietWaitMilliseconds), state.partitions.count / 2)
+            if state.session.epoch == 0 || (now - state.allStirredAt) / 1_000_000 > period {
                 state.stirred.formUnion(state.partitions.keys)
                 state.allStirredAt = now
             }
@@ -219,7 +220,7 @@ final class ReplicaFetcher: Sendable {
                 || stirred.contains(where: { state.partitions[$0]?.isAwaited == true })
             {
                 request.maxWaitMs = min(request.maxWaitMs, Self.shortWaitMilliseconds)
-            } else if state.emptyCount >= Self.quietCount {
+            } else if state.emptyCount >= Self.quietCount, !state.isWide {
                 // New records end the wait.
                 (request.maxWaitMs, request.minBytes) = (limits.quietWaitMilliseconds, 1)
             }

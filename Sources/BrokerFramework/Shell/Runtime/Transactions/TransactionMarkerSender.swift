@@ -97,7 +97,7 @@ package final class TransactionMarkerSender: Sendable {
         }
     }
 
-    /// Each may need a directory, so other owners have their turns in between.
+    /// Each may need a directory, on followers too: so the next ones wait until those have these, and for other owners' turns.
     private func write(
         _ errand: Errand, _ all: ArraySlice<TopicPartition>,
         _ settle: @escaping @Sendable (TopicPartition, ErrorCode) -> Void
@@ -106,11 +106,16 @@ package final class TransactionMarkerSender: Sendable {
         let end = TransactionEnd(
             producerID: markers.producerID, epoch: markers.epoch, commits: markers.commits,
             coordinatorEpoch: errand.epoch, version: markers.version)
-        for partition in all.prefix(Self.mostNarrow) { ends.write(end, to: partition) { settle(partition, $0) } }
-        guard !later.isEmpty else { return }
-        threads.run(for: markers.owner) { [self] in
-            if let renewed = errand.renewed { return write(renewed, later, settle) }
-            for partition in later { settle(partition, .notCoordinator) }
+        let written = later.isEmpty ? nil : Gathering((), left: Self.mostNarrow)
+        for partition in all.prefix(Self.mostNarrow) {
+            ends.write(end, to: partition) { [self] code in
+                settle(partition, code)
+                guard written?.settle({ _ in }) != nil else { return }
+                threads.run(for: markers.owner) { [self] in
+                    if let renewed = errand.renewed { return write(renewed, later, settle) }
+                    for partition in later { settle(partition, .notCoordinator) }
+                }
+            }
         }
     }
 
