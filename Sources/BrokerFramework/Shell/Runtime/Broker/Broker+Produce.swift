@@ -69,8 +69,7 @@ public struct ProducedRecord: Hashable, Sendable {
 extension KafkaError {
     /// What a client would be answered.
     init(_ error: PartitionError) {
-        self.init(
-            error.code, ([error.message] + error.records.map(\.message)).compactMap { $0 }.joined(separator: " "))
+        self.init(error.code, ([error.message] + error.records.map(\.message)).compactMap { $0 }.joined(separator: " "))
     }
 }
 

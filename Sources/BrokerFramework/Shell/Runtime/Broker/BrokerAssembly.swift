@@ -30,8 +30,7 @@ struct BrokerAssembly {
 
     private mutating func assemble(isEphemeral: Bool, formatsEmptyDirectories: Bool) async throws -> Broker {
         let operations = Operations(world: world)
-        let door = try await OperationsServer.start(
-            operations, config: config, tls: plugins.tls, logger: logger)
+        let door = try await OperationsServer.start(operations, config: config, tls: plugins.tls, logger: logger)
         shutdown.add { await door?.stop() }
         try config.refuseWhatIsNotServed()
         let listeners = try ListenerPlan(config)
@@ -225,9 +224,7 @@ struct BrokerAssembly {
             data.partitions.channels.stop()
             await quorum.stop()
             let hasServed = !isBroker || data.partitions.isLeading.load(ordering: .acquiring)
-            await data.storages.close(
-                brokerEpoch: hasServed ? life.brokerEpoch : nil,
-                workers: basis.threads.workers)
+            await data.storages.close(brokerEpoch: hasServed ? life.brokerEpoch : nil, workers: basis.threads.workers)
         }
     }
 }

@@ -78,8 +78,7 @@ public struct BrokerPlugins: Sendable {
             guard let chosenAuthorizer = Self.chosen(.authorizer, config) else {
                 throw .reject("This broker was assembled without an authorizer: Use(AllowAll.self), for example.")
             }
-            authorizer = try chosenAuthorizer.instance(
-                in: context(.authorizer, chosenAuthorizer.name), lookup)
+            authorizer = try chosenAuthorizer.instance(in: context(.authorizer, chosenAuthorizer.name), lookup)
             for mechanism in plugins.all(.saslMechanism) {
                 mechanisms[mechanism.name.uppercased()] = try mechanism.instance(
                     in: context(.saslMechanism, mechanism.name), lookup)

@@ -123,9 +123,7 @@ final class FetchOperation: Sendable {
             let isHeldBack =
                 minBytes > 1 && isolation == .readCommitted
                 && results.answers.contains { $0.partition?.lastStableOffset != $0.partition?.highWatermark }
-            wait(
-                missing: isHeldBack ? 1 : minBytes - results.byteCount,
-                on: awake ?? results.answers)
+            wait(missing: isHeldBack ? 1 : minBytes - results.byteCount, on: awake ?? results.answers)
         }
     }
 

@@ -92,8 +92,7 @@ extension [AddPartitionsToTxnRequest.AddPartitionsToTxnTopic] {
                 name: topic.name,
                 resultsByPartition: topic.partitions.map {
                     .init(
-                        partitionIndex: $0,
-                        partitionErrorCode: code(TopicPartition(topic: topic.name, partition: $0)))
+                        partitionIndex: $0, partitionErrorCode: code(TopicPartition(topic: topic.name, partition: $0)))
                 })
         }
     }

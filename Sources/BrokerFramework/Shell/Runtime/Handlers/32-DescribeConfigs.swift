@@ -51,8 +51,7 @@ struct DescribeConfigsHandler: APIHandler {
                     throw refusal
                 }
                 guard room > 0 else {
-                    throw KafkaError(
-                        .invalidRequest, "Too much for one answer: ask for fewer resources at a time.")
+                    throw KafkaError(.invalidRequest, "Too much for one answer: ask for fewer resources at a time.")
                 }
                 let keys = Set(wanted.configurationKeys ?? [])
                 let (schema, value) = try values(of: resource, image)
@@ -96,15 +95,16 @@ struct DescribeConfigsHandler: APIHandler {
             }
             return (config.schemas.broker, { brokerValue($0, image) })
         case .group, .clientMetrics:
-let isGroup = resource.kind == .group
-guard !resource.name.isEmpty else {
-throw KafkaError(.invalidRequest, "\(isGroup ? "Group" : "Client metrics subscription") name must not be empty.")
-}
-let (schema, source): (ConfigSchema, ConfigSource) = isGroup ? (.group, .group) : (.clientMetrics, .clientMetrics)
-return (schema, { ConfigValue.of($0, set: set, by: source, image: image, config: config) })
+            let isGroup = resource.kind == .group
+            guard !resource.name.isEmpty else {
+                throw KafkaError(
+                    .invalidRequest, "\(isGroup ? "Group" : "Client metrics subscription") name must not be empty.")
+            }
+            let (schema, source): (ConfigSchema, ConfigSource) =
+                isGroup ? (.group, .group) : (.clientMetrics, .clientMetrics)
+            return (schema, { ConfigValue.of($0, set: set, by: source, image: image, config: config) })
         case .brokerLogger:
-            throw KafkaError(
-                .invalidRequest, "This broker has one log level, which --log-level sets at its start.")
+            throw KafkaError(.invalidRequest, "This broker has one log level, which --log-level sets at its start.")
         case .unknown: throw KafkaError(.invalidRequest, "Unknown resource type.")
         }
     }

@@ -126,8 +126,7 @@ extension ExplainCleanupRequest: CleanupRequest {
         return try cleaner.inspect(partition, by: settings.plugins.cleanupPolicies) {
             try cleaner.explain(offset, of: partition, by: $0, while: $1)
         }.map {
-            ExplainCleanupResponse(
-                inActiveSegment: offset >= log.activeBaseOffset, placement: placement, policies: $0)
+            ExplainCleanupResponse(inActiveSegment: offset >= log.activeBaseOffset, placement: placement, policies: $0)
         }
     }
 }

@@ -135,8 +135,7 @@ extension DirectoryLogs {
     private func close(_ log: PartitionLog, durably: Bool) {
         do { try log.close(now: world.wallTime(), durably: durably) } catch {
             logger.error(
-                "a log could not be closed in order",
-                metadata: ["partition": "\(log.partition)", "error": "\(error)"])
+                "a log could not be closed in order", metadata: ["partition": "\(log.partition)", "error": "\(error)"])
         }
     }
 

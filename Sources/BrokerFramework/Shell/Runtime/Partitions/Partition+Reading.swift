@@ -79,8 +79,7 @@ extension Partition {
         do throws(LogError) {
             while true {
                 let slice = try log.read(
-                    from: wanted.offset, maxBytes: maxBytes, upperBound: limit,
-                    minimumOneBatch: wanted.minOneBatch)
+                    from: wanted.offset, maxBytes: maxBytes, upperBound: limit, minimumOneBatch: wanted.minOneBatch)
                 if slice.isEmpty { return fetched }
                 fetched.hasMoreBehind = slice.hasMoreBehind
                 if isThrottled { _ = throttle.note(slice.byteCount) }

@@ -6,8 +6,7 @@ package enum PartitionPlace: Sendable {
     /// On any thread, unless a plug-in looks at its records.
     case here(Partition)
     /// Only on threads that may wait for the storage that its topic has chosen, where it is perhaps made first.
-    case elsewhere(
-        TopicPartition, lane: SideLane, find: @Sendable () throws(PartitionError) -> Partition)
+    case elsewhere(TopicPartition, lane: SideLane, find: @Sendable () throws(PartitionError) -> Partition)
 
     package var topic: TopicPartition {
         switch self {

@@ -42,8 +42,7 @@ package final class PlacementVerifier: Sendable {
             guard !some.isEmpty else { return misplaced }
             let outcome = use.call(for: some[...].weight, flaw: { _ in badAnswer }) { () throws(Never) in
                 for record in some {
-                    let route = partitioner.explain(
-                        PartitionerContext(record, in: place.topic, partitionCount: count))
+                    let route = partitioner.explain(PartitionerContext(record, in: place.topic, partitionCount: count))
                     if route.partitions.isEmpty || route.partitions.lowerBound < 0
                         || route.partitions.upperBound > count
                     {

@@ -80,8 +80,7 @@ package final class QuorumDriver {
         firstKraftVersion = membership.kraftVersion
         hadConfiguredOthers = membership.history == nil && membership.lastVoters.contains { $0 != local.id }
         let voters = membership.history ?? VoterHistory(configured)
-        snapshotter = try MetadataSnapshotter(
-            policy: snapshotPolicy, log: log, now: world.monotonicMilliseconds)
+        snapshotter = try MetadataSnapshotter(policy: snapshotPolicy, log: log, now: world.monotonicMilliseconds)
         let election = try directory.quorumState(in: MetadataLog.directory).map(ElectionState.init)
         replica = RaftReplica(
             local: local, clusterID: clusterID, voters: voters, configuration: configuration,

@@ -29,7 +29,6 @@ package final class MutationQuota: Sendable {
         guard isStrict, milliseconds > 0 else { return nil }
         paid.withLock { _ = $0.remove(topic) }
         return KafkaError(
-            .throttlingQuotaExceeded,
-            "The throttling quota has been exceeded; try again in \(milliseconds) ms.")
+            .throttlingQuotaExceeded, "The throttling quota has been exceeded; try again in \(milliseconds) ms.")
     }
 }

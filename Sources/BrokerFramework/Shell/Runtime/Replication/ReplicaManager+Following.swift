@@ -121,8 +121,7 @@ extension ReplicaManager {
         topic.partitions.enumerated().filter { $0.element.awaitsLogEnd(of: nodeID) }.compactMap { number, image in
             let key = Key(topic: topic.id, partition: PartitionIndex(number))
             guard let log = try? makePartition(key, topic, image).log else { return nil }
-            return RecoveredLog(
-                topic.id, key.partition, ends: log.toldEnds(isNeeded: true))
+            return RecoveredLog(topic.id, key.partition, ends: log.toldEnds(isNeeded: true))
         }
     }
 
