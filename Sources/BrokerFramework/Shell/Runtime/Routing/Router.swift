@@ -399,7 +399,7 @@ final class Router: Sendable {
         due.give()
         guard !isOver else { return }
         inTurn { self.noteServed() }
-        if isNew {
+        if isNew, partitions?.metadata.image.topics[topic] != nil {
             logger.warning(
                 "records wait to be brought to their partitions",
                 metadata: ["sentTo": "\(source)", "reason": "\(problem.message ?? "\(problem.code)")"])
