@@ -97,7 +97,8 @@ struct CoordinatorDriverTests {
             delta.removed(TopicImage(name: "u", id: .one, partitions: []))
             for _ in 0..<10 { coordinator.metadataChanged(delta, broker.metadata.image) }
         }
-        #expect(threads.begunCount == 2)
+        // The busy step; and the one for all ten, which waits for its turn, and then for the lane.
+        #expect(threads.begunCount == 3)
         coordinator.stop()
         await broker.stop()
     }
