@@ -67,7 +67,7 @@ extension DirectoryLogs {
 
     func needCheckpoint() { state.withLock { $0.needsCheckpoint = true } }
 
-    /// Calls `done` once the disk has where logs start now. Those who wait share a file; what fails is tried again each second.
+    /// Calls `done` once the disk has where logs start now. Those who wait share a file; what fails is tried again within 5 s.
     func checkpointLogStarts(on threads: any WorkThreads, then done: @escaping @Sendable () -> Void) {
         let isFirst = state.withLock { state in
             state.startWaiters.append(done)

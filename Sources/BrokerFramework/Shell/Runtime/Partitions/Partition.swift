@@ -420,8 +420,8 @@ package final class Partition: Sendable {
     /// Calls `then` once everything below `end` is as safe as `acks` says, at once if it is, or with the error that keeps it
     /// from that. On any thread.
     ///
-    /// - Parameter milliseconds: how long to wait for other replicas, or for a storage of the topic's own choice; a second more
-    ///   or less. The broker's own disk is waited for as long as it takes.
+    /// - Parameter milliseconds: how long to wait for other replicas, or for a storage of the topic's own choice; up to five
+    ///   seconds more. The broker's own disk is waited for as long as it takes.
     package func whenAcknowledged(
         below end: Offset, by acks: Acks, within milliseconds: Int64,
         then: @escaping @Sendable (PartitionError?) -> Void
