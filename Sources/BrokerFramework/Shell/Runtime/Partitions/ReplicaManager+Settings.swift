@@ -7,6 +7,7 @@ import BrokerReplication
 import BrokerWire
 import BrokerWorld
 import Logging
+import Synchronization
 
 /// The configs and plug-ins of topics, and how they reach partitions and their logs.
 extension ReplicaManager {
@@ -116,32 +117,55 @@ extension ReplicaManager {
             .compactMap { image.topics[$0].map { ConfigResource.topic($0.name) } }
     }
 
-    /// Hands changed configs to the topics that they concern.
+    /// Hands changed configs to the topics that they concern. Thousands take seconds, for which the quorum would depose this
+    /// node: all but the first few get them on a worker.
     func configsChanged(of resources: Set<ConfigResource>, _ image: MetadataImage) {
-        let topics = topics(concernedBy: resources, image)
-        for topic in topics.used { reconfigure(topic, image) }
-        // What they had is not known any more.
-        for topic in topics.unused where resources.contains(ConfigResource.topic(topic.name)) {
+        let concerned = topics(concernedBy: resources, image)
+        // What those had that nobody has touched is not known any more.
+        for topic in concerned where !hasSettings(topic.id) && resources.contains(.topic(topic.name)) {
             for logs in storages.open { logs.judgeAnew(topic) }
         }
-        rehearse(topics.unused, image)
+        state.withLock { $0.outdated.formUnion(concerned.lazy.map(\.id)) }
+        updateSettings(of: concerned.prefix(Self.updateCount).map(\.id))
+        guard concerned.count > Self.updateCount else { return }
+        reconfiguring.wait(for: "", mostWaiting: 1) { [self] turn in
+            workers.runLong { [self] in
+                defer { turn.end() }
+                let all = Array(state.withLock { $0.outdated })
+                for start in stride(from: 0, to: all.count, by: Self.updateCount) {
+                    updateSettings(of: all[start...].prefix(Self.updateCount))
+                }
+            }
+        }
     }
 
-    /// The topics whose configs have changed: those with settings, and those that nobody has touched yet.
-    private func topics(
-        concernedBy resources: Set<ConfigResource>, _ image: MetadataImage
-    ) -> (used: [TopicImage], unused: [TopicImage]) {
-        // A broker's configs are the defaults of every topic, and an intake's are its topic's.
-        let concerned =
-            resources.contains { $0.kind == .broker } && hasOtherDefaults(image)
-            ? Array(image.topics.all)
-            : resources.lazy.compactMap { $0.kind == .topic ? image.topics[$0.name] : nil }
-                .flatMap { [$0, image.topics.intake(of: $0.id)].compactMap(\.self) }
-        let used = state.withLock { state in Set(state.settings.keys) }
-        return (concerned.filter { used.contains($0.id) }, concerned.filter { !used.contains($0.id) })
+    /// So many topics take about 50 ms.
+    private static let updateCount = 250
+
+    func hasSettings(_ topic: TopicID) -> Bool { state.withLock { $0.settings[topic] != nil } }
+
+    /// Returns when these topics go by every config that this manager was told of. May block.
+    func updateSettings(of ids: some Collection<TopicID>) {
+        guard !ids.isEmpty else { return }
+        updating.withLock { _ in
+            let due = state.withLock { state in ids.compactMap { state.outdated.remove($0) } }
+            let image = metadata.image
+            var unused: [TopicImage] = []
+            for topic in due.compactMap({ image.topics[$0] }) {
+                if hasSettings(topic.id) { reconfigure(topic, image) } else { unused.append(topic) }
+            }
+            rehearse(unused, image)
+        }
     }
 
-    /// Most configs of brokers are nothing to topics, and to go through 20,000 of those keeps the quorum's thread for seconds.
+    /// A broker's configs are the defaults of every topic, and an intake's are its topic's.
+    private func topics(concernedBy resources: Set<ConfigResource>, _ image: MetadataImage) -> [TopicImage] {
+        if resources.contains(where: { $0.kind == .broker }), hasOtherDefaults(image) { return Array(image.topics.all) }
+        return resources.lazy.compactMap { $0.kind == .topic ? image.topics[$0.name] : nil }
+            .flatMap { [$0, image.topics.intake(of: $0.id)].compactMap(\.self) }
+    }
+
+    /// Most configs of brokers are nothing to topics, of which there may be very many.
     private func hasOtherDefaults(_ image: MetadataImage) -> Bool {
         func defaults(_ image: MetadataImage) -> [String?] {
             let lookup = config.file.topicLookup("", image: image)

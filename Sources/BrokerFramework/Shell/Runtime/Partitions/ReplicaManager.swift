@@ -30,6 +30,8 @@ package final class ReplicaManager: Sendable {
         /// Those that it copies from others.
         var followed: [Key: Partition] = [:]
         var settings: [TopicID: TopicSettings] = [:]
+        /// Topics whose configs have changed, and whose settings are still to follow.
+        var outdated: Set<TopicID> = []
         /// Those whose logs could not be opened when that was last tried.
         var unopenable: [Key: LogError] = [:]
         /// When the lead of a failed log was last offered to a replica that is not in sync; the time in monotonic milliseconds.
@@ -84,6 +86,8 @@ package final class ReplicaManager: Sendable {
     /// See `leadingSoon`; in monotonic nanoseconds.
     private let waitsAreMadeUpAt = Mutex(Int64.min)
     let reconfiguring = TurnsByName()
+    /// Held while settings are replaced: older ones must not come last.
+    let updating = Mutex(())
     /// Routers work on one at a time.
     let largeBatches: SharedLane
     /// The bytes that routers hold, and their requests to other brokers.
@@ -350,6 +354,7 @@ package final class ReplicaManager: Sendable {
         // Freed outside the lock.
         _ = state.withLock { exchange(&$0.image, with: image) }
         // By then they know how many replicas must have a record, which those who elect leaders go by.
+        updateSettings(of: delta.changedTopics.filter(hasSettings))
         for id in delta.changedTopics { topicChanged(id, image) }
         resumeRouting(after: delta, image)
         if delta.brokersChanged { forgetLostFollowers(image) }

@@ -68,6 +68,7 @@ extension ReplicaManager {
         guard isRouting.load(ordering: .acquiring), let topic = owner,
             let intake = image.topics.intake(of: topic.id)
         else { return }
+        updateSettings(of: [topic.id, intake.id])
         let logs = try? storages.logs(in: settings(of: topic).config.storage)
         for (number, (partition, counterpart)) in zip(topic.partitions, intake.partitions).enumerated()
         where partition.leader == nodeID && counterpart.leader == nodeID {
