@@ -1,3 +1,4 @@
+import BrokerModel
 import BrokerNetwork
 
 extension ReplicaFetcher {
@@ -47,6 +48,16 @@ extension ReplicaFetcher {
         mutating func set(_ keys: [Key], aside isAside: Bool) {
             if isAside { aside.formUnion(keys) } else { aside.subtract(keys) }
             stirred.formUnion(keys)
+        }
+
+        /// Those that a request looks at. The leader opens the logs of all that are new to it before it answers, so a session
+        /// grows by 2,000 at a time, and by one of each topic.
+        mutating func takeStirred() -> Set<Key> {
+            guard session.epoch > 0, stirred.count > 2_000 else { return exchange(&stirred, with: []) }
+            let new = stirred.filter { session.told[$0] == nil && partitions[$0] != nil && !isLeftOut($0) }
+            var topics: Set<TopicID> = []
+            let later = new.dropFirst(2_000).filter { !topics.insert($0.topic).inserted }
+            return exchange(&stirred, with: Set(later)).subtracting(later)
         }
 
         /// From where a request asks for a partition; nil if it does not. Notes whether the next one has to look again.

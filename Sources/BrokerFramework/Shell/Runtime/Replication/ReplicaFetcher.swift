@@ -215,8 +215,8 @@ final class ReplicaFetcher: Sendable {
                 state.stirred.formUnion(state.partitions.keys)
                 state.allStirredAt = now
             }
-            let stirred = exchange(&state.stirred, with: [])
-            if state.unanswered == nil || !state.aside.isEmpty
+            let stirred = state.takeStirred()
+            if state.unanswered == nil || !state.aside.isEmpty || !state.stirred.isEmpty
                 || stirred.contains(where: { state.partitions[$0]?.isAwaited == true })
             {
                 request.maxWaitMs = min(request.maxWaitMs, Self.shortWaitMilliseconds)

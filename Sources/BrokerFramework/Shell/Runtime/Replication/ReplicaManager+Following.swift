@@ -104,7 +104,8 @@ extension ReplicaManager {
     /// On a worker, since logs are opened.
     private func keepCopiesSoon(of topic: TopicID) {
         guard state.withLock({ $0.awaitingCopies.insert(topic).inserted }) else { return }
-        workers.run { [self] in
+        let isWide = metadata.image.topics[topic]?.partitions.count ?? 0 > 1000
+        (isWide ? workers.runLong : workers.run) { [self] in
             state.withLock { _ = $0.awaitingCopies.remove(topic) }
             if let newest = metadata.image.topics[topic] { keepCopies(of: newest) }
         }
