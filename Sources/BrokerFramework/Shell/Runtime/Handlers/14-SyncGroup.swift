@@ -4,7 +4,7 @@ import BrokerPrimitives
 import BrokerWire
 
 /// Takes the leader's assignment, and tells every member its share of it.
-struct SyncGroupHandler: APIHandler {
+struct SyncGroupHandler: GuardedHandler {
     let groups: GroupCoordinator
     let metadata: MetadataCache
 
@@ -12,11 +12,8 @@ struct SyncGroupHandler: APIHandler {
 
     func isQuick(_ request: SyncGroupRequest) -> Bool { true }
 
-    func handle(_ request: SyncGroupRequest, _ call: Call<SyncGroupRequest>) {
+    func serve(_ request: SyncGroupRequest, _ call: Call<SyncGroupRequest>) {
         let call = call.lightened(for: .group(.read, request.groupID))
-        guard call.rights.allows(.group(.read, request.groupID)) else {
-            return call.respond(.init(errorCode: .groupAuthorizationFailed))
-        }
         // Since version 5 a member must say what it believes was agreed on.
         guard call.version < 5 || request.protocolType != nil && request.protocolName != nil else {
             return call.respond(.init(errorCode: .inconsistentGroupProtocol))

@@ -6,7 +6,7 @@ import BrokerPrimitives
 import BrokerWire
 
 /// Commits or aborts a transaction.
-struct EndTxnHandler: APIHandler {
+struct EndTxnHandler: GuardedHandler {
     let coordinator: TransactionCoordinator
     let producerIDs: ProducerIDs
 
@@ -16,10 +16,7 @@ struct EndTxnHandler: APIHandler {
 
     func isQuick(_ request: EndTxnRequest) -> Bool { true }
 
-    func handle(_ request: EndTxnRequest, _ call: Call<EndTxnRequest>) {
-        guard call.rights.allows(.transaction(.write, request.transactionalID)) else {
-            return call.respond(.failure(.transactionalIdAuthorizationFailed))
-        }
+    func serve(_ request: EndTxnRequest, _ call: Call<EndTxnRequest>) {
         coordinator.pace(call, at: request.transactionalID)
         // Only where the epochs are used up somebody else goes on.
         guard request.producerEpoch >= .max - 1 else { return end(request, fresh: -1, call) }
