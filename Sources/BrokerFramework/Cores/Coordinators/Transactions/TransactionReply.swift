@@ -16,7 +16,7 @@ package enum TransactionReply: Sendable {
         switch self {
         case .producer: .producer(.failure(code))
         case .added, .lacking: .added(code)
-        case .ended: .ended(.failure(code))
+        case .ended: .ended(.init(errorCode: code))
         }
     }
 }
@@ -24,11 +24,5 @@ package enum TransactionReply: Sendable {
 extension InitProducerIdResponse {
     package static func failure(_ code: ErrorCode) -> InitProducerIdResponse {
         InitProducerIdResponse(errorCode: code, producerID: -1, producerEpoch: -1)
-    }
-}
-
-extension EndTxnResponse {
-    package static func failure(_ code: ErrorCode) -> EndTxnResponse {
-        EndTxnResponse(errorCode: code, producerID: -1, producerEpoch: -1)
     }
 }

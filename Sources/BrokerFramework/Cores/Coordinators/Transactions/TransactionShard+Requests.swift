@@ -163,11 +163,11 @@ extension TransactionShard {
                 || known.previousProducerID == request.producerID && known.epoch == 0
                     && request.producerEpoch == Transaction.lastEpoch
         }
-        guard !id.isEmpty else { return reply(call, .ended(.failure(.invalidRequest))) }
+        guard !id.isEmpty else { return reply(call, .ended(.init(errorCode: .invalidRequest))) }
         if mustWait(for: id, .end(request, version: version, fresh: fresh, connection: connection, call)) { return }
         let producer = (request.producerID, request.producerEpoch)
         guard let known = transactions[id] else {
-            return confirm(.ended(.failure(.invalidProducerIdMapping)), call, for: id, producer)
+            return confirm(.ended(.init(errorCode: .invalidProducerIdMapping)), call, for: id, producer)
         }
         let raisesEpoch = version >= 5
         // After an end of an earlier version it is a successor that has raised the epoch.
@@ -183,19 +183,19 @@ extension TransactionShard {
             // Who commits what was aborted has taken too long: clients recover from that as from being shut out.
             let code: ErrorCode = request.committed ? .producerFenced : .invalidTxnState
             let same = EndTxnResponse(producerID: known.producerID, producerEpoch: known.epoch)
-            return reply(call, .ended(isSame ? same : .failure(code)))
+            return reply(call, .ended(isSame ? same : .init(errorCode: code)))
         }
         guard producer == (known.producerID, known.epoch) else {
             let code: ErrorCode = known.producerID == request.producerID ? .producerFenced : .invalidProducerIdMapping
-            return confirm(.ended(.failure(code)), call, for: id, producer)
+            return confirm(.ended(.init(errorCode: code)), call, for: id, producer)
         }
         guard raisesEpoch || connection >= known.connection else {
-            return reply(call, .ended(.failure(.networkException)))
+            return reply(call, .ended(.init(errorCode: .networkException)))
         }
         // A client that cannot know whether anything has arrived aborts in any case.
         guard known.state == .ongoing || raisesEpoch && !request.committed else {
             let isSame = !raisesEpoch && known.state == (request.committed ? .completeCommit : .completeAbort)
-            return confirm(.ended(isSame ? EndTxnResponse() : .failure(.invalidTxnState)), call, for: id, producer)
+            return confirm(.ended(.init(errorCode: isSame ? .none : .invalidTxnState)), call, for: id, producer)
         }
         let next = known.decided(
             commits: request.committed, version: raisesEpoch ? 2 : min(known.version, 1),

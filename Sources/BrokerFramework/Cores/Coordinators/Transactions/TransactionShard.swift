@@ -297,7 +297,7 @@ package struct TransactionShard: CoordinatorShard {
         switch call {
         case .begin(_, _, let call): reply(call, .producer(.failure(code)))
         case .add(_, let call): reply(call, .added(code))
-        case .end(_, _, _, _, let call): reply(call, .ended(.failure(code)))
+        case .end(_, _, _, _, let call): reply(call, .ended(.init(errorCode: code)))
         }
     }
 }

@@ -21,7 +21,7 @@ struct EndTxnHandler: GuardedHandler {
         // Only where the epochs are used up somebody else goes on.
         guard request.producerEpoch >= .max - 1 else { return end(request, fresh: -1, call) }
         producerIDs.next(for: call.owner) { [self] fresh in
-            guard let fresh else { return call.respond(.failure(.coordinatorNotAvailable)) }
+            guard let fresh else { return call.respond(EndTxnResponse(errorCode: .coordinatorNotAvailable)) }
             end(request, fresh: fresh, call)
         }
     }
@@ -36,7 +36,7 @@ struct EndTxnHandler: GuardedHandler {
             response.errorCode = response.errorCode.told(in: call.version, fencesSince: 2)
             call.respond(response)
         } refusal: {
-            call.respond(.failure($0.code))
+            call.respond(EndTxnResponse(errorCode: $0.code))
         }
     }
 }
