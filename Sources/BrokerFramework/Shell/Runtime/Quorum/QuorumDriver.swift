@@ -20,8 +20,8 @@ package final class QuorumDriver {
         case snapshot(MetadataSnapshotName)
         /// Records below are committed.
         case committed(below: Offset)
-        /// This node leads the epoch. Everything before it is committed.
-        case leading(LeaderEpoch)
+        /// This node leads. Everything before its epoch is committed.
+        case leading
         /// Another node leads, or none.
         case following
         /// A snapshot that was sent, or has come, is damaged. Another one is due if it is this node's.
@@ -359,7 +359,7 @@ package final class QuorumDriver {
             news.append(.following)
         case .leadershipEstablished(let epoch, _):
             leaderEpoch = epoch
-            news.append(.leading(epoch))
+            news.append(.leading)
         case .halted(.truncationBelowHighWatermark(let offset, _)): throw Self.contradiction(at: offset)
         case .halted(.secondLeader): throw Self.contradiction(at: endOffset)
         case .halted(let fault): throw MetadataLoadError(offset: endOffset, reason: "the quorum halted: \(fault)")
