@@ -161,9 +161,9 @@ public actor Consumer {
     }
 
     /// The same, to be given out one by one; what the last one still has comes first.
-    func nextHandout(timeoutMilliseconds: Int64) async throws(ClientError) -> Handout {
+    func nextHandout() async throws(ClientError) -> Handout {
         guard handout.rest.isEmpty else { return handout }
-        let records = try await gather(timeoutMilliseconds: timeoutMilliseconds)
+        let records = try await gather(timeoutMilliseconds: 1_000)
         // Another task may have come first; there is one handout at a time, so that nothing of it is forgotten.
         handout = Handout(handout.takeRest() + records)
         return handout

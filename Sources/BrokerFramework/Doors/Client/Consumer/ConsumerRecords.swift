@@ -15,7 +15,7 @@ public struct ConsumerRecords: AsyncSequence, Sendable {
             while true {
                 if Task.isCancelled { return nil }
                 if let record = handout.take() { return record }
-                handout = try await consumer.nextHandout(timeoutMilliseconds: 1_000)
+                handout = try await consumer.nextHandout()
             }
         }
     }

@@ -30,7 +30,7 @@ package struct LogInspector {
         if let file = LogFileName.parse(name) {
             try inspect(file.kind, file.baseOffset, path, tell)
         } else if MetadataSnapshotName.parse(name) != nil || name == "bootstrap.checkpoint" {
-            try inspectBatches(path, from: nil, tell)
+            try inspectBatches(path, from: 0, tell)
         } else {
             inspectWhole(name, try content(of: path), tell)
         }
@@ -105,14 +105,14 @@ package struct LogInspector {
     // MARK: Batches
 
     private func inspectBatches(
-        _ path: String, from base: Offset?, _ tell: (InspectedLine) -> Void
+        _ path: String, from base: Offset, _ tell: (InspectedLine) -> Void
     ) throws(StorageError) {
         let file = storage.file(path)
         let size = Int(try file.size())
         // A file that is not there has no size either.
         if size == 0 { _ = try content(of: path) }
         var scanner = BatchScanner(file, from: 0, limit: size, pieceSize: 1 << 20)
-        var next = base ?? 0
+        var next = base
         while true {
             switch try scanner.next() {
             case .end: return
