@@ -44,6 +44,17 @@ struct DiskReserveTests {
         #expect(append(200, to: "metadata/0.log", of: reserve) == 200 && reserve.hasUsed(1 / 3))
     }
 
+    @Test func `it grows for new partitions at once, or says that it cannot`() throws {
+        #expect(reserve.grows(for: 10_000))
+        #expect(try disk.file("room-for-a-start").size() > 4 << 20)
+        #expect(!reserve.grows(for: 20_000), "an eighth of the disk at most")
+    }
+
+    @Test func `on a disk that is nearly full it is enough for few partitions`() {
+        #expect(append(3_000, to: "t-0/0.log", of: reserve) == 3_000)
+        #expect(reserve.grows(for: 5_000) && !reserve.grows(for: 10_000))
+    }
+
     @Test func `what can be made again takes nothing of the reserve`() {
         _ = append(to: "t-0/0.log", of: reserve)
         #expect(append(to: "metadata/0.checkpoint.part", of: reserve) == 0)

@@ -280,6 +280,22 @@ def test_a_start_on_a_full_disk_has_room_to_say_something_of_each_partition(smal
         assert wire.call(DELETE_TOPICS, 4, names=names).topics[0].error == 0
 
 
+def test_partitions_that_are_made_on_a_nearly_full_disk_do_not_keep_a_broker_from_starting(small_disk, start_broker):
+    broker = start_broker(directory=small_disk)
+    until(lambda: os.path.exists(os.path.join(small_disk, "room-for-a-start")), 10, 0.1, "the reserve")
+    name, ballast = create_topic(broker), os.path.join(small_disk, "ballast")
+    fill(ballast)
+    os.truncate(ballast, os.path.getsize(ballast) - 9 * MIB)
+    with broker.connect() as wire:
+        for number in range(8):
+            wire.call(CREATE_TOPICS, 5, topics=[{"name": f"wide-{number}", "partitions": 10_000, "replication": 1}])
+    fill(ballast)
+    broker.kill()
+    broker.start()
+    with broker.connect() as wire:
+        assert wire.call(DELETE_TOPICS, 4, names=[name]).topics[0].error == 0
+
+
 def test_a_broker_comes_back_time_and_again_on_the_same_full_disk(small_disk, start_broker):
     broker = start_broker({"log.segment.bytes": str(2 * MIB)}, directory=small_disk)
     name = create_topic(broker, segment_bytes=2 * MIB)

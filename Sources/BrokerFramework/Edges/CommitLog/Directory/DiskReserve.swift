@@ -64,6 +64,14 @@ package final class DiskReserve: StorageBackend {
         lending.withLock { _ in if sizes.withLock({ 6 * $0.kept > sixths * $0.wanted }) { _ = free(0) } }
     }
 
+    /// Whether it has half of what so many partitions need, or gets that now. One that was never filled is not wanted.
+    package func grows(for partitionCount: Int) -> Bool {
+        let least = 3 * 128 * Int64(partitionCount) - Self.slack
+        if sizes.withLock({ $0.wanted == 0 || $0.kept >= least }) { return true }
+        fill(partitionCount: partitionCount)
+        return sizes.withLock { $0.kept >= least }
+    }
+
     /// Takes the room again, if it is not taken and there is plenty. Does without, if that fails.
     package func fill(partitionCount: Int) {
         // Where nobody writes, nothing else would notice that there is room again.

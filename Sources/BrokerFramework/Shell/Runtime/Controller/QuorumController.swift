@@ -470,8 +470,12 @@ final class QuorumController {
         let intakes = try next.controller.intakes(after: records, using: &generator)
         if !intakes.isEmpty { try next.decided(intakes) }
         try active?.controller.checkRoom(for: records, leadingTo: next.controller.image)
-        try quorum.checkReserve(for: records + intakes, isOperators: context.rights.allows(.cluster(.alterConfigs)))
         let (image, before) = (next.controller.image, quorum.byteCount)
+        let count = image.topics.partitionCount
+        let isGrown = context.client != nil && count > active?.controller.image.topics.partitionCount ?? 0
+        try quorum.checkReserve(
+            for: records + intakes, partitionCount: isGrown ? count : 0,
+            isOperators: context.rights.allows(.cluster(.alterConfigs)))
         let end = try quorum.append(
             records + intakes, metadataVersion: image.features["metadata.version"] ?? Controller.latestMetadataVersion,
             maySplit: (quorum.voters.ids + image.brokers.keys).allSatisfy {

@@ -177,12 +177,15 @@ package final class QuorumDriver {
 
     /// Throws if a change has to wait until the disk has room: the reserve is for what gets a cluster going again. New partitions would
     /// soon use it up, and so would tokens, which need no right, and users' configs and producer ids.
-    func checkReserve(for records: [MetadataRecord], isOperators: @autoclosure () -> Bool) throws {
+    ///
+    /// - Parameter partitionCount: of all topics, if a client's change makes it grow; else 0. A start writes of each.
+    func checkReserve(for records: [MetadataRecord], partitionCount: Int, isOperators: @autoclosure () -> Bool) throws {
         guard let reserve = metadataLog.reserve else { return }
         var (canWait, deletes, byteCount) = (false, false, 0)
         for record in records {
             switch record {
             case .partition, .delegationToken: (canWait, byteCount) = (true, byteCount + 130)
+            case .topic(let topic): byteCount += 50 + topic.name.utf8.count
             case .removeTopic, .removeDelegationToken: deletes = true
             case .producerIDs: canWait = reserve.hasUsed(2 / 3)
             case .config(let config):
@@ -192,7 +195,8 @@ package final class QuorumDriver {
         }
         let isGreedy =
             byteCount > 64 << 10 || byteCount > 0 && reserve.hasUsed(2 / 3) || deletes && reserve.hasUsed(5 / 6)
-        guard canWait || isGreedy, reserve.isFull(after: Int64(byteCount)), canWait || !isOperators() else { return }
+        let lacksRoom = (canWait || isGreedy) && reserve.isFull(after: Int64(byteCount))
+        guard lacksRoom ? canWait || !isOperators() : !reserve.grows(for: partitionCount) else { return }
         // Another node may have room. If none has, elections would use the reserves up.
         if let epoch = leaderEpoch, voters.count > 1, world.monotonicMilliseconds >= handsOverFrom {
             handsOverFrom = world.monotonicMilliseconds + 60_000
