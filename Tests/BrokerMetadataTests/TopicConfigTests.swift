@@ -76,11 +76,10 @@ struct TopicConfigTests {
     @Test func `text becomes typed values`() {
         let config = TopicConfig { name in
             [
-                "cleanup.policy": "compact,delete", "compression.type": "zstd", "compression.gzip.level": "-1",
+                "compression.type": "zstd", "compression.gzip.level": "-1",
                 "message.timestamp.type": "LogAppendTime", "preallocate": "true", "segment.bytes": "2000000",
             ][name]
         }
-        #expect(config.cleanupPolicies == ["compact", "delete"])
         #expect(config.compression == .zstd)
         #expect(config.timestampType == .logAppendTime)
         #expect(config.preallocate)

@@ -3,7 +3,6 @@ internal import BrokerPluginAPI
 
 /// A topic's configuration, typed: what the topic sets over what the broker sets over the defaults.
 public struct TopicConfig: Hashable, Sendable {
-    public var cleanupPolicies: [String]
     /// Nil keeps the producer's codec.
     public var compression: CompressionType?
     public var gzipLevel: Int
@@ -40,7 +39,6 @@ public struct TopicConfig: Hashable, Sendable {
         func text(_ name: String) -> String { Self.text(name, lookup) }
         func long(_ name: String) -> Int64 { Int64(text(name)) ?? Int64(ConfigSchema.topic[name]?.standard ?? "") ?? 0 }
         func int(_ name: String) -> Int { Int(long(name)) }
-        cleanupPolicies = ConfigDefinition.items(of: text("cleanup.policy"))
         compression = CompressionType(name: text("compression.type"))
         gzipLevel = int("compression.gzip.level")
         lz4Level = int("compression.lz4.level")
