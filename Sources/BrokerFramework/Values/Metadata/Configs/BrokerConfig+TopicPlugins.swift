@@ -46,7 +46,7 @@ extension BrokerConfig {
         of resource: ConfigResource, from current: [String: String], to next: [String: String], _ image: MetadataImage
     ) -> [(before: ConfigLayers, after: ConfigLayers)] {
         func layers(_ broker: [String: String], _ all: [String: String]) -> ConfigLayers {
-            ConfigLayers(broker: broker, allBrokers: all, file: values, schema: schemas.broker)
+            ConfigLayers(broker: broker, allBrokers: all, self)
         }
         guard resource.name.isEmpty else {
             let all = image.config(of: .allBrokers)

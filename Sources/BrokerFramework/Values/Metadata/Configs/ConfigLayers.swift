@@ -6,17 +6,12 @@ struct ConfigLayers {
     private let layers: [(values: [String: String], source: ConfigSource)]
 
     init(image: MetadataImage, config: BrokerConfig) {
-        self.init(
-            broker: image.config(of: .broker(config.nodeID)),
-            allBrokers: image.config(of: .allBrokers), file: config.values,
-            schema: config.schemas.broker)
+        self.init(broker: image.config(of: .broker(config.nodeID)), allBrokers: image.config(of: .allBrokers), config)
     }
 
-    init(
-        broker: [String: String], allBrokers: [String: String], file: [String: String],
-        schema: ConfigSchema = .broker
-    ) {
-        self.schema = schema
+    init(broker: [String: String], allBrokers: [String: String], _ config: BrokerConfig) {
+        let file = config.values
+        schema = config.schemas.broker
         layers = [(broker, ConfigSource.dynamicBroker), (allBrokers, .dynamicDefaultBroker), (file, .staticBroker)]
             .filter { !$0.0.isEmpty }
     }

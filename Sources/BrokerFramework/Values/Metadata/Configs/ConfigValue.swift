@@ -93,7 +93,7 @@ extension BrokerConfig {
     }
 
     /// What this broker was started with.
-    var file: ConfigLayers { ConfigLayers(broker: [:], allBrokers: [:], file: values, schema: schemas.broker) }
+    var file: ConfigLayers { ConfigLayers(broker: [:], allBrokers: [:], self) }
 
     /// The same for a topic that sets `set`, where brokers are configured with `layers`.
     func topicLookup(_ set: [String: String], _ layers: ConfigLayers) -> ConfigLookup {
