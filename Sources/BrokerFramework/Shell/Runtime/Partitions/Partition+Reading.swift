@@ -260,17 +260,14 @@ extension Partition {
             throw PartitionError(error)
         }
         try place.check()
-        return readable(found, isolation)
+        // What was found, if a client may read it already.
+        guard let found, found.offset < end(isolation) else { return nil }
+        return found
     }
 
     private func end(_ isolation: Isolation) -> Offset {
         let highWatermark = highWatermark
         return isolation == .readCommitted ? log.lastStableOffset(highWatermark: highWatermark) : highWatermark
-    }
-
-    /// What was found, if a client may read it already.
-    private func readable(_ found: FoundOffset?, _ isolation: Isolation) -> FoundOffset? {
-        found.flatMap { $0.offset < end(isolation) ? $0 : nil }
     }
 
     package func endOffset(
