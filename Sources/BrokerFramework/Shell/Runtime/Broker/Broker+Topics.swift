@@ -6,7 +6,7 @@ internal import BrokerWire
 /// Topics and what is in them, for those who run a broker in their own process. Safe from any task.
 extension Broker {
     /// The names of all topics, sorted.
-    public var topics: [String] { metadata.image.topics.names.sorted() }
+    public var topics: [String] { metadata.image.topics.names }
 
     /// Creates a topic, by the same rules as for a client; neither the authorizer nor topic policies are asked.
     ///
