@@ -44,6 +44,17 @@ struct DiskReserveTests {
         #expect(append(200, to: "metadata/0.log", of: reserve) == 200 && reserve.hasUsed(1 / 3))
     }
 
+    @Test func `writes that fail half way, and are cut, do not wear it down`() throws {
+        #expect(append(2_700, to: "t-0/0.log", of: reserve) == 2_700)
+        for _ in 0..<20 {
+            #expect(append(to: "t-1/0.log", of: reserve) > 0)
+            #expect(append(1, to: "metadata/0.log", of: reserve) == 1)
+            try reserve.file("t-1/0.log").truncate(to: 0)
+        }
+        #expect(!reserve.isFull)
+        #expect(try disk.file("room-for-a-start").size() == 6 * 384 << 10)
+    }
+
     @Test func `it grows for new partitions at once, or says that it cannot`() throws {
         #expect(reserve.grows(for: 10_000))
         #expect(try disk.file("room-for-a-start").size() > 4 << 20)

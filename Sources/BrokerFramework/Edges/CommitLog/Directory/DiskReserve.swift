@@ -19,8 +19,8 @@ package final class DiskReserve: StorageBackend {
     private let wasFull = Atomic(false)
     /// How large the file is to be, and how large it was when last seen.
     private let sizes = Mutex<(wanted: Int64, kept: Int64)>((0, 0))
-    /// Held while room that was lent is not used yet.
-    private let lending = Mutex(())
+    /// Held while room that was lent is not used yet. It knows how large the file was before it lent any.
+    private let lending = Mutex<Int64>(0)
     /// The directories of the logs whose snapshots may take what is left free.
     private let guests = Mutex<Set<String>>([])
 
@@ -32,11 +32,14 @@ package final class DiskReserve: StorageBackend {
     /// Whether what room there is belongs to the metadata.
     package var isFull: Bool { isFull(after: 0) }
 
-    /// The same if so many bytes more were written.
+    /// The same if so many bytes more were written. What was lent is taken back first: writes that fail half way fill the disk and
+    /// free it again, and each time more would be lent.
     package func isFull(after byteCount: Int64) -> Bool {
-        lending.withLock { _ in
+        lending.withLock { former in
             guard let space = try? storage.space() else { return false }
-            let room = space.usable - Self.slack - (128 << 10)
+            let (kept, free) = (sizes.withLock { $0.kept }, space.usable - Self.slack - (128 << 10))
+            if former > kept, free > 0 { extend { _ in min(former, kept + free) } }
+            let room = free - max(0, former - kept)
             wasFull.store(room < 0, ordering: .relaxed)
             return room < byteCount
         }
@@ -49,7 +52,7 @@ package final class DiskReserve: StorageBackend {
 
     /// Frees what recovery and checkpoints need, if the disk lacks it.
     package func makeRoomForStart() {
-        if isFull { lending.withLock { _ in _ = free(0) } }
+        if isFull { lending.withLock { _ = free(0, &$0) } }
     }
 
     /// Lets a log write snapshots of its producers meanwhile, so that it can delete segments. The reserve never runs out by that.
@@ -61,7 +64,7 @@ package final class DiskReserve: StorageBackend {
     }
 
     private func lendSlack(whileMoreThan sixths: Int64) {
-        lending.withLock { _ in if sizes.withLock({ 6 * $0.kept > sixths * $0.wanted }) { _ = free(0) } }
+        lending.withLock { former in if sizes.withLock({ 6 * $0.kept > sixths * $0.wanted }) { _ = free(0, &former) } }
     }
 
     /// Whether it has half of what so many partitions need, or gets that now. One that was never filled is not wanted.
@@ -76,14 +79,19 @@ package final class DiskReserve: StorageBackend {
     package func fill(partitionCount: Int) {
         // Where nobody writes, nothing else would notice that there is room again.
         _ = isFull
-        let file = storage.file(Self.fileName)
-        defer { file.close() }
         // For six crashes, though other programs take what is left free: every partition gets a record after each, and one at each return.
         let space = try? storage.space()
         let wanted = 6 * Self.slack + min(6 * 128 * Int64(partitionCount), (space?.total ?? 0) / 8)
-        defer { if let kept = try? file.size() { sizes.withLock { $0 = (wanted, kept) } } }
-        guard let size = try? file.size(), size < wanted, let space, space.usable > 4 * wanted - 3 * size
-        else { return }
+        extend { size in space?.usable ?? 0 > 4 * wanted - 3 * size ? wanted : size }
+        sizes.withLock { $0.wanted = wanted }
+    }
+
+    /// - Parameter wanted: how large the file is to be, given how large it is.
+    private func extend(to wanted: (Int64) -> Int64) {
+        let file = storage.file(Self.fileName)
+        defer { file.close() }
+        guard let size = try? file.size(), case let wanted = wanted(size) else { return }
+        defer { if let kept = try? file.size() { sizes.withLock { $0.kept = kept } } }
         do throws(StorageError) {
             for position in stride(from: size, to: wanted, by: 4 << 20) {
                 try file.write(ByteBuffer(repeating: 0, count: Int(min(wanted - position, 4 << 20))), at: position)
@@ -92,7 +100,7 @@ package final class DiskReserve: StorageBackend {
     }
 
     /// Sees to it that so many bytes are free beside the slack. Answers whether that much was free without it.
-    private func free(_ byteCount: Int64) -> Bool {
+    private func free(_ byteCount: Int64, _ former: inout Int64) -> Bool {
         let file = storage.file(Self.fileName)
         defer { file.close() }
         guard let space = try? storage.space(), let size = try? file.size() else { return false }
@@ -100,7 +108,8 @@ package final class DiskReserve: StorageBackend {
         // What would not be enough would only go to the partitions.
         if lacking > 0, size > 0, size >= lacking - Self.slack {
             try? file.truncate(to: max(size - lacking, 0))
-            sizes.withLock { $0.kept = size - lacking }
+            sizes.withLock { $0.kept = max(size - lacking, 0) }
+            former = max(former, size)
         }
         return lacking <= 0
     }
@@ -110,10 +119,13 @@ package final class DiskReserve: StorageBackend {
         _ file: any StorageFile, to size: Int64, _ body: () throws(StorageError) -> Void
     ) throws(StorageError) {
         do { return try body() } catch { guard error.code == .noSpace else { throw error } }
-        try lending.withLock { _ throws(StorageError) in
+        try lending.withLock { former throws(StorageError) in
             wasFull.store(true, ordering: .relaxed)
-            // Then it is an inode that lacks, or a quota is used up.
-            if free(max(0, size - (try file.size()))) { try? storage.remove(Self.fileName) }
+            if free(max(0, size - (try file.size())), &former) {
+                // Somebody has made room just now; or it is an inode that lacks, or a quota is used up.
+                if (try? body()) != nil { return }
+                try? storage.remove(Self.fileName)
+            }
             try body()
         }
     }
