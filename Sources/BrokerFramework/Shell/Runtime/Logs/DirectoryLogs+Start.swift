@@ -210,51 +210,41 @@ extension DirectoryLogs {
         let producerCount = Atomic(0)
         await threads.forEach(rounds) { [self] round in
             guard let topic = round.first?.1 else { return }
-            recover(round.map(\.0), of: topic, configuration(topic), progress)
-            // Those that were forgotten before the crash have been read again.
-            let logs = state.withLock { state in round.compactMap { state.entries[$0.0]?.log } }
-            let found = producerCount.add(logs.map(\.producerCount).reduce(0, +), ordering: .relaxed).newValue
-            guard found > producerLimit / 4 else { return }
-            producerCount.store(0, ordering: .relaxed)
-            limitProducers()
+            let configuration = configuration(topic)
+            for (partition, _) in round {
+                let log = recover(partition, of: topic, configuration)
+                progress.recoveredOne(byteCount: log?.byteCount ?? 0)
+                // Those that were forgotten before the crash have been read again.
+                let found = producerCount.add(log?.producerCount ?? 0, ordering: .relaxed).newValue
+                guard found > producerLimit / 4 else { continue }
+                producerCount.store(0, ordering: .relaxed)
+                limitProducers()
+            }
         }
     }
 
     /// Nobody else uses logs yet: the threads need not take turns. But the metadata goes on, and may delete some meanwhile.
-    private func recover(
-        _ partitions: [TopicPartition], of topic: TopicImage, _ configuration: LogConfiguration,
-        _ progress: StartProgress
-    ) {
-        var found = state.withLock { state in
-            partitions.compactMap { partition in state.entries[partition].map { (partition, $0) } }
-        }
-        var byteCount: Int64 = 0
-        for index in found.indices {
-            let partition = found[index].0
-            do {
-                let log = try open(partition, configuration, in: &found[index].1)
-                byteCount += log.byteCount
-                report(log)
-                // Alone, it serves all that it has from the first request on. What fails here is waited for then.
-                if topic.partitions[Int(partition.partition)].replicas.count == 1, log.isFlushDue(now: world.wallTime())
-                {
-                    _ = try? log.flush(now: world.wallTime())
-                }
-            } catch {
-                // A deletion takes its directory away meanwhile.
-                guard state.withLock({ $0.entries[partition].map { $0.leaves == nil } }) == true else { continue }
-                logger.error(
-                    "a partition's log cannot be opened; it answers with KAFKA_STORAGE_ERROR until it can",
-                    metadata: ["partition": "\(partition)", "error": "\(error)"])
+    private func recover(_ name: TopicPartition, of topic: TopicImage, _ configuration: LogConfiguration)
+        -> PartitionLog?
+    {
+        guard var entry = state.withLock({ $0.entries[name] }) else { return nil }
+        do {
+            let log = try open(name, configuration, in: &entry)
+            report(log)
+            // Alone, it serves all that it has from the first request on. What fails here is waited for then.
+            if topic.partitions[Int(name.partition)].replicas.count == 1, log.isFlushDue(now: world.wallTime()) {
+                _ = try? log.flush(now: world.wallTime())
             }
+        } catch {
+            // A deletion takes its directory away meanwhile.
+            guard state.withLock({ $0.entries[name].map { $0.leaves == nil } }) == true else { return nil }
+            logger.error(
+                "a partition's log cannot be opened; it answers with KAFKA_STORAGE_ERROR until it can",
+                metadata: ["partition": "\(name)", "error": "\(error)"])
         }
-        let gone = state.withLock { state in
-            found.filter { partition, entry in
-                state.entries.updateValue(entry, forKey: partition).map { $0.leaves != nil } ?? true
-            }
-        }
-        if !gone.isEmpty { delete([topic], only: gone.map(\.0.partition)) }
-        progress.recovered(partitions.count, byteCount: byteCount)
+        let former = state.withLock { [entry] in $0.entries.updateValue(entry, forKey: name) }
+        if former == nil || former?.leaves != nil { delete([topic], only: [name.partition]) }
+        return entry.log
     }
 
     private func report(_ log: PartitionLog) {

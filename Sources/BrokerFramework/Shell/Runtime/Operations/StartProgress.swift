@@ -38,9 +38,9 @@ package final class StartProgress: Sendable {
         }
     }
 
-    func recovered(_ partitionCount: Int, byteCount: Int64) {
+    func recoveredOne(byteCount: Int64) {
         state.withLock { state in
-            state.recoveredCount += partitionCount
+            state.recoveredCount += 1
             state.recoveredByteCount += byteCount
         }
     }
