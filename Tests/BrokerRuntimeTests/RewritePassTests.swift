@@ -182,6 +182,13 @@ private struct Chosen: RecordFilter {
         #expect(groups.map(\.count) == [2, 1, 1])
     }
 
+    @Test func `very many tiny segments are joined some hundred at a time`() {
+        let segments = (0..<1_200).map {
+            CleanupSegment(baseOffset: $0, nextOffset: $0 + 1, byteCount: 1, largestTimestamp: 0)
+        }
+        #expect(Cleaner.groups(of: segments, largest: 1 << 30) { _ in true }.map(\.count) == [500, 500, 200])
+    }
+
     @Test func `what the filter had no room for stays`() throws {
         let batches = [try batch(0, 5), try batch(5, 5), try batch(10, 5)]
         var pass = pass(Chosen(kept: [], room: 7))

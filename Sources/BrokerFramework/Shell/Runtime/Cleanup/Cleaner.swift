@@ -197,7 +197,7 @@ package struct Cleaner: Sendable {
             ])
     }
 
-    /// Neighbours that fit one segment together.
+    /// Neighbours that fit one segment together; 500 at most, since who flushes or deletes the log waits while they are renamed.
     ///
     /// - Parameter mayJoin: whether a segment may be joined with the one before it.
     static func groups(
@@ -206,7 +206,8 @@ package struct Cleaner: Sendable {
         var groups: [[CleanupSegment]] = []
         var byteCount: Int64 = 0
         for segment in segments {
-            if let base = groups.last?.first?.baseOffset, byteCount + segment.byteCount <= largest,
+            if let base = groups.last?.first?.baseOffset, groups.last?.count != 500,
+                byteCount + segment.byteCount <= largest,
                 segment.nextOffset - base <= Int64(Int32.max), mayJoin(segment)
             {
                 groups[groups.count - 1].append(segment)
