@@ -261,6 +261,18 @@ struct DirectoryLogsTests {
         await workers.stop()
     }
 
+    @Test func `a deleted topic is remembered for long, but not for good`() throws {
+        let logs = try open()
+        logs.delete([Self.topic])
+        for round in 1...2 as ClosedRange<UInt64> {
+            #expect(throws: LogError.closed) { try log(logs, 0) }
+            logs.delete((0..<200_000).map { TopicImage(name: "o", id: id(round << 32 | $0), partitions: []) })
+        }
+        #expect(throws: LogError.closed) { try log(logs, 0) }
+        logs.delete([TopicImage(name: "o", id: id(2), partitions: [])])
+        #expect(try log(logs, 0).logEndOffset == 0)
+    }
+
     @Test func `topics that go together share one flush`() throws {
         let storage = CrashStorage()
         let logs = try open(storage, Self.topic)

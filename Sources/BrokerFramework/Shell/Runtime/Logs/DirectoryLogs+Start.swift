@@ -31,7 +31,7 @@ extension DirectoryLogs {
         let outdated = Set(noted.flatMap(\.keys)).subtracting(entries.keys).subtracting([MetadataLog.partition])
         state.withLock { state in
             // Who deleted them meanwhile found nothing.
-            for (name, entry) in entries where state.deletedTopics.contains(entry.topicID) {
+            for (name, entry) in entries where state.isDeleted(entry.topicID) {
                 entries[name]?.leaves = .stray
             }
             state.entries = entries

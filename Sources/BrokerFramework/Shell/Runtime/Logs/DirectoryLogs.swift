@@ -49,8 +49,8 @@ package final class DirectoryLogs: Sendable {
         var turns: [TopicPartition: (turn: Turn, userCount: Int)] = [:]
         /// Names of which the checkpoints on the disk still tell something, though the log that it is about is gone.
         var outdated: Set<TopicPartition> = []
-        /// Whoever still asks for one of these comes too late.
-        var deletedTopics: Set<TopicID> = []
+        /// Whoever still asks for one of these comes too late: the last ones, and the 200,000 before them.
+        var deletedTopics: [Set<TopicID>] = [[]]
         /// The policies that the checkpoints on the disk tell of.
         var checkpointedPolicies: Set<String> = []
         /// Whether the checkpoints tell what a start must not believe: that policies have judged what they are to judge anew, or that a
@@ -66,6 +66,8 @@ package final class DirectoryLogs: Sendable {
         var metadataLog: PartitionLog?
         /// No log is opened any more.
         var isClosed = false
+
+        func isDeleted(_ topic: TopicID) -> Bool { deletedTopics.contains { $0.contains(topic) } }
     }
 
     /// A lock that is held over I/O.
@@ -145,7 +147,7 @@ package final class DirectoryLogs: Sendable {
     /// What stands under the partition's name: the topic's log, or one that is to go; nil if there is nothing.
     private func known(_ partition: TopicPartition, _ topicID: TopicID) throws(LogError) -> Entry? {
         let (entry, isGone) = state.withLock {
-            ($0.entries[partition], $0.isClosed || $0.deletedTopics.contains(topicID))
+            ($0.entries[partition], $0.isClosed || $0.isDeleted(topicID))
         }
         guard !isGone, entry == nil || entry?.topicID == topicID || entry?.leaves != nil else { throw .closed }
         return entry
@@ -210,7 +212,10 @@ package final class DirectoryLogs: Sendable {
     ///
     /// - Parameter partitions: those that have moved to other brokers; nil if the topics were deleted.
     package func delete(_ topics: [TopicImage], only partitions: [PartitionIndex]? = nil) {
-        if partitions == nil { state.withLock { $0.deletedTopics.formUnion(topics.map(\.id)) } }
+        state.withLock { state in
+            if state.deletedTopics[0].count >= 200_000 { state.deletedTopics = [[], state.deletedTopics[0]] }
+            if partitions == nil { state.deletedTopics[0].formUnion(topics.map(\.id)) }
+        }
         var hadLogs = false
         // On a slow volume the broker would be given up meanwhile.
         let end = world.monotonicMilliseconds + 500
