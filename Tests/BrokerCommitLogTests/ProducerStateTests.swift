@@ -410,6 +410,20 @@ struct ProducerStateTests {
         #expect(logs[1].activeProducers.first?.producerID == Int64(200 - share))
     }
 
+    @Test func `producers that were forgotten are not read again after a stop, though nothing was written since`()
+        throws
+    {
+        let storage = MemoryStorageBackend()
+        let log = try open(storage, smallSegments { $0.segmentBytes = 1 << 30 })
+        for id in Int64(0)..<200 {
+            _ = try log.appendReplicated(batch(offset: id, producer: id, producerEpoch: 0, sequence: 0), now: 0)
+        }
+        try log.flush(upTo: log.roll(now: 0), now: 0)
+        let share = try #require(PartitionLog.limitProducers(of: [log], to: 100))
+        try log.close(now: 0)
+        #expect(try open(storage, facts: .init(wasClean: true, recoveryPoint: 200)).activeProducers.count == share)
+    }
+
     @Test func `where half of the producers are not idle, not each new one has all of them sorted`() throws {
         let log = try open(MemoryStorageBackend(), smallSegments { $0.segmentBytes = 1 << 30 })
         var bytes = ByteBuffer()

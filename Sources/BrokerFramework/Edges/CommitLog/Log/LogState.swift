@@ -193,6 +193,10 @@ struct LogState: ~Copyable, Sendable {
 
     mutating func forgetIdleProducers(keeping count: Int) {
         producers.forgetIdle(keeping: count)
+        // No stop writes that one again, and the next start would read them all.
+        if active.size == 0, snapshots.last == logEndOffset, pendingSnapshots.isEmpty {
+            pendingSnapshots = [PendingSnapshot(offset: logEndOffset, producers: producers)]
+        }
         for index in pendingSnapshots.indices {
             if pendingSnapshots[index].offset == logEndOffset {
                 // As every log has after a crash: they go on sharing one table.

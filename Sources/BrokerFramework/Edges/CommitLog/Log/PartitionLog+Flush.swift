@@ -131,6 +131,8 @@ extension PartitionLog {
         let durability: ReplacementDurability = work.isDurable ? .all : .nothing
         for snapshot in work.snapshots {
             let bytes = ProducerSnapshot.encode(snapshot.producers)
+            // It may replace all that is left of producers whose records are gone.
+            let durability = work.activeSize == 0 && snapshot.offset <= work.recoveryPoint ? .all : durability
             if try writeIfThereIsRoom(bytes, to: files.path(snapshot.offset, .snapshot), durably: durability) {
                 written.append(snapshot)
             } else {

@@ -207,18 +207,13 @@ extension DirectoryLogs {
         let rounds = Dictionary(grouping: partitions) { $0.1.id }.values.flatMap { partitions in
             stride(from: 0, to: partitions.count, by: size).map { partitions[$0..<min($0 + size, partitions.count)] }
         }
-        let producerCount = Atomic(0)
         await threads.forEach(rounds) { [self] round in
             guard let topic = round.first?.1 else { return }
             let configuration = configuration(topic)
             for (partition, _) in round {
                 let log = recover(partition, of: topic, configuration)
                 progress.recoveredOne(byteCount: log?.byteCount ?? 0)
-                // Those that were forgotten before the crash have been read again.
-                let found = producerCount.add(log?.producerCount ?? 0, ordering: .relaxed).newValue
-                guard found > producerLimit / 4 else { continue }
-                producerCount.store(0, ordering: .relaxed)
-                limitProducers()
+                if let log { countProducers(of: log) }
             }
         }
     }

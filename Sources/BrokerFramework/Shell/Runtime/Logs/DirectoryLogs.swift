@@ -88,6 +88,8 @@ package final class DirectoryLogs: Sendable {
     let pendingDeletes: PendingDeletes
     /// How many bytes an intake may have and still take records.
     let intakeRoom = Atomic(Int64.max)
+    /// Of the logs that were opened since those were last limited for it.
+    private let readProducerCount = Atomic(0)
     let state = UnfairMutex(State())
     /// Held while checkpoints are gathered and written: an older one must not come last.
     let checkpointing = Mutex(())
@@ -123,6 +125,7 @@ package final class DirectoryLogs: Sendable {
             if let known, known.leaves == nil { entry = known } else { entry = try begin(partition, topicID) }
             let log = try open(partition, configuration, in: &entry)
             state.withLock { $0.entries[partition] = entry }
+            countProducers(of: log)
             return log
         }
     }
@@ -320,6 +323,13 @@ package final class DirectoryLogs: Sendable {
 
     /// A flood takes thrice as much: what is forgotten leaves holes, and snapshots that wait have copies.
     var producerLimit: Int { Machine.usableByteCount / (storage == nil ? 12 : 48) / producerStateByteCount }
+
+    /// A log that was just opened may have read again those that were forgotten, and thousands may be opened in a row. May block.
+    func countProducers(of log: PartitionLog) {
+        guard readProducerCount.add(log.producerCount, ordering: .relaxed).newValue > producerLimit / 4 else { return }
+        readProducerCount.store(0, ordering: .relaxed)
+        limitProducers()
+    }
 
     /// May block.
     func limitProducers() {
