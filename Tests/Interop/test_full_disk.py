@@ -296,6 +296,26 @@ def test_partitions_that_are_made_on_a_nearly_full_disk_do_not_keep_a_broker_fro
         assert wire.call(DELETE_TOPICS, 4, names=[name]).topics[0].error == 0
 
 
+def test_a_node_without_inodes_keeps_one_for_its_next_election(small_disk, nodes):
+    until(lambda: os.path.exists(os.path.join(small_disk, "data", "room-for-a-start")), 10, 0.1, "the reserve")
+    subprocess.run(["mount", "-o", "remount,nr_inodes=300", small_disk], check=True)
+    names = itertools.count()
+
+    def active():
+        with nodes[1].connect() as wire:
+            answer = wire.call(DESCRIBE_QUORUM, 1, topics=[{"name": "__cluster_metadata", "partitions": [{"index": 0}]}])
+        return answer.topics and nodes.get(answer.topics[0].partitions[0].leader)
+
+    for _ in range(4):
+        with contextlib.suppress(OSError):
+            while True:
+                pathlib.Path(small_disk, str(next(names))).touch()
+        node = until(active, 30, what="a controller")
+        node.stop(30)
+        node.start(60)
+    until(active, 30, what="a controller")
+
+
 def test_a_broker_comes_back_time_and_again_on_the_same_full_disk(small_disk, start_broker):
     broker = start_broker({"log.segment.bytes": str(2 * MIB)}, directory=small_disk)
     name = create_topic(broker, segment_bytes=2 * MIB)

@@ -39,7 +39,7 @@ package final class DiskReserve: StorageBackend {
             guard let space = try? storage.space() else { return false }
             let (kept, free) = (sizes.withLock { $0.kept }, space.usable - Self.slack - (128 << 10))
             if former > kept, free > 0 { extend { _ in min(former, kept + free) } }
-            let room = free - max(0, former - kept)
+            let room = sizes.withLock { $0.kept } < former ? -1 : free - max(0, former - kept)
             wasFull.store(room < 0, ordering: .relaxed)
             return room < byteCount
         }
@@ -125,6 +125,9 @@ package final class DiskReserve: StorageBackend {
                 // Somebody has made room just now; or it is an inode that lacks, or a quota is used up.
                 if (try? body()) != nil { return }
                 try? storage.remove(Self.fileName)
+                // The inode is taken back like any room.
+                sizes.withLock { $0.kept = 0 }
+                former = 1
             }
             try body()
         }
@@ -143,8 +146,13 @@ package final class DiskReserve: StorageBackend {
         return isPartitions ? File(file, self, borrows: false) : file
     }
 
+    /// What it replaces may have the only inode that is left for the next election.
+    package func rename(_ path: String, to new: String) throws(StorageError) {
+        try storage.rename(path, to: new)
+        if path.hasPrefix(metadataPrefix) { _ = isFull }
+    }
+
     package func list(_ directory: String) throws(StorageError) -> [StorageEntry] { try storage.list(directory) }
-    package func rename(_ path: String, to new: String) throws(StorageError) { try storage.rename(path, to: new) }
     package func remove(_ path: String) throws(StorageError) { try storage.remove(path) }
     package func synchronizeDirectory(_ path: String) throws(StorageError) { try storage.synchronizeDirectory(path) }
     package var canSynchronizeAll: Bool { storage.canSynchronizeAll }
