@@ -11,7 +11,7 @@ internal import NIOCore
 internal import Synchronization
 
 /// The controller on a thread of its own: decides one change after the other while this node leads the metadata quorum,
-/// and answers when it is committed and everyone on this node has heard of it.
+/// and answers when it is committed and everyone on this node has heard of it (the configs of very many topics may follow).
 ///
 /// Safe on any thread.
 package final class ControllerDriver: Sendable {

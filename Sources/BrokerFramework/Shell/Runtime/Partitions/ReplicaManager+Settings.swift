@@ -39,8 +39,8 @@ extension ReplicaManager {
     }
 
     /// Finds out whether topics that nobody has touched yet could have their plug-ins, so that health tells it before
-    /// somebody does. Topics that choose and set up plug-ins in the same way are tried, and told of in the log, once: there
-    /// may be very many, and Kafka's own configs hardly ever decide whether a plug-in can be made.
+    /// somebody does. Topics that choose and set up plug-ins in the same way are tried, and told of in the log, once a call:
+    /// there may be very many, and Kafka's own configs hardly ever decide whether a plug-in can be made.
     private func rehearse(_ topics: [TopicImage], _ image: MetadataImage) {
         var known: [[String: String]: [String]] = [:]
         for topic in topics {
