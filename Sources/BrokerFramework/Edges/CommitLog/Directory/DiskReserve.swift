@@ -5,8 +5,8 @@ internal import Synchronization
 /// A storage that keeps room for the metadata: without it a node on a full disk would end, would not come back, and could not be told
 /// to delete something.
 ///
-/// The room is a file, which shrinks when the metadata find none, and grows back first. From the first write that fails until there is more room than
-/// the reserve ever leaves free, partitions get nothing. All calls may block. Safe on any thread.
+/// The room is a file, which shrinks when the metadata find none, and grows back first. From the first write that fails until
+/// there is more room than the reserve ever leaves free, partitions get nothing. All calls may block. Safe on any thread.
 package final class DiskReserve: StorageBackend {
     static let fileName = "room-for-a-start"
     /// The file of a snapshot that is being copied from the leader.
