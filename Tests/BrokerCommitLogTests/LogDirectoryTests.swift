@@ -127,6 +127,19 @@ struct LogDirectoryTests {
         #expect(throws: StorageError.self) { try directory.quorumState(in: "m-0") }
     }
 
+    @Test(arguments: 0..<20 as Range<UInt64>)
+    func `without room for a new file a vote is written in place, or the old one stays`(seed: UInt64) throws {
+        let storage = CrashStorage()
+        let directory = try LogDirectory.open(storage).directory
+        try directory.write(QuorumStateFile(leaderEpoch: 3), in: "m-0")
+        try storage.synchronizeDirectory("")
+        storage.inject(.full(from: 0))
+        let shorter = QuorumStateFile(leaderEpoch: 4, votedID: 2)
+        try directory.write(shorter, in: "m-0")
+        #expect(throws: StorageError.self) { try directory.write(QuorumStateFile(leaderEpoch: 10_000), in: "m-0") }
+        #expect(try LogDirectory.open(storage.crash(seed: seed)).directory.quorumState(in: "m-0") == shorter)
+    }
+
     @Test func `the inspector tells what is in every file of a directory, and finds damage`() throws {
         let storage = CrashStorage()
         try LogDirectory.format(storage, MetaProperties(clusterID: "c", nodeID: 1, directoryID: .one))

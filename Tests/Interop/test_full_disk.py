@@ -296,9 +296,11 @@ def test_partitions_that_are_made_on_a_nearly_full_disk_do_not_keep_a_broker_fro
         assert wire.call(DELETE_TOPICS, 4, names=[name]).topics[0].error == 0
 
 
-def test_a_node_without_inodes_keeps_one_for_its_next_election(small_disk, nodes):
+def test_a_node_without_inodes_takes_part_in_elections(small_disk, nodes):
     until(lambda: os.path.exists(os.path.join(small_disk, "data", "room-for-a-start")), 10, 0.1, "the reserve")
     subprocess.run(["mount", "-o", "remount,nr_inodes=300", small_disk], check=True)
+    # As if its inode had gone to a segment of the metadata.
+    os.remove(os.path.join(small_disk, "data", "room-for-a-start"))
     names = itertools.count()
 
     def active():

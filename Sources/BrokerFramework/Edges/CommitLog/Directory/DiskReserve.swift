@@ -137,7 +137,7 @@ package final class DiskReserve: StorageBackend {
         let file = storage.file(path)
         if path.hasPrefix(metadataPrefix) {
             // Indexes and the node's own snapshots can be made again.
-            let borrows = [".log", QuorumStateFile.fileName + ".tmp", Self.download].contains(where: path.hasSuffix)
+            let borrows = [".log", QuorumStateFile.fileName, Self.download].contains(where: path.hasSuffix)
             return borrows ? File(file, self, borrows: true) : file
         }
         if path.hasSuffix(".snapshot.tmp"), guests.withLock({ $0.contains(parent(of: path)) }) { return file }
@@ -146,12 +146,7 @@ package final class DiskReserve: StorageBackend {
         return isPartitions ? File(file, self, borrows: false) : file
     }
 
-    /// What it replaces may have the only inode that is left for the next election.
-    package func rename(_ path: String, to new: String) throws(StorageError) {
-        try storage.rename(path, to: new)
-        if path.hasPrefix(metadataPrefix) { _ = isFull }
-    }
-
+    package func rename(_ path: String, to new: String) throws(StorageError) { try storage.rename(path, to: new) }
     package func list(_ directory: String) throws(StorageError) -> [StorageEntry] { try storage.list(directory) }
     package func remove(_ path: String) throws(StorageError) { try storage.remove(path) }
     package func synchronizeDirectory(_ path: String) throws(StorageError) { try storage.synchronizeDirectory(path) }

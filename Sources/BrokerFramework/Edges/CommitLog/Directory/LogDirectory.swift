@@ -200,6 +200,19 @@ package final class LogDirectory: Sendable {
 
     /// Replaces the quorum state, durably.
     package func write(_ state: QuorumStateFile, in directory: String) throws(StorageError) {
-        try storage.replaceWhole(directory + "/" + QuorumStateFile.fileName, with: state.encoded)
+        let path = directory + "/" + QuorumStateFile.fileName
+        do { try storage.replaceWhole(path, with: state.encoded) } catch {
+            // In place it needs no inode, and a disk writes a sector whole or not at all. Blanks see to it that its size stays.
+            guard error.code == .noSpace, let old = try storage.readWhole(path, limit: 512) else { throw error }
+            let file = storage.file(path)
+            defer { file.close() }
+            for var bytes in [old, state.encoded] {
+                let size = max(old.readableBytes, state.encoded.readableBytes)
+                bytes.writeRepeatingByte(UInt8(ascii: " "), count: size - bytes.readableBytes)
+                try file.write(bytes, at: 0)
+                try file.synchronize()
+            }
+            try storage.secureDirectory(directory)
+        }
     }
 }

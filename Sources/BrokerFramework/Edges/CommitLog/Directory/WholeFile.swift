@@ -28,9 +28,9 @@ extension StorageBackend {
     ///
     /// - Parameter durably: what is to be durable on return.
     package func replaceWhole(
-        _ path: String, with bytes: ByteBuffer, durably: ReplacementDurability = .all
+        _ path: String, with bytes: ByteBuffer, durably: ReplacementDurability = .all, by suffix: String = ".tmp"
     ) throws(StorageError) {
-        let temporary = path + ".tmp"
+        let temporary = path + suffix
         let file = file(temporary)
         defer { file.close() }
         do {

@@ -101,20 +101,7 @@ package struct MetadataSnapshots: Sendable {
 
     /// Writes a snapshot and makes it durable before it gets its name.
     package func write(_ bytes: ByteBuffer, as name: String) throws(StorageError) {
-        let part = path(name + ".part")
-        let file = storage.file(part)
-        do throws(StorageError) {
-            try file.truncate(to: 0)
-            try file.write(bytes, at: 0)
-            try file.synchronize()
-            file.close()
-            try storage.rename(part, to: path(name))
-        } catch {
-            // It has taken all the room that there was, and the next attempt has another name.
-            try? storage.remove(part)
-            throw error
-        }
-        try storage.synchronizeDirectory(directory)
+        try storage.replaceWhole(path(name), with: bytes, by: ".part")
     }
 
     // MARK: From another replica, part by part
