@@ -36,6 +36,20 @@ struct WritesUnderWayTests {
         #expect(second.owned == unheard.owned)
     }
 
+    @Test(arguments: [false, true]) func `a large group is not written faster than its writes are committed`(
+        bySync: Bool
+    ) throws {
+        let (bench, protocols) = (GroupBench(), [("range", "t"), (String(repeating: "x", count: 1 << 20), "t")])
+        let member = try #require(bench.joined(bench.join(instance: "i", protocols: protocols))).memberID
+        if !bySync { bench.sync("g", member, 1) }
+        bench.holdsWrites = true
+        for _ in 0..<20 { _ = bySync ? bench.sync("g", member, 1) : bench.join(instance: "i") }
+        #expect(bench.held.count == 4)
+        #expect(bench.joined(bench.join("other", instance: "i", protocols: protocols))?.errorCode == ErrorCode.none)
+        release(bench)
+        #expect(bench.joined(bench.join(instance: "i"))?.errorCode == ErrorCode.none && bench.unanswered.isEmpty)
+    }
+
     @Test func `a dead member is put out of a group that keeps changing`() {
         let (bench, topics) = (GroupBench(), BenchTopics(["t": 6]))
         var consumers = (0..<12).map { BenchConsumer(id: "\($0)") }

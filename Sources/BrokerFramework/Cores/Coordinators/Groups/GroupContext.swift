@@ -191,6 +191,8 @@ struct GroupContext: Sendable {
         (changing, paused) = ([:], [:])
     }
 
+    var writeCount: Int { writes.count }
+
     /// Whether a group of the older protocol is on its way to the log.
     func isBeingWritten(_ group: String) -> Bool {
         writes.values.contains { write in

@@ -8,6 +8,11 @@ internal import OrderedCollections
 extension GroupShard {
     /// Why a group may not come to take so many bytes, its offsets apart; nil if it may.
     func refusal(of byteCount: Int, for id: String) -> ErrorCode? {
+        // A small request can write a whole classic group, and be answered before that is committed. Were such writes to pile
+        // up, they would take memory, and the commits of all other groups would wait behind them.
+        if context.writeCount * max(byteCount, rooms[id, default: 0]) > 4 << 20, context.isBeingWritten(id) {
+            return .coordinatorLoadInProgress
+        }
         let more = byteCount - rooms[id, default: 0]
         // One that has offsets is no new one, though its only consumer has just started again.
         if offsets[id] != nil, memory.hasRoom(for: more, .atWork) { return nil }
