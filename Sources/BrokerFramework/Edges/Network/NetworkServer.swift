@@ -150,7 +150,6 @@ package final class NetworkServer: Sendable {
             let encryption = security.securityProtocol.usesTLS ? security.encryption() : nil
             if let encryption {
                 try handshakes.protect(channel, by: encryption)
-                try channel.pipeline.syncOperations.addHandler(RegionReader(turns))
                 // What waits is in memory, encrypted.
                 try channel.syncOptions?.setOption(
                     .writeBufferWaterMark, value: .init(low: 256 << 10, high: 1 << 20))
@@ -160,7 +159,7 @@ package final class NetworkServer: Sendable {
                     id: id, session: Session(facts), security: security, encryption: encryption,
                     writer: ReplyWriter(
                         socket: encryption == nil && config.opened == nil ? PlainSocket(channel) : nil,
-                        untakenBudget: budgets.untaken, largeReaders: largeReaders, timers: timers),
+                        untakenBudget: budgets.untaken, largeReaders: largeReaders, turns: turns, timers: timers),
                     identify: { [counts, identify] facts in
                         guard let principal = identify(facts) else { return nil }
                         if counts.keep(key, of: PrincipalName.owner(principal, at: host), on: listener) {

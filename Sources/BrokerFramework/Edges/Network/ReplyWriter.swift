@@ -7,20 +7,30 @@ import NIOCore
 /// Writes the answers of a connection, and closes it where they cannot get on. On the connection's event loop.
 final class ReplyWriter {
     /// The connection's handler's, while that is in its pipeline.
-    var context: ChannelHandlerContext? { didSet { if context == nil { (socket, gathered) = (nil, nil) } } }
+    var context: ChannelHandlerContext? { didSet { if context == nil { letGo() } } }
     /// Who the client is, and where.
     var owner = ""
     /// It holds its channel's buffers, and a request that waits may outlast the connection by far.
     private(set) var socket: PlainSocket?
+    private let turns: LoopTurns
     private let timers: Timers
-    /// How many writes wait in the channel.
+    /// How many writes wait, here or in the channel.
     private var queuedCount = 0
     /// Each takes up to kilobytes, however short it is, and the channel counts only their bytes.
     private static let mostQueued = 64
-    /// The ranges of files among them, and by when each must be taken: its file may have been deleted, and keeps its room on the disk.
-    private var regions: CircularBuffer<(StorageRegion, due: Int64)> = []
-    private var areRegionsWatched = false
-    /// The bytes among them that count in no budget.
+    /// What the channel has not been given: a range of a file, and what was written behind it.
+    private var waiting: CircularBuffer<Part> = []
+    /// By when that must be taken: the file may have been deleted, and keeps its room on the disk.
+    private var due: Int64?
+    private var isPaused = false
+    private var isWatched = false
+    private var unflushedByteCount = 0
+    /// A connection keeps room for the most that it has ever encrypted together. That stays below a power of two even then.
+    private var pieceRoom: Int { 112 << 10 - unflushedByteCount }
+    /// Read since others had their turn. A client may take bytes faster than they are encrypted, and ask for gigabytes.
+    private var readByteCount = 0
+    private var isTurnOver: Bool { readByteCount >= 8 << 20 }
+    /// The bytes that wait and count in no budget.
     private var uncountedByteCount = 0
     private var needsFlush = false
     /// Short answers that go out together: as one write, and one record of TLS.
@@ -31,11 +41,25 @@ final class ReplyWriter {
     private var untaken: UntakenAnswers
     private let largeReaders: LargeReaders
 
+    private enum Part {
+        /// `done` is called when they are sent, or never will be.
+        case bytes(ByteBuffer, done: () -> Void)
+        case region(StorageRegion)
+
+        var count: Int {
+            switch self {
+            case .bytes(let bytes, _): bytes.readableBytes
+            case .region(let region): region.count
+            }
+        }
+    }
+
     /// - Parameter socket: nil where something stands between the handler and the socket.
-    init(socket: PlainSocket?, untakenBudget: InFlightBudget, largeReaders: LargeReaders, timers: Timers) {
-        self.largeReaders = largeReaders
-        self.socket = socket
-        self.timers = timers
+    init(
+        socket: PlainSocket?, untakenBudget: InFlightBudget, largeReaders: LargeReaders, turns: LoopTurns,
+        timers: Timers
+    ) {
+        (self.socket, self.largeReaders, self.turns, self.timers) = (socket, largeReaders, turns, timers)
         untaken = UntakenAnswers(budget: untakenBudget)
     }
 
@@ -43,7 +67,7 @@ final class ReplyWriter {
     var budget: InFlightBudget { untaken.budget }
 
     /// Whether no more answers should be made. When that is over the pipeline hears that its writability has changed.
-    var isBackedUp: Bool { queuedCount >= Self.mostQueued }
+    var isBackedUp: Bool { isPaused || queuedCount >= Self.mostQueued }
 
     /// Takes an answer, if it is short enough to go out with others.
     func gather(_ bytes: UnsafeRawBufferPointer) -> Bool {
@@ -65,18 +89,22 @@ final class ReplyWriter {
             }
         }
         if rest.readableBytes > 0 { write(rest, isLast: true) }
+        // No sooner: a flush may lead to the next answer.
+        if queuedCount > 0 { goOn() }
     }
 
     func flush() {
         writeGathered()
-        if exchange(&needsFlush, with: false) { context?.flush() }
+        guard exchange(&needsFlush, with: false) else { return }
+        goOn()
+        flushChannel()
     }
 
     func closeAfterFlush() {
         // A connection that is not active yet has nothing to flush, and no flush would end.
         guard context?.channel.isActive == true else { return close() }
         writeGathered()
-        queue(.byteBuffer(ByteBuffer()), done: close)
+        queue(.bytes(ByteBuffer(), done: close))
         flush()
     }
 
@@ -110,47 +138,118 @@ final class ReplyWriter {
             if untaken.add(held) { later { $0.judgeUntaken() } }
             noteProgress(of: context.channel)
         }
-        queue(.byteBuffer(rest)) { [self, channel = context.channel] in
+        let done = { [self, channel = context.channel] in
             guard held > 0 else { return uncountedByteCount -= free }
             untaken.remove(held)
             largeReaders.forget(channel)
         }
+        queue(.bytes(rest, done: done))
     }
 
     private func noteProgress(of channel: any Channel) {
         largeReaders.note(channel, of: owner, holding: untaken.held, idleAt: untaken.isReading ? nil : timers.now())
     }
 
-    /// By sendfile, unless the bytes are encrypted on their way: see `RegionReader`.
     private func write(_ region: StorageRegion) {
         let sent = queuedCount == 0 ? socket?.send(region) ?? 0 : 0
-        guard sent < region.count else { return }
-        // The descriptor belongs to the region, so NIO's handle on it must be emptied, not closed, when it is sent.
-        let handle = NIOFileHandle(_deprecatedTakingOwnershipOfDescriptor: region.descriptor.number)
-        let file = FileRegion(
-            fileHandle: handle, readerIndex: Int(region.offset) + sent, endIndex: Int(region.offset) + region.count)
-        regions.append((region, timers.deadline(afterMilliseconds: 600_000)))
-        if !exchange(&areRegionsWatched, with: true) { later { $0.judgeRegions() } }
-        queue(.fileRegion(file)) { [self] in
-            _ = try? handle.takeDescriptorOwnership()
-            regions.removeFirst()
-        }
+        if sent < region.count { queue(.region(region.dropFirst(sent))) }
     }
 
-    /// Leaves something to the channel. `done` is called when it is sent, or never will be.
-    private func queue(_ data: IOData, done: @escaping () -> Void) {
-        guard let context else { return done() }
+    // MARK: What the socket does not take at once
+
+    private func queue(_ part: Part) {
+        guard context != nil else { return }
         needsFlush = true
         queuedCount += 1
-        context.write(NIOAny(data)).assumeIsolated().whenComplete { [self] result in
-            queuedCount -= 1
-            done()
-            if case .failure(let error as IOError) = result, error.errnoCode == EIO {
-                self.context?.pipeline.fireErrorCaught(error)
+        waiting.append(part)
+    }
+
+    private func letGo() {
+        (socket, gathered) = (nil, nil)
+        for case .bytes(_, let done) in exchange(&waiting, with: []) { done() }
+    }
+
+    /// Hands on what waits as long as the client takes it. The channel gets no files: it would wait for the disk for one connection
+    /// after the other, out of anybody's turn.
+    private func goOn() {
+        while !isPaused, let next = waiting.first, let context {
+            switch next {
+            case .bytes(var rest, let done):
+                if socket == nil, rest.readableBytes > pieceRoom, let piece = rest.readSlice(length: pieceRoom) {
+                    waiting[waiting.startIndex] = .bytes(rest, done: done)
+                    give(piece)
+                } else {
+                    waiting.removeFirst()
+                    give(rest, done: done)
+                }
+            case .region where socket != nil && unflushedByteCount > 0: flushChannel()
+            case .region(let region):
+                // The system's buffer keeps the line busy; what waits in the channel no budget knows of.
+                let unsent = try? context.channel.syncOptions?.getOption(.bufferedWritableBytes)
+                if unsent ?? 0 > 0 || isTurnOver { pause(context) } else { send(region, context) }
             }
+        }
+        if waiting.isEmpty { due = nil }
+    }
+
+    /// By sendfile, unless the bytes are encrypted on their way. If the socket is full, a piece tells when it is no longer.
+    private func send(_ region: StorageRegion, _ context: ChannelHandlerContext) {
+        let rest = region.dropFirst(socket?.send(region) ?? 0)
+        let count = min(rest.count, socket == nil ? pieceRoom : 8 << 10)
+        // A replica that has got another leader cuts its log.
+        guard let piece = rest.bytes(count) else {
+            isPaused = true
+            return context.pipeline.fireErrorCaught(IOError(errnoCode: EIO, reason: "pread"))
+        }
+        readByteCount += count
+        if count < rest.count {
+            waiting[waiting.startIndex] = .region(rest.dropFirst(count))
+            return give(piece)
+        }
+        waiting.removeFirst()
+        give(piece) {}
+    }
+
+    /// - Parameter done: nil unless it is the last piece of a write.
+    private func give(_ piece: ByteBuffer, done: (() -> Void)? = nil) {
+        guard let context else { return }
+        let promise = done.map { _ in context.eventLoop.makePromise(of: Void.self) }
+        promise?.futureResult.assumeIsolated().whenComplete { [self] _ in
+            queuedCount -= 1
+            done?()
             guard queuedCount == Self.mostQueued - 1, let context = self.context else { return }
             context.eventLoop.execute { [pipeline = context.pipeline] in pipeline.fireChannelWritabilityChanged() }
         }
+        unflushedByteCount += piece.readableBytes
+        context.write(NIOAny(piece), promise: promise)
+        // Only what is flushed is encrypted, and counts against the channel.
+        if pieceRoom <= 0 { flushChannel() }
+    }
+
+    private func flushChannel() {
+        unflushedByteCount = 0
+        context?.flush()
+    }
+
+    /// Goes on when the channel has sent what it has, and it is this owner's turn.
+    private func pause(_ context: ChannelHandlerContext) {
+        isPaused = true
+        due = due ?? timers.deadline(afterMilliseconds: 600_000)
+        if !exchange(&isWatched, with: true) { later { $0.judgeWaiting() } }
+        let resume: @Sendable () -> Void = { [bound = NIOLoopBound(self, eventLoop: context.eventLoop)] in
+            let writer = bound.value
+            (writer.isPaused, writer.needsFlush) = (false, true)
+            writer.flush()
+            if !writer.isPaused { writer.context?.pipeline.fireChannelWritabilityChanged() }
+        }
+        let sent = context.write(NIOAny(ByteBuffer()))
+        sent.whenSuccess { [turns, owner, timers, isTurnOver, loop = context.eventLoop] in
+            if isTurnOver { return turns.wait(of: owner, resume) }
+            // Not from within the channel's flush.
+            loop.execute { turns.runUnlessCrowded(of: owner, now: timers.now, resume) }
+        }
+        if isTurnOver { readByteCount = 0 }
+        flushChannel()
     }
 
     // MARK: What does not get on
@@ -164,9 +263,8 @@ final class ReplyWriter {
     }
 
     private func judgeUntaken() {
-        let waiting = try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)
-        let unread = context?.pipeline.syncOperations.outboundBufferedBytes()
-        switch untaken.judge(waiting: (waiting ?? 0) + (unread ?? 0)) {
+        let given = try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)
+        switch untaken.judge(waiting: waiting.reduce(given ?? 0) { $0 + $1.count }) {
         case .isDone: return
         case .isWatched:
             if let context { noteProgress(of: context.channel) }
@@ -175,10 +273,8 @@ final class ReplyWriter {
         }
     }
 
-    /// A replica that has got another leader cuts its log, and the channel would ask for the missing bytes without end.
-    private func judgeRegions() {
-        guard let (first, due) = regions.first else { return areRegionsWatched = false }
-        let last = StorageRegion(descriptor: first.descriptor, offset: first.offset + Int64(first.count) - 1, count: 1)
-        if last.bytes() == nil || timers.now() > due { close() } else { later { $0.judgeRegions() } }
+    private func judgeWaiting() {
+        guard let due, context != nil else { return isWatched = false }
+        if timers.now() > due { close() } else { later { $0.judgeWaiting() } }
     }
 }
