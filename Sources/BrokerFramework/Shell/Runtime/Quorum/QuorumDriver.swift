@@ -198,12 +198,12 @@ package final class QuorumDriver {
         let lacksRoom = (canWait || isGreedy) && reserve.isFull(after: Int64(byteCount))
         guard lacksRoom ? canWait || !isOperators() : !reserve.grows(for: partitionCount) else { return }
         // Another node may have room. If none has, elections would use the reserves up.
-        if let epoch = leaderEpoch, voters.count > 1, world.monotonicMilliseconds >= handsOverFrom {
+        if lacksRoom, let epoch = leaderEpoch, voters.count > 1, world.monotonicMilliseconds >= handsOverFrom {
             handsOverFrom = world.monotonicMilliseconds + 60_000
             do { try step(.resignationRequested(epoch: epoch)) } catch { fault = error }
         }
         throw LogError.noSpace(
-            StorageError(.noSpace, "the disk is too full for this change: make room, or delete a topic"))
+            StorageError(.noSpace, "the disk is too full, or too small, for this change: make room, or delete a topic"))
     }
 
     /// Makes these the voters; answers the offset after the record that says so. They count from now on.
