@@ -246,7 +246,7 @@ let testTargets: [Target] = [
         dependencies: values + [
             "BrokerMetadata", "BrokerController", "BrokerReplication", "BrokerCLibrary", "BrokerWorld",
             "BrokerCommitLog", "BrokerNetwork", "BrokerWire", "BrokerRuntime", "BrokerTestKit", "BrokerTesting",
-            "Authorizers", "Codecs", "DefaultPlugins", nioCore, nioPosix, logging, argumentParser,
+            "DefaultPlugins", nioCore, nioPosix, logging, argumentParser,
         ], path: "Tests/Simulation", swiftSettings: strict),
     tests("Simulation", ["BrokerModel", "BrokerTestKit"], resources: [.copy("Scenarios")]),
     tests(

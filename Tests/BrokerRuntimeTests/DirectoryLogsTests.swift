@@ -266,7 +266,7 @@ struct DirectoryLogsTests {
         logs.delete([Self.topic])
         for round in 1...2 as ClosedRange<UInt64> {
             #expect(throws: LogError.closed) { try log(logs, 0) }
-            logs.delete((0..<200_000).map { TopicImage(name: "o", id: id(round << 32 | $0), partitions: []) })
+            logs.delete((2 - round..<200_000).map { TopicImage(name: "o", id: id(round << 32 | $0), partitions: []) })
         }
         #expect(throws: LogError.closed) { try log(logs, 0) }
         logs.delete([TopicImage(name: "o", id: id(2), partitions: [])])

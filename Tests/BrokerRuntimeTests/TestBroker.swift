@@ -7,7 +7,6 @@ import BrokerRuntime
 import BrokerTestKit
 import BrokerWire
 import BrokerWorld
-import Codecs
 import DefaultPlugins
 import Logging
 import MemoryStorage
@@ -36,15 +35,10 @@ struct TestBroker {
         ]
         let set = try PluginSet(edits: DefaultPlugins().edits + plugins.flatMap(\.edits))
         let config = try BrokerConfig(layers: [own, settings], plugins: composition ?? set)
-        var plugins = BrokerPlugins(
-            codecs: BuiltInCodecs.all, authorizer: authorizer, storage: { [storage] _ throws(StorageError) in storage },
-            ephemeralStorage: { MemoryStorageBackend() }, policies: policies)
-        if composition != nil {
-            let own = plugins
-            plugins = try BrokerPlugins(config)
-            (plugins.storage, plugins.ephemeralStorage, plugins.policies) =
-                (own.storage, own.ephemeralStorage, own.policies)
-        }
+        var plugins = try BrokerPlugins(config)
+        (plugins.storage, plugins.policies) = ({ [storage] _ throws(StorageError) in storage }, policies)
+        if composition == nil { plugins.authorizer = authorizer }
+        if composition == nil, !isEphemeral { plugins.topicStorages = StorageProviders() }
         return try await Broker.start(
             config: config, plugins: plugins,
             isEphemeral: isEphemeral, formatsEmptyDirectories: true, world: world, hooks: hooks,

@@ -1,4 +1,3 @@
-import Authorizers
 import BrokerCommitLog
 import BrokerController
 import BrokerMetadata
@@ -10,7 +9,6 @@ import BrokerTestKit
 import BrokerTesting
 import BrokerWire
 import BrokerWorld
-import Codecs
 import Logging
 import NIOCore
 
@@ -430,11 +428,9 @@ final class ClusterLife {
         }
         node.starting = Task(executorPreference: executor) { [hooks, world] in
             do {
+                let config = try BrokerConfig(layers: [settings], plugins: ClusterLife.plugins)
                 let broker = try await Broker.start(
-                    config: try BrokerConfig(layers: [settings], plugins: ClusterLife.plugins),
-                    plugins: BrokerPlugins(
-                        codecs: BuiltInCodecs.all, authorizer: AllowAll(),
-                        storage: { _ throws(StorageError) in storage }, ephemeralStorage: { storage }),
+                    config: config, plugins: BrokerPlugins(config, on: storage),
                     isEphemeral: false, formatsEmptyDirectories: false, world: world, hooks: hooks,
                     logger: logger)
                 outcome.value = .success(broker)

@@ -1,4 +1,3 @@
-import Authorizers
 import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
@@ -7,7 +6,6 @@ import BrokerTestKit
 import BrokerTesting
 import BrokerWire
 import BrokerWorld
-import Codecs
 import DefaultPlugins
 import Logging
 import NIOCore
@@ -218,10 +216,7 @@ final class Life {
         hooks.timers = fate.slowTimers
         hooks.eventLoop = eventLoop
         return try await Broker.start(
-            config: try Self.config.get(),
-            plugins: BrokerPlugins(
-                codecs: BuiltInCodecs.all, authorizer: AllowAll(),
-                storage: { [storage] _ throws(StorageError) in storage }, ephemeralStorage: { [storage] in storage }),
+            config: try Self.config.get(), plugins: BrokerPlugins(Self.config.get(), on: storage),
             isEphemeral: false, formatsEmptyDirectories: true, world: fate.world, hooks: hooks,
             logger: Logger(label: "life") { _ in SwiftLogNoOpLogHandler() })
     }
@@ -304,5 +299,13 @@ final class Life {
     func makeDurable() {
         for slot in topics.indices { topics[slot]?.makeDurable() }
         for number in routing?.sent.keys.sorted() ?? [] { routing?.sent[number]?.isDurable = true }
+    }
+}
+
+extension BrokerPlugins {
+    /// With everything on one simulated disk, and the broker's own policies.
+    init(_ config: BrokerConfig, on disk: any StorageBackend) throws {
+        try self.init(config)
+        (storage, topicStorages, policies) = ({ _ throws(StorageError) in disk }, StorageProviders(), BrokerPolicies())
     }
 }

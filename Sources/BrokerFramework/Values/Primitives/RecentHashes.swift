@@ -13,6 +13,8 @@ package struct RecentHashes: Sendable {
         return new.insert(hash).inserted && !wasOld
     }
 
+    package func contains(_ hash: Int) -> Bool { new.contains(hash) || old.contains(hash) }
+
     /// Answers whether it was there.
     @discardableResult
     package mutating func remove(_ hash: Int) -> Bool { (new.remove(hash) ?? old.remove(hash)) != nil }

@@ -67,17 +67,16 @@ struct DevCommand: AsyncParsableCommand {
     @Option(help: "json for logs and errors in JSON, too.")
     var output = OutputFormat.text
 
-    @Option(help: "What to log: trace, debug, info, notice, warning, error or critical.")
-    var logLevel = "warning"
+    @Option(help: "What to log: trace, debug, info, notice, warning, error or critical.", transform: StartOptions.level)
+    var logLevel = Logger.Level.warning
 
     mutating func validate() throws {
         try StartOptions.check(port: port)
         guard (1...9).contains(nodes) else { throw ValidationError("--nodes must be from 1 to 9.") }
-        _ = try StartOptions.level(named: logLevel)
     }
 
     func run() async throws {
-        let logger = output.logger(level: try StartOptions.level(named: logLevel))
+        let logger = output.logger(level: logLevel)
         Machine.raiseOpenFileLimit()
         // A process that is gone before we look has been replaced by another already.
         let parent = outliveParent ? nil : getppid()

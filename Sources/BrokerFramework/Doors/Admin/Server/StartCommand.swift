@@ -32,7 +32,7 @@ struct StartCommand: AsyncParsableCommand {
 
     func run() async throws {
         let ephemeral = options.ephemeral
-        let logger = options.logFormat.logger(level: try StartOptions.level(named: options.logLevel))
+        let logger = options.logFormat.logger(level: options.logLevel)
         Machine.raiseOpenFileLimit()
         // The main thread's queue takes a descriptor when it begins, and the process ends if there is none: not once clients
         // may have taken them all.

@@ -30,13 +30,10 @@ struct StartOptions: ParsableArguments {
     @Option(help: "The form of the logs.")
     var logFormat = OutputFormat.text
 
-    @Option(help: "What to log: trace, debug, info, notice, warning, error or critical.")
-    var logLevel = "info"
+    @Option(help: "What to log: trace, debug, info, notice, warning, error or critical.", transform: level)
+    var logLevel = Logger.Level.info
 
-    mutating func validate() throws {
-        try Self.check(port: port)
-        _ = try Self.level(named: logLevel)
-    }
+    mutating func validate() throws { try Self.check(port: port) }
 
     static func check(port: Int?) throws {
         if let port, !(0...65535).contains(port) { throw ValidationError("--port must be from 0 to 65535.") }

@@ -53,12 +53,10 @@ extension AdminClient {
         before offsets: [TopicPartition: Offset]
     ) async throws(ClientError) -> [TopicPartition: Offset] {
         try await cluster.askLeaders(of: offsets.keys) { leader, partitions async throws(ClientError) in
-            let topics = Dictionary(grouping: partitions, by: \.topic).sorted { $0.key < $1.key }
             let request = DeleteRecordsRequest(
-                topics: topics.map { topic, partitions in
-                    .init(
-                        name: topic,
-                        partitions: partitions.map { .init(partitionIndex: $0.partition, offset: offsets[$0] ?? 0) })
+                topics: partitions.byTopic.map { topic, numbers in
+                    let offset = { offsets[TopicPartition(topic: topic, partition: $0)] ?? 0 }
+                    return .init(name: topic, partitions: numbers.map { .init(partitionIndex: $0, offset: offset($0)) })
                 }, timeoutMs: timeoutMilliseconds)
             var answers = PartitionAnswers<Offset>()
             for topic in try await leader.send(request).topics {
@@ -77,16 +75,14 @@ extension Cluster {
         of partitions: [TopicPartition], at specs: [TopicPartition: OffsetSpec], _ isolation: IsolationLevel,
         from leader: BrokerConnection
     ) async throws(ClientError) -> PartitionAnswers<ListedOffset> {
-        let topics = Dictionary(grouping: partitions, by: \.topic).sorted { $0.key < $1.key }
         let request = ListOffsetsRequest(
             replicaID: -1, isolationLevel: isolation.rawValue,
-            topics: topics.map { topic, partitions in
+            topics: partitions.byTopic.map { topic, numbers in
                 .init(
                     name: topic,
-                    partitions: partitions.map {
-                        .init(
-                            partitionIndex: $0.partition, currentLeaderEpoch: -1,
-                            timestamp: (specs[$0] ?? .latest).code)
+                    partitions: numbers.map {
+                        let spec = specs[TopicPartition(topic: topic, partition: $0)] ?? .latest
+                        return .init(partitionIndex: $0, currentLeaderEpoch: -1, timestamp: spec.code)
                     })
             }, timeoutMs: configuration.toldTimeoutMilliseconds)
         var oldest: Int16 = isolation == .readCommitted ? 2 : 1

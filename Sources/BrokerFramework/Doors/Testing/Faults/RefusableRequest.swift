@@ -23,16 +23,14 @@ protocol TopicwiseRequest: RefusableRequest, TopicalRequest {
 }
 
 /// Where a request has its topics, and its answer what became of them.
-struct TopicPaths<Request: WireRequest, Topic, TopicAnswer> {
-    let topics: WritableKeyPath<Request, [Topic]>
-    let name: KeyPath<Topic, String>
-    /// Nil if the API knows topics by name only.
-    var id: KeyPath<Topic, TopicID>?
-    let answers: WritableKeyPath<Request.Response, [TopicAnswer]>
+struct TopicPaths<Request: WireRequest, Topic, TopicAnswer>: Sendable {
+    let topics: any WritableKeyPath<Request, [Topic]> & Sendable
+    let name: @Sendable (Topic) -> String
+    /// Zero if the API knows topics by name only.
+    var id: @Sendable (Topic) -> TopicID = { _ in .zero }
+    let answers: any WritableKeyPath<Request.Response, [TopicAnswer]> & Sendable
 
-    func matches(_ topic: Topic, _ matching: TopicMatch) -> Bool {
-        matching(topic[keyPath: name], id.map { topic[keyPath: $0] } ?? .zero)
-    }
+    func matches(_ topic: Topic, _ matching: TopicMatch) -> Bool { matching(name(topic), id(topic)) }
 }
 
 /// A request that changes nothing, so that it can be handled first, and its answer turned into an error. What it is about

@@ -100,7 +100,12 @@ public final class Broker: Sendable {
         world: World, hooks: BrokerHooks, logger: Logger
     ) async throws -> Broker {
         var assembly = BrokerAssembly(config: config, plugins: plugins, world: world, hooks: hooks, logger: logger)
-        return try await assembly.start(isEphemeral: isEphemeral, formatsEmptyDirectories: formatsEmptyDirectories)
+        do {
+            return try await assembly.start(isEphemeral: isEphemeral, formatsEmptyDirectories: formatsEmptyDirectories)
+        } catch {
+            await assembly.shutdown.run()
+            throw error
+        }
     }
 
     /// Whether the cluster goes on without it, so that it is to be ended: its copy of the metadata has failed, or another process has

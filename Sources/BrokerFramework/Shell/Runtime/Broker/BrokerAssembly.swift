@@ -18,17 +18,8 @@ struct BrokerAssembly {
     let logger: Logger
     var shutdown = Shutdown()
 
-    /// - Throws: everything that was begun is ended again then, and the directories left in order.
+    /// - Throws: `shutdown` ends what was begun then, and leaves the directories in order.
     mutating func start(isEphemeral: Bool, formatsEmptyDirectories: Bool) async throws -> Broker {
-        do {
-            return try await assemble(isEphemeral: isEphemeral, formatsEmptyDirectories: formatsEmptyDirectories)
-        } catch {
-            await shutdown.run()
-            throw error
-        }
-    }
-
-    private mutating func assemble(isEphemeral: Bool, formatsEmptyDirectories: Bool) async throws -> Broker {
         let operations = Operations(world: world)
         let door = try await OperationsServer.start(operations, config: config, tls: plugins.tls, logger: logger)
         shutdown.add { await door?.stop() }

@@ -24,7 +24,7 @@ struct BrokerDirectory {
         let path = config.logDirectories[0]
         let backend: any StorageBackend
         do throws(StorageError) {
-            backend = isEphemeral ? try plugins.ephemeralStorage() : try plugins.storage(path)
+            backend = isEphemeral ? try plugins.topicStorages.open("memory", at: "") : try plugins.storage(path)
         } catch { throw BrokerStartError("The log directory \(path) cannot be used: \(error)") }
         let containment = PluginContainment(
             world: world, logger: logger,

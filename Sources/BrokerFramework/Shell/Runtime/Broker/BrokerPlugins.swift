@@ -20,8 +20,6 @@ public struct BrokerPlugins: Sendable {
     public var storage: @Sendable (String) throws(StorageError) -> any StorageBackend
     /// What topics can choose in place of the broker's own storage, by name.
     public var topicStorages = StorageProviders()
-    /// Makes the storage of a broker that keeps nothing when it ends.
-    public var ephemeralStorage: @Sendable () throws(StorageError) -> any StorageBackend
     /// What rules beside them.
     public var policies: BrokerPolicies
     /// What could not be made and is not served, in words for the log and the broker's health.
@@ -29,19 +27,6 @@ public struct BrokerPlugins: Sendable {
     /// What they count and measure themselves.
     let metrics = PluginMetrics()
     private var tasks: [PluginTask] = []
-
-    public init(
-        codecs: [any CompressionCodec], authorizer: any Authorizer,
-        storage: @escaping @Sendable (String) throws(StorageError) -> any StorageBackend,
-        ephemeralStorage: @escaping @Sendable () throws(StorageError) -> any StorageBackend,
-        policies: BrokerPolicies = BrokerPolicies()
-    ) {
-        self.codecs = codecs
-        self.authorizer = authorizer
-        self.storage = storage
-        self.ephemeralStorage = ephemeralStorage
-        self.policies = policies
-    }
 
     /// Those that `config` chooses among the plug-ins it knows.
     ///
@@ -91,18 +76,9 @@ public struct BrokerPlugins: Sendable {
                 throw .reject(
                     "This broker was assembled without a storage backend: Use(FileStorage.self), for example.")
             }
-            let storages = StorageProviders(plugins, context: { context(.storage, $0) }, lookup: lookup)
-            topicStorages = storages
-            let provider = try storages.provider(named: chosenStorage.name)
+            topicStorages = StorageProviders(plugins, context: { context(.storage, $0) }, lookup: lookup)
+            let provider = try topicStorages.provider(named: chosenStorage.name)
             storage = { directory throws(StorageError) in try provider.open(directory) }
-            ephemeralStorage = { () throws(StorageError) in
-                guard plugins[.storage, "memory"] != nil else {
-                    throw StorageError(
-                        .notFound,
-                        "This broker was assembled without a storage backend named 'memory', which --ephemeral needs.")
-                }
-                return try storages.open("memory", at: "")
-            }
         } catch { throw BrokerStartError(error.message) }
         let all: [any Sendable] = [authorizer] + policies.all + codecs + mechanisms.values.map { $0 as any Sendable }
         tasks = (all + (tls.map { [$0] } ?? [])).compactMap { PluginTask(of: $0) }

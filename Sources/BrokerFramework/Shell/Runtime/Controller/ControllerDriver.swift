@@ -15,7 +15,6 @@ internal import Synchronization
 ///
 /// Safe on any thread.
 package final class ControllerDriver: Sendable {
-    private let eventLoop: any EventLoop
     private let controller: NIOLoopBound<QuorumController>
     private let status: ControllerStatus
     /// No change is taken that came earlier: its sender may have logged in by a password that was revoked. In monotonic nanoseconds.
@@ -30,13 +29,12 @@ package final class ControllerDriver: Sendable {
 
     /// Must be called on the controller's event loop, whose thread may block and is the controller's alone.
     init(_ controller: QuorumController) {
-        eventLoop = controller.eventLoop
         channel = controller.channel
         timers = controller.timers
         settings = controller.settings
         world = controller.world
         status = controller.status
-        self.controller = NIOLoopBound(controller, eventLoop: eventLoop)
+        self.controller = controller.bound
     }
 
     /// Loads what is committed, and sends the first requests; a sole voter leads when this returns. On its event loop.
@@ -135,7 +133,7 @@ package final class ControllerDriver: Sendable {
             }
             controller.value.process(command, context, TopicPolicyReview.Verdicts(), then)
         }
-        guard let client = context.client else { return eventLoop.execute { work(then: then) } }
+        guard let client = context.client else { return controller.execute { _ in work(then: then) } }
         guard context.isLarge else {
             let name = "\(Command.apiKey.rawValue) \(line) \(client.owner)"
             return turns.hand({ work(then: then) }, of: name, now: timers.now, to: inTurn)
@@ -157,9 +155,7 @@ package final class ControllerDriver: Sendable {
         }
     }
 
-    @Sendable private func inTurn(_ work: @escaping TurnsByName.Work) {
-        eventLoop.execute { [controller] in controller.value.inTurn(work) }
-    }
+    @Sendable private func inTurn(_ work: @escaping TurnsByName.Work) { controller.execute { $0.inTurn(work) } }
 
     private func submit<Command: ControllerCommand>(
         _ command: Command, for context: ControllerRequestContext, by deadline: Int64, _ channel: ControllerChannel,
@@ -169,11 +165,11 @@ package final class ControllerDriver: Sendable {
             guard case .failure(let error) = result, error.code == .notController, standing != .stopped else {
                 return then(result)
             }
-            eventLoop.execute { [self] in
-                guard !controller.value.isAlone || standing == .active else { return then(result) }
+            controller.execute { [self] controller in
+                guard !controller.isAlone || standing == .active else { return then(result) }
                 // A deletion is repeated only when this node would know that its topic is another by now.
                 let maySend = Command.apiKey != .deleteTopics || (isRepeat ? isInformed : self.leader >= 0)
-                let leader = maySend ? controller.value.leader : nil
+                let leader = maySend ? controller.leader : nil
                 channel.send(command, for: context, to: leader) { [self] answer in
                     if let answer { return then(.success(answer)) }
                     guard standing != .stopped else { return then(.failure(Self.noController)) }
@@ -189,15 +185,15 @@ package final class ControllerDriver: Sendable {
 
     /// The process of a broker has ended.
     package func isGone(_ life: BrokerWatch.Life) {
-        eventLoop.execute { [controller] in
-            controller.value.tell { try $0.step(.nodeIsGone(life.broker)) }
-            controller.value.fence([life])
+        controller.execute {
+            $0.tell { try $0.step(.nodeIsGone(life.broker)) }
+            $0.fence([life])
         }
     }
 
     /// Calls `then` soon, on the controller's thread, with how the metadata quorum stands.
     package func describeQuorum(then: @escaping @Sendable (QuorumStatus) -> Void) {
-        eventLoop.execute { [controller] in then(controller.value.quorum.status) }
+        controller.execute { then($0.quorum.status) }
     }
 
     /// Asks the active controller something, where that is another node.
@@ -207,17 +203,17 @@ package final class ControllerDriver: Sendable {
         _ request: Request, for payer: (any Payer)?, then: @escaping @Sendable (Request.Response?) -> Void
     ) {
         guard let channel else { return then(nil) }
-        eventLoop.execute { [controller] in channel.ask(request, of: controller.value.leader, for: payer, then: then) }
+        controller.execute { channel.ask(request, of: $0.leader, for: payer, then: then) }
     }
 
     /// Takes what another replica of the metadata log asks. `reply` is called at most once, on the controller's thread.
     package func received(_ request: RaftRequest, reply: @escaping @Sendable (QuorumReply) -> Void) {
-        eventLoop.execute { [controller] in controller.value.tell { try $0.received(request, reply: reply) } }
+        controller.execute { $0.tell { try $0.received(request, reply: reply) } }
     }
 
     /// Takes the answer to a request to another replica, or why there is none.
     package func answered(_ correlation: CorrelationID, _ answer: Result<QuorumReply, QuorumPeerFailure>) {
-        eventLoop.execute { [controller] in controller.value.tell { try $0.answered(correlation, answer) } }
+        controller.execute { $0.tell { try $0.answered(correlation, answer) } }
     }
 
     /// Returns once everyone on this node has heard of all that was committed, or throws when its task is cancelled. Says from time to
@@ -237,20 +233,24 @@ package final class ControllerDriver: Sendable {
         defer { reminder.cancel() }
         let error = await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
-                eventLoop.execute { [controller] in controller.value.join { continuation.resume(returning: $0) } }
+                controller.execute { $0.join { continuation.resume(returning: $0) } }
                 // The handler may have come before that.
-                if Task.isCancelled { eventLoop.execute { [controller] in controller.value.endJoining() } }
+                if Task.isCancelled { controller.execute { $0.endJoining() } }
             }
         } onCancel: {
-            eventLoop.execute { [controller] in controller.value.endJoining() }
+            controller.execute { $0.endJoining() }
         }
         if let error { throw error }
     }
 
     /// Takes no more decisions, hands the lead over, and leaves the metadata log in order.
     package func stop() async {
-        await told { tell in eventLoop.execute { [controller] in controller.value.stop { tell(()) } } }
+        await told { tell in controller.execute { $0.stop { tell(()) } } }
     }
+}
+
+extension NIOLoopBound<QuorumController> {
+    func execute(_ work: @escaping @Sendable (QuorumController) -> Void) { eventLoop.execute { work(value) } }
 }
 
 extension Result where Success: TopLevelErrorResponse {

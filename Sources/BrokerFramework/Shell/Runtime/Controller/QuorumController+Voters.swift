@@ -13,14 +13,13 @@ extension QuorumController {
         _ voter: VoterClaim, at endpoint: Endpoint, _ channel: ControllerChannel,
         then: @escaping @Sendable (QuorumController, Bool) -> Void
     ) {
-        let bound = NIOLoopBound(self, eventLoop: eventLoop)
         let vote = BrokerConsensus.VoteRequest(
             clusterID: settings.clusterID, voterID: voter.id, voterDirectoryID: voter.directoryID,
             candidate: ReplicaKey(id: settings.config.nodeID, directoryID: .zero),
             epoch: quorum.status.description.leader.epoch,
             logEnd: OffsetAndEpoch(offset: 0, epoch: 0), isPreVote: true)
-        channel.find(endpoint.host, endpoint.port, asking: BrokerWire.VoteRequest(vote)) { isThere in
-            bound.eventLoop.execute { then(bound.value, isThere) }
+        channel.find(endpoint.host, endpoint.port, asking: BrokerWire.VoteRequest(vote)) { [bound] isThere in
+            bound.execute { then($0, isThere) }
         }
     }
 

@@ -77,6 +77,9 @@ final class QuorumController {
 
     func now() -> Int64 { world.monotonicMilliseconds }
 
+    /// The way back to it from other threads.
+    var bound: NIOLoopBound<QuorumController> { NIOLoopBound(self, eventLoop: eventLoop) }
+
     /// Comes back with what this node has. A sole voter leads when this returns.
     func start() throws {
         try quorum.step(.started)
@@ -179,8 +182,7 @@ final class QuorumController {
         guard !isStopped,
             let deadline = [quorum.replica.nextDeadline, active?.nextDeadline].compactMap(\.self).min()
         else { return }
-        let bound = NIOLoopBound(self, eventLoop: eventLoop)
-        timer = timers.schedule(at: deadline * 1_000_000) { bound.eventLoop.execute { bound.value.tick() } }
+        timer = timers.schedule(at: deadline * 1_000_000) { [bound] in bound.execute { $0.tick() } }
     }
 
     private func tick() {
@@ -264,10 +266,9 @@ final class QuorumController {
 
     private func writeSnapshotIfDue() {
         guard !metadata.isInTransaction, let draft = quorum.beginSnapshotIfDue(of: metadata.image) else { return }
-        let bound = NIOLoopBound(self, eventLoop: eventLoop)
-        workers.run {
+        workers.run { [bound] in
             let encoded = Result(catching: draft.encode)
-            bound.eventLoop.execute { bound.value.finishSnapshot(draft.id, encoded) }
+            bound.execute { $0.finishSnapshot(draft.id, encoded) }
         }
     }
 
@@ -391,12 +392,10 @@ final class QuorumController {
             return conclude(command, decide(), context, verdicts, then)
         }
         // The quorum would depose a leader that is silent for so long.
-        let (bound, basis) = (NIOLoopBound(self, eventLoop: eventLoop), decided)
         isDecidingAside = true
-        workers.run {
+        workers.run { [bound, basis = decided] in
             let outcome = decide()
-            bound.eventLoop.execute {
-                let controller = bound.value
+            bound.execute { controller in
                 controller.isDecidingAside = false
                 controller.turns.prepend {
                     let now = controller.decided
@@ -426,14 +425,11 @@ final class QuorumController {
     ) {
         let (decision, unjudged) = outcome
         if let client = context.client, let active, !unjudged.isEmpty {
-            let bound = NIOLoopBound(self, eventLoop: eventLoop)
             return policyReview.judge(unjudged, defaults: active.controller.topicDefaults, for: client, after: verdicts)
-            { result in
+            { [bound] result in
                 switch result {
                 case .success(let verdicts):
-                    bound.eventLoop.execute {
-                        bound.value.inTurn { bound.value.process(command, context, verdicts, then) }
-                    }
+                    bound.execute { $0.inTurn { bound.value.process(command, context, verdicts, then) } }
                 case .failure(let error): then(.failure(error))
                 }
             }

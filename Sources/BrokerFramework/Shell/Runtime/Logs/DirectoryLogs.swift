@@ -2,6 +2,7 @@ package import BrokerCommitLog
 package import BrokerMetadata
 package import BrokerModel
 package import BrokerPluginAPI
+internal import BrokerPrimitives
 package import BrokerWorld
 package import Logging
 internal import Synchronization
@@ -49,8 +50,8 @@ package final class DirectoryLogs: Sendable {
         var turns: [TopicPartition: (turn: Turn, userCount: Int)] = [:]
         /// Names of which the checkpoints on the disk still tell something, though the log that it is about is gone.
         var outdated: Set<TopicPartition> = []
-        /// Whoever still asks for one of these comes too late: the last ones, and the 200,000 before them.
-        var deletedTopics: [Set<TopicID>] = [[]]
+        /// Whoever still asks for one of these comes too late.
+        var deletedTopics = RecentHashes(capacity: 200_000)
         /// The policies that the checkpoints on the disk tell of.
         var checkpointedPolicies: Set<String> = []
         /// Whether the checkpoints tell what a start must not believe: that policies have judged what they are to judge anew, or that a
@@ -67,7 +68,7 @@ package final class DirectoryLogs: Sendable {
         /// No log is opened any more.
         var isClosed = false
 
-        func isDeleted(_ topic: TopicID) -> Bool { deletedTopics.contains { $0.contains(topic) } }
+        func isDeleted(_ topic: TopicID) -> Bool { deletedTopics.contains(topic.hashValue) }
     }
 
     /// A lock that is held over I/O.
@@ -215,10 +216,7 @@ package final class DirectoryLogs: Sendable {
     ///
     /// - Parameter partitions: those that have moved to other brokers; nil if the topics were deleted.
     package func delete(_ topics: [TopicImage], only partitions: [PartitionIndex]? = nil) {
-        state.withLock { state in
-            if state.deletedTopics[0].count >= 200_000 { state.deletedTopics = [[], state.deletedTopics[0]] }
-            if partitions == nil { state.deletedTopics[0].formUnion(topics.map(\.id)) }
-        }
+        if partitions == nil { state.withLock { for topic in topics { $0.deletedTopics.insert(topic.id.hashValue) } } }
         var hadLogs = false
         // On a slow volume the broker would be given up meanwhile.
         let end = world.monotonicMilliseconds + 500
