@@ -4,7 +4,7 @@ import BrokerModel
 import BrokerPrimitives
 
 /// `cleanup explain`.
-struct ExplainCleanupCommand: AsyncParsableCommand {
+struct ExplainCleanupCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "explain", abstract: "Show which policy keeps or removes a record, when, and why.",
         discussion: """
@@ -22,7 +22,6 @@ struct ExplainCleanupCommand: AsyncParsableCommand {
     @Option(name: [.short, .long], help: "The record's offset.")
     var offset: Offset
     @OptionGroup var tried: TriedConfigs
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

@@ -4,7 +4,7 @@ import BrokerModel
 import BrokerPrimitives
 
 /// `cleanup plan`.
-struct PlanCleanupCommand: AsyncParsableCommand {
+struct PlanCleanupCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "plan", abstract: "Show what the next cleaning would remove, and touch nothing.",
         discussion: """
@@ -20,8 +20,6 @@ struct PlanCleanupCommand: AsyncParsableCommand {
 
     @OptionGroup var partitions: ChosenPartitions
     @OptionGroup var tried: TriedConfigs
-    @Option(help: "How to answer: text, or json with a line for each partition and policy.")
-    var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

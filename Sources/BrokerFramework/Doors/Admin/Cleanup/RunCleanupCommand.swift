@@ -4,7 +4,7 @@ import BrokerModel
 import BrokerPrimitives
 
 /// `cleanup run`.
-struct RunCleanupCommand: AsyncParsableCommand {
+struct RunCleanupCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "run", abstract: "Clean now what 'cleanup plan' shows, partition by partition.",
         discussion: """
@@ -17,8 +17,6 @@ struct RunCleanupCommand: AsyncParsableCommand {
             """)
 
     @OptionGroup var partitions: ChosenPartitions
-    @Option(help: "How to answer: text, or json with a line for each partition.")
-    var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     /// Cleaning reads a partition twice and writes it once.

@@ -5,7 +5,7 @@ import BrokerPrimitives
 import BrokerWire
 
 /// `cluster describe`.
-struct DescribeClusterCommand: AsyncParsableCommand {
+struct DescribeClusterCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "describe",
         abstract: "Show the cluster's id, brokers, quorum and features, and what lacks replicas.",
@@ -27,7 +27,6 @@ struct DescribeClusterCommand: AsyncParsableCommand {
             "Wait until all replicas of the topics that you may describe are in sync and all voters are there, as long as --timeout says."
     )
     var untilInSync = false
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

@@ -4,7 +4,7 @@ import BrokerModel
 import BrokerPrimitives
 
 /// `cluster drain`: makes a broker one that can go.
-struct DrainCommand: AsyncParsableCommand {
+struct DrainCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "drain", abstract: "Move everything that a node has to the others, its vote included.",
         discussion: """
@@ -21,7 +21,6 @@ struct DrainCommand: AsyncParsableCommand {
     var nodes: [Int32]
     @Flag(help: "Only show what would move.")
     var dryRun = false
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

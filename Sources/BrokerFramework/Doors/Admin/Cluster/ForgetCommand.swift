@@ -3,7 +3,7 @@ import BrokerClient
 import BrokerModel
 
 /// `cluster forget`: a node that has gone for good counts no more.
-struct ForgetCommand: AsyncParsableCommand {
+struct ForgetCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "forget", abstract: "Count on a node that has gone for good no more.",
         discussion: """
@@ -18,7 +18,6 @@ struct ForgetCommand: AsyncParsableCommand {
 
     @Argument(help: "The node.", completion: .custom(Candidates.brokers))
     var node: Int32
-    @OptionGroup var answer: NoAnswer
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

@@ -4,7 +4,7 @@ import BrokerModel
 import BrokerPrimitives
 
 /// `log-dirs`: what partitions take on the brokers' disks.
-struct LogDirsCommand: AsyncParsableCommand {
+struct LogDirsCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "log-dirs", abstract: "Show how much room topics take in the brokers' log directories.",
         discussion: """
@@ -28,8 +28,6 @@ struct LogDirsCommand: AsyncParsableCommand {
     var partitions = false
     @Flag(help: "With --partitions, show the empty ones, too.")
     var all = false
-    @Option(help: "How to answer: text, or json with a line for each directory.")
-    var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

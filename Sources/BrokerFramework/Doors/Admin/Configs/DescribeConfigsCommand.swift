@@ -4,7 +4,7 @@ import BrokerPluginAPI
 import BrokerPrimitives
 
 /// `configs describe`.
-struct DescribeConfigsCommand: AsyncParsableCommand {
+struct DescribeConfigsCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "describe", abstract: "Show configuration values, where they come from, and what they mean.",
         discussion: """
@@ -27,7 +27,6 @@ struct DescribeConfigsCommand: AsyncParsableCommand {
     var overrides = false
     @Flag(name: [.short, .long], help: "Also show documentation, type and every place that has a value.")
     var verbose = false
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

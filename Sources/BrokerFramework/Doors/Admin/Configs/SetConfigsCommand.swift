@@ -78,7 +78,6 @@ struct ConfigChangeOptions: ParsableArguments {
     @OptionGroup(title: "Whose") var target: ConfigTarget
     @Flag(help: "Only find out whether it could be done.")
     var dryRun = false
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     /// Makes the changes, and says so.
@@ -97,7 +96,7 @@ struct ConfigChangeOptions: ParsableArguments {
             }
         }
         let keys = changes.keys.sorted()
-        output.line(
+        connection.output.line(
             "\(target.title): \(keys.joined(separator: ", ")) \(dryRun ? "could be \(verb)" : verb).",
             json: ["resource": target.json, verb: keys, "changed": !dryRun])
     }

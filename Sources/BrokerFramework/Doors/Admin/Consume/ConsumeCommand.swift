@@ -6,7 +6,7 @@ import NIOCore
 import Synchronization
 
 /// `consume`: writes a topic's records to standard output.
-struct ConsumeCommand: AsyncParsableCommand {
+struct ConsumeCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "consume", abstract: "Read records of a topic.",
         discussion: """
@@ -92,8 +92,6 @@ struct ConsumeCommand: AsyncParsableCommand {
             "How the group shares out partitions: range, roundrobin, sticky or cooperative-sticky; may be repeated, the most wanted one first. All members need one in common; Kafka's clients know range and cooperative-sticky.",
             valueName: "name"))
     var assignor: [AssignorName] = []
-    @Option(help: "How to write records: text, or json for a line each that 'produce --input json' reads.")
-    var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     var isolation: IsolationLevel { committed ? .readCommitted : .readUncommitted }

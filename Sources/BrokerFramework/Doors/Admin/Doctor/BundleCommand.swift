@@ -7,7 +7,7 @@ import BrokerWorld
 import NIOCore
 
 /// `broker bundle`: what a bug report needs.
-struct BundleCommand: AsyncParsableCommand {
+struct BundleCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "bundle", abstract: "Gather what a bug report needs, without secrets.",
         discussion: """
@@ -31,7 +31,6 @@ struct BundleCommand: AsyncParsableCommand {
             "Where the broker serves metrics and health. (default: where its file says, or localhost:9644)",
             valueName: "host:port"))
     var http: String?
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     private static let questions = [

@@ -6,7 +6,7 @@ import BrokerPrimitives
 import NIOCore
 
 /// `explain route`.
-struct ExplainRouteCommand: AsyncParsableCommand {
+struct ExplainRouteCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "route", abstract: "Show the partition of a key, and the reason.",
         discussion: """
@@ -44,7 +44,6 @@ struct ExplainRouteCommand: AsyncParsableCommand {
         help: ArgumentHelp("An option to try. May be repeated.", valueName: "key=value"),
         completion: .custom(Candidates.partitionerOptions))
     var config: [KeyValue] = []
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {

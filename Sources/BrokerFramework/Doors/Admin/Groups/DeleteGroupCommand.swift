@@ -3,7 +3,7 @@ import BrokerClient
 import BrokerPrimitives
 
 /// `groups delete`.
-struct DeleteGroupCommand: AsyncParsableCommand {
+struct DeleteGroupCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete", abstract: "Delete groups and what they have committed.",
         discussion: """
@@ -18,13 +18,12 @@ struct DeleteGroupCommand: AsyncParsableCommand {
     var names: [String]
     @Flag(help: "Accept groups that are not there.")
     var ifExists = false
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
         try await connection.withAdmin { admin in
             let results = await admin.deleteGroups(names)
-            var report = ChangeReport("deleted", output, connection)
+            var report = ChangeReport("deleted", connection)
             for (name, result) in zip(names, results) {
                 switch result {
                 case .success: report.add(["group": name], isDone: true, "Deleted group '\(name)'.")

@@ -4,7 +4,7 @@ import BrokerModel
 import BrokerPrimitives
 
 /// `groups delete-offsets`.
-struct DeleteOffsetsCommand: AsyncParsableCommand {
+struct DeleteOffsetsCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete-offsets", abstract: "Forget what a group has committed for topics.",
         discussion: """
@@ -23,7 +23,6 @@ struct DeleteOffsetsCommand: AsyncParsableCommand {
         help: ArgumentHelp("A topic, or some of its partitions; may be repeated.", valueName: "topic[:partition,…]"),
         completion: .custom(Candidates.topics))
     var topic: [TopicSelection]
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
@@ -44,7 +43,7 @@ struct DeleteOffsetsCommand: AsyncParsableCommand {
                     advice: "See what it has with 'broker groups describe'.")
             }
             let results = try await admin.deleteGroupOffsets(group, of: partitions)
-            var report = ChangeReport("deleted", output, connection)
+            var report = ChangeReport("deleted", connection)
             // Members subscribe to a topic, not to its partitions.
             var refusedTopics: Set<String> = []
             for partition in partitions {

@@ -4,7 +4,7 @@ import BrokerModel
 import BrokerPrimitives
 
 /// `groups describe`.
-struct DescribeGroupCommand: AsyncParsableCommand {
+struct DescribeGroupCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "describe", abstract: "Describe a group: state, lag of each partition, members.",
         discussion: """
@@ -23,7 +23,6 @@ struct DescribeGroupCommand: AsyncParsableCommand {
     var names: [String] = []
     @Flag(help: "Describe every group.")
     var all = false
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {

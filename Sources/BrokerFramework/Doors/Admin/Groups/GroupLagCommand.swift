@@ -5,7 +5,7 @@ import BrokerPrimitives
 import BrokerWorld
 
 /// `groups lag`.
-struct GroupLagCommand: AsyncParsableCommand {
+struct GroupLagCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "lag", abstract: "Tell how far groups are behind, and whether they catch up.",
         discussion: """
@@ -27,7 +27,6 @@ struct GroupLagCommand: AsyncParsableCommand {
 
     @Argument(help: "The groups' names; all groups if none is given.", completion: .custom(Candidates.groups))
     var names: [String] = []
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     /// What is known of a group by now.

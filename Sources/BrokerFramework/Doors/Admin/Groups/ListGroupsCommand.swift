@@ -3,7 +3,7 @@ import BrokerClient
 import BrokerPrimitives
 
 /// `groups list`.
-struct ListGroupsCommand: AsyncParsableCommand {
+struct ListGroupsCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List groups.",
         discussion: """
@@ -18,7 +18,6 @@ struct ListGroupsCommand: AsyncParsableCommand {
     var state: [String] = []
     @Option(help: "Only groups of this type: classic, consumer, share or streams; may be repeated.")
     var type: [String] = []
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

@@ -5,7 +5,7 @@ import BrokerPrimitives
 import BrokerWorld
 
 /// `groups reset-offsets`.
-struct ResetOffsetsCommand: AsyncParsableCommand {
+struct ResetOffsetsCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "reset-offsets", abstract: "Have a group read again, or skip.",
         discussion: """
@@ -55,7 +55,6 @@ struct ResetOffsetsCommand: AsyncParsableCommand {
 
     @Flag(help: "Do it. Without this flag nothing is changed.")
     var execute = false
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     private var goals: [OffsetGoal] {

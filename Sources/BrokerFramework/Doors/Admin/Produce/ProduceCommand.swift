@@ -6,7 +6,7 @@ import BrokerPrimitives
 import NIOCore
 
 /// `produce`: writes records from standard input to a topic.
-struct ProduceCommand: AsyncParsableCommand {
+struct ProduceCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "produce", abstract: "Write records to a topic, one per line of standard input.",
         discussion: """
@@ -18,7 +18,8 @@ struct ProduceCommand: AsyncParsableCommand {
             Records with the same key go to the same partition, in order. Delivery is \
             idempotent: a record is written once, however often the connection fails on the way. \
             Control-C delivers what was read and ends with exit code 130. A line may have 64 MiB; how \
-            large a record may be is for the topic's max.message.bytes to say.
+            large a record may be is for the topic's max.message.bytes to say. At the end a summary goes to \
+            standard error; with --output json each record gets a line.
 
             EXAMPLES
               echo hello | broker produce greetings
@@ -80,8 +81,6 @@ struct ProduceCommand: AsyncParsableCommand {
             "How partitions are chosen; the topic's own partitioner if left out. See 'broker plugins list'.",
             valueName: "name"), completion: .custom(Candidates.partitioners))
     var partitioner: String?
-    @Option(help: "How to answer: text (a summary on standard error) or json (a line per record).")
-    var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {

@@ -24,7 +24,7 @@ struct ReassignCommand: AsyncParsableCommand {
 }
 
 /// `reassign plan`.
-struct PlanReassignmentCommand: AsyncParsableCommand {
+struct PlanReassignmentCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "plan", abstract: "Show where partitions should be, and what it costs to bring them there.")
 
@@ -38,7 +38,6 @@ struct PlanReassignmentCommand: AsyncParsableCommand {
     var replicationFactor: Int?
     @Option(help: "A file for 'broker reassign apply', in the form of kafka-reassign-partitions.", completion: .file())
     var out: String?
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {
@@ -63,7 +62,7 @@ struct PlanReassignmentCommand: AsyncParsableCommand {
 }
 
 /// `reassign apply`.
-struct ApplyReassignmentCommand: AsyncParsableCommand {
+struct ApplyReassignmentCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "apply", abstract: "Begin to move partitions to where a plan wants them.")
 
@@ -75,7 +74,6 @@ struct ApplyReassignmentCommand: AsyncParsableCommand {
         help: ArgumentHelp(
             "How much each broker may copy in a second, so that clients go on undisturbed.", valueName: "50MB"))
     var throttle: String?
-    @OptionGroup var answer: NoAnswer
     @OptionGroup var connection: ConnectionOptions
 
     private var rate: Int64? { throttle.flatMap(HumanUnits.rate) }
@@ -113,11 +111,10 @@ struct ApplyReassignmentCommand: AsyncParsableCommand {
 }
 
 /// `reassign unthrottle`.
-struct UnthrottleCommand: AsyncParsableCommand {
+struct UnthrottleCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "unthrottle", abstract: "Let replicas be copied as fast as they can be.")
 
-    @OptionGroup var answer: NoAnswer
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
@@ -129,13 +126,12 @@ struct UnthrottleCommand: AsyncParsableCommand {
 }
 
 /// `reassign status`.
-struct ReassignmentStatusCommand: AsyncParsableCommand {
+struct ReassignmentStatusCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Show which partitions are on their way, and how far.")
 
     @Flag(help: "Return when everything is there.")
     var watch = false
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
@@ -152,13 +148,12 @@ struct ReassignmentStatusCommand: AsyncParsableCommand {
 }
 
 /// `reassign cancel`.
-struct CancelReassignmentCommand: AsyncParsableCommand {
+struct CancelReassignmentCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "cancel", abstract: "Leave partitions that are on their way where they were.")
 
     @Argument(help: "The topics; all if left out.", completion: .custom(Candidates.topics))
     var topics: [String] = []
-    @OptionGroup var answer: NoAnswer
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

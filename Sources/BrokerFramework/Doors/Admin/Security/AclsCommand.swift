@@ -23,13 +23,12 @@ struct AclsCommand: AsyncParsableCommand {
 }
 
 /// `acls list`.
-struct ListAclsCommand: AsyncParsableCommand {
+struct ListAclsCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List the ACLs.", aliases: ["ls"])
 
     @Option(help: "Only those of a user.")
     var user: String?
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
@@ -42,7 +41,7 @@ struct ListAclsCommand: AsyncParsableCommand {
 }
 
 /// `acls allow`.
-struct AllowCommand: AsyncParsableCommand {
+struct AllowCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "allow", abstract: "Allow a user something.",
         discussion: """
@@ -55,28 +54,26 @@ struct AllowCommand: AsyncParsableCommand {
     @Argument(help: "The user's name, or a whole principal such as User:alice; '*' for everybody.")
     var user: String
     @OptionGroup var acls: AclOptions
-    @OptionGroup var answer: NoAnswer
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws { try await acls.create(.allow, user, connection) }
 }
 
 /// `acls deny`.
-struct DenyCommand: AsyncParsableCommand {
+struct DenyCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "deny", abstract: "Deny a user something, whatever else allows it.")
 
     @Argument(help: "The user's name, or a whole principal such as User:alice; '*' for everybody.")
     var user: String
     @OptionGroup var acls: AclOptions
-    @OptionGroup var answer: NoAnswer
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws { try await acls.create(.deny, user, connection) }
 }
 
 /// `acls remove`.
-struct RemoveAclsCommand: AsyncParsableCommand {
+struct RemoveAclsCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove", abstract: "Take back what was allowed, or with --denied what was denied.",
         discussion: """
@@ -93,7 +90,6 @@ struct RemoveAclsCommand: AsyncParsableCommand {
     @Flag(help: "Everything that is said of the user.")
     var all = false
     @OptionGroup var acls: AclOptions
-    @OptionGroup var answer: NoAnswer
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {

@@ -5,7 +5,7 @@ import BrokerPrimitives
 import DefaultPlugins
 
 /// `acls explain`.
-struct ExplainAclsCommand: AsyncParsableCommand {
+struct ExplainAclsCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "explain", abstract: "Say whether a user may do something, and why.",
         discussion: """
@@ -16,7 +16,6 @@ struct ExplainAclsCommand: AsyncParsableCommand {
 
     @Argument(help: "The user's name, or a whole principal such as User:alice.")
     var user: String
-    @Option var output: OutputFormat = .text
     @OptionGroup var acls: AclOptions
     @OptionGroup var connection: ConnectionOptions
 

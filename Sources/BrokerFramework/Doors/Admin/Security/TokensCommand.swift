@@ -22,7 +22,7 @@ struct TokensCommand: AsyncParsableCommand {
 }
 
 /// `tokens create`.
-struct CreateTokenCommand: AsyncParsableCommand {
+struct CreateTokenCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "create", abstract: "Make a token, and print the settings that clients log in with.")
 
@@ -32,7 +32,6 @@ struct CreateTokenCommand: AsyncParsableCommand {
     var renewer: [String] = []
     @Option(help: "For how long it can be renewed, such as 2d. If left out, as long as the brokers allow.")
     var lifetime: TimeSpan?
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     private static func user(_ name: String) -> String { String(name.trimmingPrefix("User:")) }
@@ -60,12 +59,10 @@ struct CreateTokenCommand: AsyncParsableCommand {
 }
 
 /// `tokens list`.
-struct ListTokensCommand: AsyncParsableCommand {
+struct ListTokensCommand: ClientCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "List the tokens that you may see.", aliases: ["ls"])
+        commandName: "list", abstract: "List the tokens that you may see; in JSON with their secrets.", aliases: ["ls"])
 
-    @Option(help: "How to answer: text or json. JSON has their secrets.")
-    var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
@@ -87,7 +84,7 @@ struct ListTokensCommand: AsyncParsableCommand {
 }
 
 /// `tokens renew`.
-struct RenewTokenCommand: AsyncParsableCommand {
+struct RenewTokenCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "renew", abstract: "Let a token be good for another while.")
 
@@ -97,7 +94,6 @@ struct RenewTokenCommand: AsyncParsableCommand {
         name: .customLong("for"), help: "For how long from now, such as 12h. If left out, what the brokers think usual."
     )
     var period: TimeSpan?
-    @OptionGroup var answer: NoAnswer
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
@@ -110,14 +106,13 @@ struct RenewTokenCommand: AsyncParsableCommand {
 }
 
 /// `tokens revoke`.
-struct RevokeTokenCommand: AsyncParsableCommand {
+struct RevokeTokenCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "revoke", abstract: "End a token, so that nobody can log in with it any more.",
         discussion: "Connections that are open stay until the token would have ended.", aliases: ["remove", "rm"])
 
     @Argument(help: "The token, as 'broker tokens list' names it.")
     var token: String
-    @OptionGroup var answer: NoAnswer
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

@@ -21,11 +21,10 @@ struct UsersCommand: AsyncParsableCommand {
 }
 
 /// `users list`.
-struct ListUsersCommand: AsyncParsableCommand {
+struct ListUsersCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List the users who can log in by SCRAM.", aliases: ["ls"])
 
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
@@ -46,7 +45,7 @@ struct ListUsersCommand: AsyncParsableCommand {
 }
 
 /// `users set`.
-struct SetUserCommand: AsyncParsableCommand {
+struct SetUserCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "set", abstract: "Add a user, or change the password.",
         discussion: """
@@ -70,7 +69,6 @@ struct SetUserCommand: AsyncParsableCommand {
     var mechanism: [String] = []
     @Option(help: "How often the password is hashed, from 4096 to 16384.")
     var iterations = 8192
-    @OptionGroup var answer: NoAnswer
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {
@@ -101,7 +99,7 @@ struct SetUserCommand: AsyncParsableCommand {
 }
 
 /// `users remove`.
-struct RemoveUserCommand: AsyncParsableCommand {
+struct RemoveUserCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove", abstract: "Remove a user, whose password counts no more.",
         discussion: "Connections that are open stay until they end, or until connections.max.reauth.ms.",
@@ -109,7 +107,6 @@ struct RemoveUserCommand: AsyncParsableCommand {
 
     @Argument(help: "The user's name.")
     var name: String
-    @OptionGroup var answer: NoAnswer
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

@@ -10,9 +10,9 @@ struct ChangeReport: ~Copyable {
     private var last: (error: any Error, words: CommandFailure)?
 
     /// - Parameter verb: what says in JSON whether it was done: `deleted`.
-    init(_ verb: String, _ format: OutputFormat, _ connection: ConnectionOptions) {
+    init(_ verb: String, _ connection: ConnectionOptions) {
         self.verb = verb
-        self.format = format
+        format = connection.output
         servers = connection.servers
     }
 

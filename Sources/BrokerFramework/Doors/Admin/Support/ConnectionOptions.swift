@@ -3,8 +3,19 @@ import BrokerClient
 import BrokerPluginAPI
 import BrokerPrimitives
 
-/// What every command that talks to a cluster takes.
+/// A command that talks to a cluster.
+protocol ClientCommand: AsyncParsableCommand {
+    var connection: ConnectionOptions { get }
+}
+
+extension ClientCommand {
+    var output: OutputFormat { connection.output }
+}
+
+/// What every such command takes.
 struct ConnectionOptions: ParsableArguments {
+    @Option var output: OutputFormat = .text
+
     @Option(
         name: [.customShort("b"), .customLong("bootstrap-server")],
         help: ArgumentHelp(

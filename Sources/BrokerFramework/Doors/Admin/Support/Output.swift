@@ -13,13 +13,9 @@ enum OutputFormat: String, ExpressibleByArgument, CaseIterable, Sendable {
 
 extension Option<OutputFormat> {
     /// `--output` of a command that has nothing more to say about it.
-    init(wrappedValue: OutputFormat) { self.init(wrappedValue: wrappedValue, help: "How to answer: text or json.") }
-}
-
-/// Of a command whose exit code is all its answer: scripts give every command the same options.
-struct NoAnswer: ParsableArguments {
-    @Option(help: "json for errors in JSON; the exit code is the answer.")
-    var output: OutputFormat = .text
+    init(wrappedValue: OutputFormat) {
+        self.init(wrappedValue: wrappedValue, help: "How to answer: text, or json with one value a line.")
+    }
 }
 
 extension OutputFormat {

@@ -4,7 +4,7 @@ import BrokerPluginAPI
 import BrokerPrimitives
 
 /// `topics alter`.
-struct AlterTopicCommand: AsyncParsableCommand {
+struct AlterTopicCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "alter", abstract: "Change a topic's configuration, or give it more partitions.",
         discussion: """
@@ -30,7 +30,6 @@ struct AlterTopicCommand: AsyncParsableCommand {
     var reset: [String] = []
     @Flag(help: "Only find out whether it could be done.")
     var dryRun = false
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {

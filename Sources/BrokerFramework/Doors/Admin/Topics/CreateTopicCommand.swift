@@ -3,7 +3,7 @@ import BrokerClient
 import BrokerPrimitives
 
 /// `topics create`.
-struct CreateTopicCommand: AsyncParsableCommand {
+struct CreateTopicCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "create", abstract: "Create topics.",
         discussion: """
@@ -38,7 +38,6 @@ struct CreateTopicCommand: AsyncParsableCommand {
     var ifNotExists = false
     @Flag(help: "Only find out whether it could be done.")
     var dryRun = false
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {
@@ -73,7 +72,7 @@ struct CreateTopicCommand: AsyncParsableCommand {
                     configs: configs)
             }
             let results = try await admin.createTopics(topics, validateOnly: dryRun)
-            var report = ChangeReport("created", output, connection)
+            var report = ChangeReport("created", connection)
             for (name, result) in zip(names, results) {
                 switch result {
                 case .success(let topic): add(topic, to: &report)

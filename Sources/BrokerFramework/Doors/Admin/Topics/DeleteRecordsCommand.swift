@@ -5,7 +5,7 @@ import BrokerPrimitives
 internal import BrokerWorld
 
 /// `topics delete-records`.
-struct DeleteRecordsCommand: AsyncParsableCommand {
+struct DeleteRecordsCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete-records", abstract: "Delete the oldest records of a topic, up to a place.",
         discussion: """
@@ -27,8 +27,6 @@ struct DeleteRecordsCommand: AsyncParsableCommand {
         parsing: .unconditional,
         help: ArgumentHelp("The first record to stay, as 'consume --from' takes it.", valueName: "place"))
     var before: ConsumePlace
-    @Option(help: "How to answer: text, or json with a line for each partition.")
-    var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws { _ = try place() }

@@ -3,7 +3,7 @@ import BrokerClient
 import BrokerPrimitives
 
 /// `topics delete`.
-struct DeleteTopicCommand: AsyncParsableCommand {
+struct DeleteTopicCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete", abstract: "Delete topics and all their records.",
         discussion: """
@@ -18,13 +18,12 @@ struct DeleteTopicCommand: AsyncParsableCommand {
     var names: [String]
     @Flag(help: "Accept topics that are not there.")
     var ifExists = false
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
         try await connection.withAdmin(topics: names) { admin in
             let results = try await admin.deleteTopics(names)
-            var report = ChangeReport("deleted", output, connection)
+            var report = ChangeReport("deleted", connection)
             for (name, result) in zip(names, results) {
                 switch result {
                 case .success: report.add(["name": name], isDone: true, "Deleted '\(name)'.")

@@ -4,7 +4,7 @@ import BrokerModel
 import BrokerPrimitives
 
 /// `topics describe`.
-struct DescribeTopicCommand: AsyncParsableCommand {
+struct DescribeTopicCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "describe", abstract: "Describe a topic: partitions, replicas, offsets, configuration.",
         discussion: """
@@ -21,7 +21,6 @@ struct DescribeTopicCommand: AsyncParsableCommand {
     var names: [String]
     @Flag(help: "Also show every configuration value and where it comes from.")
     var configs = false
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

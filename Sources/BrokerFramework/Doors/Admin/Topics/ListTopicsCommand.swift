@@ -3,7 +3,7 @@ import BrokerClient
 import BrokerPrimitives
 
 /// `topics list`.
-struct ListTopicsCommand: AsyncParsableCommand {
+struct ListTopicsCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List topics.",
         discussion: """
@@ -17,7 +17,6 @@ struct ListTopicsCommand: AsyncParsableCommand {
 
     @Flag(help: "Also list the broker's own topics.")
     var `internal` = false
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

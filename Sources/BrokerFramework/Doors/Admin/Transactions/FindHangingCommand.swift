@@ -5,7 +5,7 @@ import BrokerPrimitives
 import BrokerWorld
 
 /// `transactions find-hanging`.
-struct FindHangingCommand: AsyncParsableCommand {
+struct FindHangingCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "find-hanging", abstract: "Find transactions that no coordinator will ever end.",
         discussion: """
@@ -26,7 +26,6 @@ struct FindHangingCommand: AsyncParsableCommand {
     var topic: [TopicSelection] = []
     @Option(help: "How long a transaction has written nothing, such as 5m or 1h.")
     var olderThan = TimeSpan(milliseconds: 15 * 60_000)
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {

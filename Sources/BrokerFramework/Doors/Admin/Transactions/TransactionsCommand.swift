@@ -24,7 +24,7 @@ struct TransactionsCommand: AsyncParsableCommand {
 }
 
 /// `transactions list`.
-struct ListTransactionsCommand: AsyncParsableCommand {
+struct ListTransactionsCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List transactional ids.",
         discussion: """
@@ -36,7 +36,6 @@ struct ListTransactionsCommand: AsyncParsableCommand {
 
     @Option(help: "Only those in this state, such as Ongoing or CompleteCommit; may be repeated.")
     var state: [String] = []
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
@@ -52,13 +51,12 @@ struct ListTransactionsCommand: AsyncParsableCommand {
 }
 
 /// `transactions describe`.
-struct DescribeTransactionCommand: AsyncParsableCommand {
+struct DescribeTransactionCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "describe", abstract: "Describe a transactional id: state, age, partitions.")
 
     @Argument(help: "The transactional id.")
     var id: String
-    @Option var output: OutputFormat = .text
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
@@ -86,7 +84,7 @@ struct DescribeTransactionCommand: AsyncParsableCommand {
 }
 
 /// `transactions abort`.
-struct AbortTransactionCommand: AsyncParsableCommand {
+struct AbortTransactionCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "abort", abstract: "Abort an open transaction.",
         discussion: """
@@ -104,7 +102,6 @@ struct AbortTransactionCommand: AsyncParsableCommand {
     var partition: TopicSelection?
     @Option(help: "The producer id of the hanging transaction.")
     var producer: Int64?
-    @OptionGroup var answer: NoAnswer
     @OptionGroup var connection: ConnectionOptions
 
     func validate() throws {
