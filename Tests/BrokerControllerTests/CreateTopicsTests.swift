@@ -136,6 +136,13 @@ struct CreateTopicsTests {
         #expect(results.map(\.errorCode) == [.invalidReplicationFactor, .none, .invalidTopicException])
     }
 
+    @Test func `no topic is created that the broker's own would collide with`() throws {
+        var cluster = try Cluster(brokers: 1)
+        let results = try cluster.create(
+            .automatic("__consumer.offsets"), .automatic("._transaction_state"), .automatic("__consumer_offsets"))
+        #expect(results.map(\.errorCode) == [.invalidTopicException, .invalidTopicException, .none])
+    }
+
     @Test func `a name that is given twice is refused once and not created`() throws {
         var cluster = try Cluster(brokers: 1)
         let results = try cluster.create(.automatic("a"), .automatic("b"), .automatic("a", partitions: 2))

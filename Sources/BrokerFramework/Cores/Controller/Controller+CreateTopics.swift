@@ -79,7 +79,7 @@ extension Controller {
             throw KafkaError(
                 .invalidRequest, "Creation of internal topic \(TopicName.clusterMetadata) is prohibited.")
         }
-        if TopicName.isIntake(topic.name) {
+        if TopicName.isReserved(topic.name) {
             throw KafkaError(.invalidTopicException, "The name '\(topic.name)' is kept for the broker itself.")
         }
         if image.topics[topic.name] != nil {

@@ -21,6 +21,11 @@ public enum TopicName {
         kafkasInternalTopics.contains(name) || isIntake(name)
     }
 
+    /// Whether the name is an intake's, or would keep an internal topic from being made by colliding with it.
+    package static func isReserved(_ name: String) -> Bool {
+        !kafkasInternalTopics.contains(name) && isInternal(metricForm(of: name))
+    }
+
     /// The topic that holds what clients have sent to another one, until the broker has brought it to the partitions that
     /// the partitioner chooses (`partitioner.mode=route`).
     public static func intake(of topic: TopicID) -> String { "\(intakePrefix)\(topic)" }
