@@ -6,11 +6,20 @@ struct UncommittedWritesTests {
     private var writes = UncommittedWrites()
 
     @Test mutating func `writes count in the order of the log, in whichever order the news come`() {
-        for number in 1...4 { writes.append(WriteToken(UInt64(number)), of: "", end: Int64(number * 10)) }
+        for number in 1...4 { writes.append(WriteToken(UInt64(number)), of: "", end: Int64(number * 10), byteCount: 1) }
         #expect(writes.decided(below: 20).map(\.token.value) == [1, 2])
         #expect(writes.decided(below: 10).isEmpty, "It has counted already.")
         #expect(writes.decided(below: 40).map(\.token.value) == [3, 4])
         #expect(writes.decided(below: 30).isEmpty)
         #expect(writes.isEmpty)
+    }
+
+    @Test mutating func `who has megabytes under way waits for them, and nobody else`() {
+        for (number, owner) in ["a", "", "b", "a", ""].enumerated() {
+            writes.append(WriteToken(UInt64(number)), of: owner, end: Int64(number), byteCount: 5 << 20)
+        }
+        #expect(["a", "b", ""].map(writes.isFarAhead) == [true, false, false])
+        _ = writes.decided(below: 0)
+        #expect(!writes.isFarAhead("a"))
     }
 }

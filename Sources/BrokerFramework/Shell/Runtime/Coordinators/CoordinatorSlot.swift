@@ -3,6 +3,7 @@ internal import BrokerModel
 internal import BrokerPrimitives
 internal import BrokerWorld
 internal import DequeModule
+internal import NIOCore
 internal import Synchronization
 
 /// One shard with its log, its parked calls, its lock, and the lane on which its steps take turns.
@@ -149,6 +150,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         try state.withLock { state throws(KafkaError) in
             try checkPhase()
             try state.shard.checkSpelling(of: key)
+            if state.uncommitted.isFarAhead(state.shard.memory.owner) { throw KafkaError(.coordinatorLoadInProgress) }
             let call = CallToken(state.nextCall)
             state.nextCall += 1
             state.calls[call] = answer
@@ -270,16 +272,18 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
                     }
                 case .write(let records, let transaction, let token):
                     var isTorn = false
-                    write(token, &state, &followUp, now) { () throws(PartitionError) in
+                    write(token, &state, &followUp, now) { byteCount throws(PartitionError) in
                         try log.append(records, in: transaction, now: now.wall, isTorn: &isTorn) {
                             batch, origin throws(PartitionError) in
-                            try whileActive { () throws(PartitionError) in try log.partition.append(batch, from: origin)
+                            byteCount += batch.readableBytes
+                            return try whileActive { () throws(PartitionError) in
+                                try log.partition.append(batch, from: origin)
                             }
                         }
                     }
                     if isTorn { followUp.isTorn = true }
                 case .end(let end, let token):
-                    write(token, &state, &followUp, now) { () throws(PartitionError) in
+                    write(token, &state, &followUp, now) { _ throws(PartitionError) in
                         try whileActive { () throws(PartitionError) in try log.partition.append(end) }
                     }
                 case .resume(let owner): followUp.paused.append(owner)
@@ -307,14 +311,15 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
 
     private func write(
         _ token: WriteToken, _ state: inout State, _ followUp: inout FollowUp, _ now: CoordinatorTime,
-        _ append: () throws(PartitionError) -> (end: Offset, isAcknowledged: Bool)
+        _ append: (_ byteCount: inout Int) throws(PartitionError) -> (end: Offset, isAcknowledged: Bool)
     ) {
         do throws(PartitionError) {
-            let appended = try append()
+            var byteCount = 0
+            let appended = try append(&byteCount)
             if appended.isAcknowledged, state.uncommitted.isEmpty {
                 state.shard.written(token, nil, at: now)
             } else {
-                state.uncommitted.append(token, of: state.shard.memory.owner, end: appended.end)
+                state.uncommitted.append(token, of: state.shard.memory.owner, end: appended.end, byteCount: byteCount)
                 followUp.awaited = (max(appended.end, followUp.awaited?.end ?? 0), state.shard.memory.owner)
             }
         } catch { state.shard.written(token, error.code, at: now) }

@@ -1,5 +1,6 @@
 package import BrokerCoordinators
 package import BrokerModel
+internal import BrokerPrimitives
 internal import DequeModule
 
 /// The writes of a shard that lie in its log and are not committed yet, in the order in which they lie there.
@@ -7,21 +8,27 @@ internal import DequeModule
 /// They count in that order, too, in whichever order the news come: otherwise the shard would remember something else than
 /// whoever loads its log.
 package struct UncommittedWrites: Sendable {
-    private var writes: Deque<(end: Offset, token: WriteToken, owner: String)> = []
+    private var writes: Deque<(end: Offset, token: WriteToken, owner: String, byteCount: Int)> = []
+    private var byteCounts: [String: Int] = [:]
 
     package init() {}
 
     package var isEmpty: Bool { writes.isEmpty }
 
+    /// Whether an owner is to wait for the followers: a small request can write megabytes, and all others' writes lie behind them.
+    package func isFarAhead(_ owner: String) -> Bool { !owner.isEmpty && byteCounts[owner, default: 0] > 8 << 20 }
+
     /// Notes a write that ends before `end`.
-    package mutating func append(_ token: WriteToken, of owner: String, end: Offset) {
-        writes.append((end, token, owner))
+    package mutating func append(_ token: WriteToken, of owner: String, end: Offset, byteCount: Int) {
+        writes.append((end, token, owner, byteCount))
+        byteCounts.add(byteCount, to: owner)
     }
 
     /// Whether everything below `end` is committed is known: answers the writes that are decided by that.
     package mutating func decided(below end: Offset) -> [(token: WriteToken, owner: String)] {
-        let decided = writes.prefix { $0.end <= end }.map { ($0.token, $0.owner) }
+        let decided: Array = writes.prefix { $0.end <= end }
         writes.removeFirst(decided.count)
-        return decided
+        for write in decided { byteCounts.add(-write.byteCount, to: write.owner) }
+        return decided.map { ($0.token, $0.owner) }
     }
 }
