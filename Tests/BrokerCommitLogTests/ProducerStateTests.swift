@@ -242,7 +242,9 @@ struct ProducerStateTests {
         if clean { try log.close(now: 5) }
         let again = try open(
             storage.reopened(), facts: LogRecoveryFacts(wasClean: clean, recoveryPoint: clean ? log.logEndOffset : 0))
-        #expect(try again.abortedTransactions(in: 0..<again.logEndOffset) == aborted)
+        // A reader that may load little gets there in several calls.
+        let steps = try [0, 1, 1].map { try again.abortedTransactions(in: 0..<again.logEndOffset, loading: $0) }
+        #expect(steps[0] == (clean ? nil : aborted) && steps[2] == aborted)
         #expect(again.lastStableOffset(highWatermark: again.logEndOffset) == stable)
         #expect(again.activeProducers.map(\.lastSequence) == producers.map(\.lastSequence))
         #expect(again.activeProducers.map(\.transactionStart) == producers.map(\.transactionStart))

@@ -70,6 +70,28 @@ struct SlowDiskTests {
         await broker.stop()
     }
 
+    @Test(.timeLimit(.minutes(2))) func `the metadata go on while a log that gets new configs is written to`()
+        async throws
+    {
+        let storage = HeldStorage()
+        let broker = try await TestBroker(storage: storage).start()
+        let client = try await TestClient(broker)
+        try await client.create("t")
+        let log = try broker.partitions.leading("t", 0).log
+        storage.hold("t-0/000", [.write])
+        DispatchQueue(label: "writer").async {
+            var batch = producerBatch(1).build()
+            _ = try? log.append(&batch, leaderEpoch: 0, origin: .client, now: 0)
+        }
+        while storage.heldCount == 0 { await Task.yield() }
+        for size in ["2000000", "3000000"] {
+            #expect(try await client.alter(.topic, "t", [("segment.bytes", size)]).code == .none)
+        }
+        storage.release()
+        while log.configuration.segmentBytes != 3_000_000, !Task.isCancelled { await Task.yield() }
+        await broker.stop()
+    }
+
     @Test(.timeLimit(.minutes(2))) func `a follower takes up a partition while all its workers wait`() async throws {
         let cluster = try await TestCluster()
         async let starting = cluster.start(2)

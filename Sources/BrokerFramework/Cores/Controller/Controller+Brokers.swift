@@ -63,8 +63,9 @@ extension AllocateProducerIdsRequest: ControllerCommand {
             return Decision(reply: AllocateProducerIdsResponse(errorCode: .staleBrokerEpoch))
         }
         let (first, count) = (input.controller.image.nextProducerID, Controller.producerIDBlockSize)
-        let record = ProducerIdsRecord(
-            brokerID: brokerID, brokerEpoch: brokerEpoch, nextProducerID: first + ProducerID(count))
+        let (next, isBeyond) = first.addingReportingOverflow(ProducerID(count))
+        guard !isBeyond else { return Decision(reply: Response(errorCode: .unknownServerError)) }
+        let record = ProducerIdsRecord(brokerID: brokerID, brokerEpoch: brokerEpoch, nextProducerID: next)
         return Decision(
             records: [.producerIDs(record)], reply: Response(producerIDStart: first, producerIDLen: Int32(count)))
     }

@@ -65,6 +65,11 @@ struct LogState: ~Copyable, Sendable {
     var continuedSnapshots: [Offset] { snapshots.filter { $0 >= firstBase } }
     var hasFiles: Bool { active.file != nil || !sealed.isEmpty }
 
+    mutating func reconfigure(_ new: LogConfiguration) {
+        let former = exchange(&configuration, with: new)
+        if former.flushMessages != 1, awaitsFlush { securedSize = nil }
+    }
+
     func checkUsable() throws(LogError) {
         if let failure { throw failure }
     }

@@ -32,8 +32,13 @@ extension PartitionLog {
     /// The aborted transactions that a reader of `range` must leave out. May block if a segment's index is not in
     /// memory.
     package func abortedTransactions(in range: Range<Offset>) throws(LogError) -> [AbortedTransaction] {
+        try abortedTransactions(in: range, loading: .max) ?? []
+    }
+
+    /// Nil if that takes the indexes of more than so many segments from the disk, as it may of all later ones. The next call goes on.
+    package func abortedTransactions(in range: Range<Offset>, loading: Int) throws(LogError) -> [AbortedTransaction]? {
         var found: [AbortedTransaction] = []
-        var offset = range.lowerBound
+        var (offset, loadCount) = (range.lowerBound, 0)
         while true {
             let (segment, isLast) = try state.withLock { state throws(LogError) in
                 try state.checkUsable()
@@ -41,6 +46,8 @@ extension PartitionLog {
                 return (state.segment(at: index).withoutIndexes, index == state.sealed.count)
             }
             guard let aborted = segment.aborted else {
+                guard loadCount < loading else { return nil }
+                loadCount += 1
                 try loadIndexes(of: segment.baseOffset)
                 continue
             }

@@ -156,11 +156,11 @@ package final class PartitionLog: Sendable {
     }
 
     /// From now on behaves as `configuration` says.
-    package func reconfigure(_ configuration: LogConfiguration) {
-        state.withLock { state in
-            let former = exchange(&state.configuration, with: configuration)
-            if former.flushMessages != 1, state.awaitsFlush { state.securedSize = nil }
-        }
+    package func reconfigure(_ configuration: LogConfiguration) { state.withLock { $0.reconfigure(configuration) } }
+
+    /// The same unless that would wait, as it might for the disk; answers whether it is done.
+    package func reconfigureUnlessBusy(_ configuration: LogConfiguration) -> Bool {
+        state.withLockIfAvailable { $0.reconfigure(configuration) } != nil
     }
 
     /// Runs `body` unless somebody else cleans the log now: two passes at a time would judge by what the other takes away,

@@ -213,7 +213,10 @@ final class FetchOperation: Sendable {
         mutating func note(_ result: consuming Result<FetchedPartition, PartitionError>, at index: Int) {
             switch consume result {
             case .success(var fetched):
-                if fetched.records.byteCount > 0 { firstWithRecords = min(firstWithRecords, index) }
+                if fetched.isInterrupted { (maxBytes, mustAnswer) = (min(maxBytes, byteCount), true) }
+                if fetched.records.byteCount > 0 || fetched.isInterrupted {
+                    firstWithRecords = min(firstWithRecords, index)
+                }
                 // Partitions that are read at the same time do not know of each other.
                 let count = fetched.records.byteCount
                 if byteCount > 0, count > maxBytes - byteCount {

@@ -83,6 +83,8 @@ package struct FetchedPartition: Sendable {
     var preferredReplica: NodeID?
     /// Whether more can be read in a later segment: to wait adds nothing to these records.
     var hasMoreBehind = false
+    /// Whether it has taken all the time of a fetch, and has no records yet. The client is answered, and its next fetch goes on.
+    var isInterrupted = false
     /// Whether they are for a follower that keeps up, and so were just written: no disk is waited for.
     var isRecent = false
     /// Only for `readCommitted`.

@@ -85,7 +85,9 @@ extension Partition {
                 if isThrottled { _ = throttle.note(slice.byteCount) }
                 if wanted.isolation == .readCommitted {
                     let end = max(wanted.offset, min(limit, log.offset(behind: slice)))
-                    fetched.aborted = try log.abortedTransactions(in: wanted.offset..<end)
+                    fetched.aborted = try log.abortedTransactions(in: wanted.offset..<end, loading: 32)
+                    fetched.isInterrupted = fetched.aborted == nil
+                    if fetched.isInterrupted { return fetched }
                     // Retention may have taken them along with their segment.
                     if case let start = log.logStartOffset, start > wanted.offset {
                         throw .offsetOutOfRange(wanted.offset, logStart: start, logEnd: limit)

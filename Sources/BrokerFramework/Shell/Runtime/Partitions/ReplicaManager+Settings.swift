@@ -196,6 +196,7 @@ extension ReplicaManager {
         }
         let configuration = configuration(settings)
         let isLowered = settings.config.minInSyncReplicas < previous?.config.minInSyncReplicas ?? 0
+        var areAllDone = true
         for partition in partitions {
             // Those that were in sync before this news may be enough now, and are so no more.
             let assignment = topic.partitions[Int(partition.topic.partition)]
@@ -203,9 +204,10 @@ extension ReplicaManager {
                 partition.assigned(assignment)
             }
             partition.reconfigure(settings)
-            if partition.logs.threads == nil { partition.log.reconfigure(configuration) }
+            if !partition.log.reconfigureUnlessBusy(configuration) { areAllDone = false }
         }
-        guard let threads = partitions.first?.logs.threads else { return }
+        guard !areAllDone else { return }
+        let threads: any WorkThreads = partitions[0].logs.threads ?? workers
         // A log is held while it is written to. One that waits finds all changes since.
         reconfiguring.wait(for: "\(topic.id)", mostWaiting: 1) { [self, id = topic.id] turn in
             threads.run { withExtendedLifetime(turn) { self.reconfigureLogs(of: id) } }
@@ -213,10 +215,14 @@ extension ReplicaManager {
     }
 
     private func reconfigureLogs(of topic: TopicID) {
-        guard let configuration = state.withLock({ $0.settings[topic] }).map(configuration) else { return }
-        for number in 0..<(metadata.image.topics[topic]?.partitions.count ?? 0) {
-            let key = Key(topic: topic, partition: PartitionIndex(number))
-            state.withLock { $0.partitions[key] ?? $0.followed[key] }?.log.reconfigure(configuration)
+        var given: TopicSettings?
+        // Newer ones may have reached a log before these.
+        while let settings = state.withLock({ $0.settings[topic] }), exchange(&given, with: settings) !== settings {
+            let configuration = configuration(settings)
+            for number in 0..<(metadata.image.topics[topic]?.partitions.count ?? 0) {
+                let key = Key(topic: topic, partition: PartitionIndex(number))
+                state.withLock { $0.partitions[key] ?? $0.followed[key] }?.log.reconfigure(configuration)
+            }
         }
     }
 
