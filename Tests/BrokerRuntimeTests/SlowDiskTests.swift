@@ -70,25 +70,29 @@ struct SlowDiskTests {
         await broker.stop()
     }
 
-    @Test(.timeLimit(.minutes(2))) func `the metadata go on while a log that gets new configs is written to`()
+    @Test(.timeLimit(.minutes(2))) func `a log that is written to holds up neither the metadata nor a network thread`()
         async throws
     {
         let storage = HeldStorage()
-        let broker = try await TestBroker(storage: storage).start()
-        let client = try await TestClient(broker)
+        let broker = try await TestBroker(storage: storage).start(["num.network.threads": "1"])
+        let (client, reader) = (try await TestClient(broker), try await TestClient(broker))
         try await client.create("t")
         let log = try broker.partitions.leading("t", 0).log
         storage.hold("t-0/000", [.write])
         DispatchQueue(label: "writer").async {
-            var batch = producerBatch(1).build()
-            _ = try? log.append(&batch, leaderEpoch: 0, origin: .client, now: 0)
+            var builder = RecordBatchBuilder()
+            builder.append(timestamp: 0, key: nil, value: ByteBuffer(repeating: 0, count: 5 << 20))
+            var batch = builder.build()
+            _ = try? log.append(&batch, leaderEpoch: 0, origin: .raftLeader, now: 0)
         }
         while storage.heldCount == 0 { await Task.yield() }
-        for size in ["2000000", "3000000"] {
+        _ = try await reader.send(
+            ListOffsetsRequest(topics: [.init(name: "t", partitions: [.init(timestamp: -2)])]), version: 7)
+        for size in ["20000000", "30000000"] {
             #expect(try await client.alter(.topic, "t", [("segment.bytes", size)]).code == .none)
         }
         storage.release()
-        while log.configuration.segmentBytes != 3_000_000, !Task.isCancelled { await Task.yield() }
+        while log.configuration.segmentBytes != 30_000_000, !Task.isCancelled { await Task.yield() }
         await broker.stop()
     }
 
