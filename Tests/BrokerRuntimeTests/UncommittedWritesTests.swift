@@ -22,4 +22,14 @@ struct UncommittedWritesTests {
         _ = writes.decided(below: 0)
         #expect(!writes.isFarAhead("a"))
     }
+
+    @Test mutating func `while many together are far ahead, each may have only a little under way`() {
+        for number in 1...33 {
+            writes.append(WriteToken(UInt64(number)), of: "\(number)", end: Int64(number), byteCount: 1 << 20)
+        }
+        #expect(["2", "new", ""].map(writes.isFarAhead) == [true, false, false])
+        #expect(["new", ""].map(writes.room) == [64 << 10, .max])
+        _ = writes.decided(below: 1)
+        #expect(!writes.isFarAhead("2") && writes.room(for: "new") == .max)
+    }
 }

@@ -271,11 +271,13 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
                         state.calls.trim()
                     }
                 case .write(let records, let transaction, let token):
-                    var isTorn = false
+                    var (isTorn, room) = (false, state.uncommitted.room(for: state.shard.memory.owner))
                     write(token, &state, &followUp, now) { byteCount throws(PartitionError) in
                         try log.append(records, in: transaction, now: now.wall, isTorn: &isTorn) {
                             batch, origin throws(PartitionError) in
-                            byteCount += batch.readableBytes
+                            // Only the first is refused: nothing may tear a write.
+                            if batch.readableBytes > room { throw PartitionError(.notEnoughReplicas) }
+                            (byteCount, room) = (byteCount + batch.readableBytes, .max)
                             return try whileActive { () throws(PartitionError) in
                                 try log.partition.append(batch, from: origin)
                             }

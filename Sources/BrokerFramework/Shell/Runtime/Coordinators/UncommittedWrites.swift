@@ -10,18 +10,25 @@ internal import DequeModule
 package struct UncommittedWrites: Sendable {
     private var writes: Deque<(end: Offset, token: WriteToken, owner: String, byteCount: Int)> = []
     private var byteCounts: [String: Int] = [:]
+    private var byteCount = 0
 
     package init() {}
 
     package var isEmpty: Bool { writes.isEmpty }
 
+    /// The largest write that an owner may begin: hundreds of owners together are far ahead, too.
+    package func room(for owner: String) -> Int { byteCount > 32 << 20 && !owner.isEmpty ? 64 << 10 : .max }
+
     /// Whether an owner is to wait for the followers: a small request can write megabytes, and all others' writes lie behind them.
-    package func isFarAhead(_ owner: String) -> Bool { !owner.isEmpty && byteCounts[owner, default: 0] > 8 << 20 }
+    package func isFarAhead(_ owner: String) -> Bool {
+        !owner.isEmpty && byteCounts[owner, default: 0] > min(8 << 20, room(for: owner))
+    }
 
     /// Notes a write that ends before `end`.
     package mutating func append(_ token: WriteToken, of owner: String, end: Offset, byteCount: Int) {
         writes.append((end, token, owner, byteCount))
         byteCounts.add(byteCount, to: owner)
+        self.byteCount += byteCount
     }
 
     /// Whether everything below `end` is committed is known: answers the writes that are decided by that.
@@ -29,6 +36,7 @@ package struct UncommittedWrites: Sendable {
         let decided: Array = writes.prefix { $0.end <= end }
         writes.removeFirst(decided.count)
         for write in decided { byteCounts.add(-write.byteCount, to: write.owner) }
+        byteCount = decided.reduce(byteCount) { $0 - $1.byteCount }
         return decided.map { ($0.token, $0.owner) }
     }
 }
