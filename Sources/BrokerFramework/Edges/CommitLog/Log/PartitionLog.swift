@@ -27,7 +27,7 @@ package final class PartitionLog: Sendable {
     /// Whether somebody found it held who wanted to clean.
     private let isCleaningDue = Atomic(false)
     let hasDirectory: Atomic<Bool>
-    private let isWritingMuch = Atomic(false)
+    private let writesMuch = Atomic(false)
     private let committed = Atomic<Offset>(0)
     private let gapOffset: Atomic<Offset>
     private let followedEpoch = Atomic<LeaderEpoch>(-1)
@@ -128,7 +128,7 @@ package final class PartitionLog: Sendable {
     package var topicID: KafkaUUID? { state.withLock { $0.topicID } }
     package var configuration: LogConfiguration { state.withLock { $0.configuration } }
     /// Whether megabytes are being written. If the system holds that back, whoever asks the log anything waits for seconds.
-    package var isBusy: Bool { isWritingMuch.load(ordering: .relaxed) }
+    package var isWritingMuch: Bool { writesMuch.load(ordering: .relaxed) }
     /// Why the log is offline or closed; nil while it works.
     package var failure: LogError? { state.withLock { $0.failure } }
     /// Whether the log is offline, or a write has failed within so many milliseconds. Of one that failed long ago nobody can tell
@@ -209,8 +209,8 @@ package final class PartitionLog: Sendable {
     ) throws(LogError) -> AppendResult {
         try writer.withLock { _ throws(LogError) in
             try makeDirectory(now: now)
-            isWritingMuch.store(records.readableBytes > 4 << 20, ordering: .relaxed)
-            defer { isWritingMuch.store(false, ordering: .relaxed) }
+            writesMuch.store(records.readableBytes > 4 << 20, ordering: .relaxed)
+            defer { writesMuch.store(false, ordering: .relaxed) }
             return try state.withLock { state throws(LogError) in
                 guard let epoch = leaderEpoch() else { throw .closed }
                 return try state.append(&records, leaderEpoch: epoch, origin: origin, now: now)
@@ -237,8 +237,8 @@ package final class PartitionLog: Sendable {
     ) throws(LogError) -> AppendResult {
         try writer.withLock { _ throws(LogError) in
             try makeDirectory(now: now)
-            isWritingMuch.store(records.readableBytes > 4 << 20, ordering: .relaxed)
-            defer { isWritingMuch.store(false, ordering: .relaxed) }
+            writesMuch.store(records.readableBytes > 4 << 20, ordering: .relaxed)
+            defer { writesMuch.store(false, ordering: .relaxed) }
             return try state.withLock { state throws(LogError) in
                 try state.appendReplicated(records, contiguous: contiguous, now: now)
             }

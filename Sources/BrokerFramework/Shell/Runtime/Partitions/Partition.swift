@@ -232,10 +232,10 @@ package final class Partition: Sendable {
     /// Whether work may be done on the thread of who asks, and not only on the lane.
     func mayBeTouchedAnywhere(for use: RecordUse) -> Bool {
         switch use {
-        case .asTheyAre, .replicating: !log.isBusy
+        case .asTheyAre, .replicating: !log.isWritingMuch
         // What plug-ins look at first, or what comes after such, would overtake it.
         case .appending: !lane.isInUse
-        case .lookingInside: !log.isBusy && !settings.plugins.codecs.takesCustom
+        case .lookingInside: !log.isWritingMuch && !settings.plugins.codecs.takesCustom
         }
     }
 
