@@ -202,7 +202,7 @@ package final class LogDirectory: Sendable {
     package func write(_ state: QuorumStateFile, in directory: String) throws(StorageError) {
         let path = directory + "/" + QuorumStateFile.fileName
         do { try storage.replaceWhole(path, with: state.encoded) } catch {
-            // In place it needs no inode, and a disk writes a sector whole or not at all. The old state is padded first: no size changes with the new.
+            // In place it needs no inode, and a sector is written whole or not at all. The old state first takes the new size.
             guard error.code == .noSpace, let old = try storage.readWhole(path, limit: 512) else { throw error }
             let file = storage.file(path)
             defer { file.close() }
