@@ -34,6 +34,8 @@ package final class DirectoryLogs: Sendable {
             log.map { $0.isClosed && $0.gap == nil } ?? (facts.wasClean && !isOutdated) || leaves != nil
         }
 
+        var isBusy: Bool { log?.isWritingMuch == true }
+
         /// The high watermark for the checkpoint.
         var committed: Offset? { leaves == nil ? log?.highWatermark ?? highWatermark : nil }
 
@@ -225,15 +227,18 @@ package final class DirectoryLogs: Sendable {
             let names = numbers.map { TopicPartition(topic: topic.name, partition: $0) }
             // All at once, or the next one's flush would begin while this one's is waited for.
             let entries = state.withLock { state in names.compactMap { state.entries[$0] } }
-            for entry in entries where entry.topicID == topic.id { entry.log?.refuseCalls() }
+            for entry in entries where entry.topicID == topic.id && !entry.isBusy { entry.log?.refuseCalls() }
             for partition in names {
                 inTurn(partition) {
                     guard let entry = state.withLock({ $0.entries[partition] }), entry.topicID == topic.id else {
                         return
                     }
                     state.withLock { $0.entries[partition]?.leaves = .delete }
-                    entry.log?.abandon()
-                    if world.monotonicMilliseconds < end { clearSoon(partition) } else { clearLater(partition) }
+                    if world.monotonicMilliseconds < end, !entry.isBusy {
+                        clearSoon(partition)
+                    } else {
+                        clearLater(partition)
+                    }
                     hadLogs = true
                 }
             }
@@ -281,6 +286,7 @@ package final class DirectoryLogs: Sendable {
     /// Makes room for another log of the same name, if this one is to go. The caller has the partition's turn.
     func clear(_ partition: TopicPartition) throws(StorageError) {
         guard let entry = state.withLock({ $0.entries[partition] }), let suffix = entry.leaves else { return }
+        entry.log?.abandon()
         let name = PartitionDirectoryName(partition, suffix: suffix, unique: world.randomID())
         do {
             // Where the file system ignores case, the name may lead to another topic's.

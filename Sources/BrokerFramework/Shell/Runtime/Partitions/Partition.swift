@@ -159,14 +159,15 @@ package final class Partition: Sendable {
 
     /// Lets the log know where this leader's records begin, also if there never are any: consumers ask for it.
     func noteEpoch() {
-        guard let threads = logs.threads else { return beginEpoch() }
-        // A log is held while it is written to.
-        threads.run(for: topic.topic) { [self] in beginEpoch() }
+        whenFree { [self] in
+            if let epoch = epochWhileLeading { log.assignEpoch(epoch) }
+            if let end = unflushedEnd { flusher.flush(self, upTo: end) }
+        }
     }
 
-    private func beginEpoch() {
-        log.assignEpoch(leaderEpoch)
-        if let end = unflushedEnd { flusher.flush(self, upTo: end) }
+    /// Runs `body` now, or on another thread where a write may hold the log for long: the controller's thread must not wait for that.
+    func whenFree(_ body: @escaping @Sendable () -> Void) {
+        if logs.threads == nil, !log.isWritingMuch { body() } else { lane.run(.asTheyAre, for: topic.topic, body) }
     }
 
     func reconfigure(_ settings: TopicSettings) {

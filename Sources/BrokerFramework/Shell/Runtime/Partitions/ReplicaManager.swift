@@ -370,7 +370,9 @@ package final class ReplicaManager: Sendable {
             }
         }
         for partition in gone { partition.leave() }
-        for number in topic.partitions.indices { endFollowing(Key(topic: topic.id, partition: PartitionIndex(number))) }
+        for number in topic.partitions.indices {
+            endFollowingSoon(Key(topic: topic.id, partition: PartitionIndex(number)))
+        }
         state.withLock { state in
             if let past = state.departed.removeValue(forKey: topic.name) {
                 state.departed[nil, default: Traffic()] += past

@@ -290,12 +290,13 @@ extension Partition {
 }
 
 extension FetchResponse {
-    /// Whether a follower has only to append, and to no more logs than for a quick Produce: each may need a new file, at first several.
+    /// Whether a follower has only to append, and no more than a quick Produce: each log may need a new file, at first several.
     var isQuickToCopy: Bool {
         var count = 0
         for topic in responses {
             for answer in topic.partitions {
-                guard answer.errorCode == .none, answer.divergingEpoch == .init() else { return false }
+                let isMuch = answer.records?.buffer?.readableBytes ?? 0 > 4 << 20
+                guard answer.errorCode == .none, answer.divergingEpoch == .init(), !isMuch else { return false }
                 if let first: Offset = answer.records?.buffer?.peekInteger() { count += first == 0 ? 60 : 1 }
             }
         }

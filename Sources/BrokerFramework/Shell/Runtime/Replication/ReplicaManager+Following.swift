@@ -96,7 +96,7 @@ extension ReplicaManager {
     func followLeaders(of topic: TopicImage) {
         guard isFollowing.load(ordering: .acquiring) else { return }
         for (number, partition) in topic.partitions.enumerated() where !isFollowed(partition) {
-            endFollowing(Key(topic: topic.id, partition: PartitionIndex(number)))
+            endFollowingSoon(Key(topic: topic.id, partition: PartitionIndex(number)))
         }
         if topic.partitions.contains(where: isFollowed) { keepCopiesSoon(of: topic.id) }
     }
@@ -121,6 +121,7 @@ extension ReplicaManager {
     func awaitedLogs(of topic: TopicImage) -> [RecoveredLog] {
         topic.partitions.enumerated().filter { $0.element.awaitsLogEnd(of: nodeID) }.compactMap { number, image in
             let key = Key(topic: topic.id, partition: PartitionIndex(number))
+            endFollowing(key)
             guard let log = try? makePartition(key, topic, image).log else { return nil }
             return RecoveredLog(topic.id, key.partition, ends: log.toldEnds(isNeeded: true))
         }
@@ -198,6 +199,13 @@ extension ReplicaManager {
         for partition in led { partition.keepFollowers(live) }
     }
 
+    /// Asks for no more records. Who relies on it that none is written any more calls ``endFollowing(_:)``.
+    func endFollowingSoon(_ key: Key) {
+        guard let partition = state.withLock({ $0.followed[key] }) else { return }
+        fetchers.forget(key)
+        partition.whenFree { [self] in endFollowing(key) }
+    }
+
     /// Returns when nothing of another leader's is written to the log any more.
     func endFollowing(_ key: Key) {
         guard let partition = state.withLock({ $0.followed[key] }) else { return }
@@ -207,7 +215,7 @@ extension ReplicaManager {
         state.withLock { state in
             guard state.followed[key] === partition else { return }
             state.followed[key] = nil
-            state.departed[partition.topic.topic, default: Traffic()] += partition.traffic
+            state.departed[metadata.image.topics[key.topic]?.name, default: Traffic()] += partition.traffic
         }
         // Who was to follow anew meanwhile has found the one that is gone now.
         if source(of: key) != nil { keepCopiesSoon(of: key.topic) }
