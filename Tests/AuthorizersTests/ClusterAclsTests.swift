@@ -1,4 +1,5 @@
 import BrokerPluginAPI
+import BrokerPrimitives
 import BrokerTestKit
 import Testing
 
@@ -54,7 +55,7 @@ struct ClusterAclsTests {
     private static let hosts = ["*", "10.0.0.1", "10.0.0.2"]
     private static let operations: [AclOperation?] = [nil, .read, .write, .describe, .alterConfigs, .describeConfigs]
 
-    private static func entry(_ random: inout SplitMix) -> AccessControlEntry {
+    private static func entry(_ random: inout SeededChance) -> AccessControlEntry {
         let pattern = AccessControlEntry.PatternType.allCases.randomElement(using: &random) ?? .literal
         let names = pattern == .literal ? names : Array(names.dropFirst())
         return AccessControlEntry(
@@ -67,7 +68,7 @@ struct ClusterAclsTests {
 
     @Test(arguments: 0..<200)
     func `it says what the rules say one by one, through every change of them`(seed: UInt64) throws {
-        var random = SplitMix(seed: seed)
+        var random = SeededChance(seed: seed)
         var configuration = ClusterAcls.Configuration()
         configuration.allowsWithoutAcl = seed % 2 == 0
         let authorizer = ClusterAcls(configuration)

@@ -139,7 +139,7 @@ import Testing
 
     @Test(arguments: 0..<400 as Range<UInt64>)
     func `any record that is written as a line is read back unchanged`(seed: UInt64) throws {
-        var random = SplitMix(seed: seed)
+        var random = SeededChance(seed: seed)
         let sent = ConsumerRecord.random(&random)
         let line = RecordJSON.line(sent).description
         #expect(!line.contains("\n"))
@@ -214,7 +214,7 @@ import Testing
 
 extension ConsumerRecord {
     /// Keys, values and headers that are null, empty, text of all kinds, or bytes of all kinds.
-    fileprivate static func random(_ random: inout SplitMix) -> ConsumerRecord {
+    fileprivate static func random(_ random: inout SeededChance) -> ConsumerRecord {
         let headers = (0..<Int.random(in: 0...3, using: &random)).map { _ in
             Record.Header(
                 key: String(buffer: ByteBuffer(bytes: text(&random))), value: bytes(&random))
@@ -226,7 +226,7 @@ extension ConsumerRecord {
             key: bytes(&random), value: bytes(&random), headers: headers, leaderEpoch: -1)
     }
 
-    private static func bytes(_ random: inout SplitMix) -> ByteBuffer? {
+    private static func bytes(_ random: inout SeededChance) -> ByteBuffer? {
         switch Int.random(in: 0..<6, using: &random) {
         case 0: nil
         case 1: ByteBuffer()
@@ -240,7 +240,7 @@ extension ConsumerRecord {
     }
 
     /// UTF-8 with controls, quotes, combining marks, and characters beyond 16 bits.
-    private static func text(_ random: inout SplitMix) -> [UInt8] {
+    private static func text(_ random: inout SeededChance) -> [UInt8] {
         let marks: [Unicode.Scalar] = [
             "\"", "\\", "\n", "\0", "\u{7F}", "\u{301}", "\u{2028}", "\u{FEFF}", "\u{10FFFF}",
         ]

@@ -5,7 +5,7 @@ import Testing
 
 @testable import BrokerClient
 
-extension SplitMix {
+extension SeededChance {
     fileprivate mutating func happens(_ percent: Int) -> Bool { Int.random(in: 0..<100, using: &self) < percent }
 }
 
@@ -24,7 +24,7 @@ extension SplitMix {
     }
 
     private func expectDelivery(_ seed: UInt64, timeout: Int64) {
-        var chance = SplitMix(seed: seed)
+        var chance = SeededChance(seed: seed)
         var configuration = ProducerConfiguration.immediate(recordsPerBatch: Int.random(in: 1...4, using: &chance))
         configuration.deliveryTimeoutMilliseconds = timeout
         configuration.lingerMilliseconds = Int64.random(in: 0...20, using: &chance)

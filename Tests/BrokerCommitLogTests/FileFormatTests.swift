@@ -156,7 +156,7 @@ struct FileFormatTests {
     }
 
     @Test func `no bytes make a decoder trap`() {
-        var generator = SplitMix(seed: 1)
+        var generator = SeededChance(seed: 1)
         for _ in 0..<3000 {
             let count = generator.number(0...120)
             let noise = ByteBuffer(bytes: (0..<count).map { _ in UInt8.random(in: 0...255, using: &generator) })

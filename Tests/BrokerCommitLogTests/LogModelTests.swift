@@ -1,5 +1,6 @@
 import BrokerModel
 import BrokerPluginAPI
+import BrokerPrimitives
 import BrokerTestKit
 import FileStorage
 import MemoryStorage
@@ -52,7 +53,7 @@ struct LogModelTests {
 
     private struct Run {
         let seed: UInt64
-        var generator: SplitMix
+        var generator: SeededChance
         var storage: any StorageBackend
         var oracle = Oracle()
         var log: PartitionLog
@@ -62,9 +63,9 @@ struct LogModelTests {
 
         init(seed: UInt64, storage: any StorageBackend) throws {
             self.seed = seed
-            generator = SplitMix(seed: seed)
+            generator = SeededChance(seed: seed)
             self.storage = storage
-            var random = SplitMix(seed: seed &+ 1)
+            var random = SeededChance(seed: seed &+ 1)
             configuration = smallSegments { configuration in
                 configuration.segmentBytes = random.number(500...4000)
                 configuration.indexIntervalBytes = random.number(1...600)

@@ -12,13 +12,13 @@ import Testing
 struct DecisionPropertyTests {
     @Test(arguments: 0..<30 as Range<UInt64>)
     func `any decision's records apply, and deciding changes nothing`(seed: UInt64) throws {
-        var random = SplitMix(seed: seed)
+        var random = SeededChance(seed: seed)
         var cluster = try Cluster(brokers: 3)
         if seed % 2 == 0 {
             try cluster.commit(Controller.bootstrapRecords(metadataVersion: Controller.latestMetadataVersion))
             try cluster.commit(cluster.controller.settingsForEligibleLeaders)
         }
-        cluster.generator = SplitMix(seed: seed &+ 1)
+        cluster.generator = SeededChance(seed: seed &+ 1)
         var offset: Offset = 100
         for _ in 0..<60 {
             switch random.number(0...8) {
@@ -99,7 +99,7 @@ struct DecisionPropertyTests {
     }
 
     /// A leader says that some of the replicas are in sync.
-    private static func alterISR(_ cluster: inout Cluster, _ random: inout SplitMix) throws {
+    private static func alterISR(_ cluster: inout Cluster, _ random: inout SeededChance) throws {
         let led = cluster.controller.image.topics.all.filter { $0.partitions[0].leader != -1 }.sorted {
             $0.name < $1.name
         }
@@ -116,11 +116,11 @@ struct DecisionPropertyTests {
         _ = try cluster.decide { controller, _ in controller.alterPartition(request) }
     }
 
-    private static func name(_ random: inout SplitMix) -> String {
+    private static func name(_ random: inout SeededChance) -> String {
         ["a", "b.c", "b_c", "d", "e", "f", "", "!"].randomElement(using: &random) ?? ""
     }
 
-    private static func topic(_ random: inout SplitMix) -> CreateTopicsRequest.CreatableTopic {
+    private static func topic(_ random: inout SeededChance) -> CreateTopicsRequest.CreatableTopic {
         if random.number(0...3) == 0 {
             return .manual(
                 name(&random), (0..<Int32(random.number(1...3))).map { ($0, [NodeID(random.number(1...5)), 1]) })

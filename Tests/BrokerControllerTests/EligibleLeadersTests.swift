@@ -98,7 +98,7 @@ struct EligibleLeadersTests {
     @Test func `in whatever order replicas go and come, none is elected that has less than one that runs`() throws {
         let (first, all) = (try cluster(), [1, 2, 3] as [NodeID])
         for seed in 0..<UInt64(1000) {
-            var (cluster, random) = (first, SplitMix(seed: seed))
+            var (cluster, random) = (first, SeededChance(seed: seed))
             var lengths: [NodeID: Int] = [1: 3, 2: 3, 3: 3]
             for step in 0..<30 {
                 let (broker, before) = (all[random.number(0...2)], try partition(cluster))
@@ -134,7 +134,7 @@ struct EligibleLeadersTests {
         // Chance alone seldom comes to figure 8 of the Raft paper, so each run begins with a part of it: brokers and what they do.
         let opening = [(3, 0), (1, 5), (1, 0), (2, 5), (2, 5), (2, 0), (1, 5), (3, 5), (3, 3), (3, 2), (2, 2)]
         for seed in 0..<UInt64(1200) {
-            var (cluster, random) = (first, SplitMix(seed: seed))
+            var (cluster, random) = (first, SeededChance(seed: seed))
             var (logs, committed) = ([[LeaderEpoch]](repeating: [], count: 4), [LeaderEpoch]())
             for step in 0..<40 {
                 let (own, deed) = step < seed % 12 ? opening[step] : (random.number(1...3), random.number(0...7))

@@ -10,9 +10,9 @@ import Testing
 struct ReplicaPlacementTests {
     /// Brokers at random over racks of any sizes, some of them fenced.
     private func randomCluster(_ seed: UInt64) throws -> (cluster: Cluster, racks: [NodeID: String]) {
-        var random = SplitMix(seed: seed)
+        var random = SeededChance(seed: seed)
         var cluster = try Cluster()
-        cluster.generator = SplitMix(seed: seed &+ 1000)
+        cluster.generator = SeededChance(seed: seed &+ 1000)
         var racks: [NodeID: String] = [:]
         for broker in 1...NodeID(random.number(1...12)) {
             let rack = "r\(random.number(0...3))"
@@ -57,7 +57,7 @@ struct ReplicaPlacementTests {
         guard factor <= count else { return }
         for seed in 0..<5 as Range<UInt64> {
             var cluster = try Cluster()
-            cluster.generator = SplitMix(seed: seed)
+            cluster.generator = SeededChance(seed: seed)
             for broker in 0..<count { try cluster.add(NodeID(broker + 1), rack: "r\(broker % shape.racks)") }
             let partitions = count * 4
             _ = try cluster.create(.automatic("t", partitions: Int32(partitions), factor: Int16(factor)))

@@ -12,7 +12,7 @@ func id(_ number: UInt64) -> KafkaUUID { KafkaUUID(high: 7, low: number) }
 /// A cluster as a test needs it: a controller on an image that only `commit` changes.
 struct Cluster {
     var controller: Controller
-    var generator = SplitMix(seed: 1)
+    var generator = SeededChance(seed: 1)
 
     init(_ settings: [String: String] = [:], placer: (any ReplicaPlacer)? = nil) throws {
         controller = Controller(
@@ -45,7 +45,7 @@ struct Cluster {
     }
 
     /// Takes a decision, checks that deciding changed nothing, and commits it.
-    mutating func decide<Reply>(_ body: (Controller, inout SplitMix) -> Decision<Reply>) throws -> Reply {
+    mutating func decide<Reply>(_ body: (Controller, inout SeededChance) -> Decision<Reply>) throws -> Reply {
         let before = controller.image.records
         let decision = body(controller, &generator)
         #expect(controller.image.records == before, "a decision changes nothing")

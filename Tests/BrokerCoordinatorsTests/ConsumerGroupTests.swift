@@ -398,7 +398,7 @@ import Testing
     /// Members come, go, are slow and forget; writes are held back and fail; the broker crashes.
     @Test(arguments: 0..<30)
     func `no partition is ever with two members, and in the end all are with somebody`(seed: UInt64) throws {
-        var random = SplitMix(seed: seed)
+        var random = SeededChance(seed: seed)
         let bench = GroupBench()
         let topics = BenchTopics(["t": 5, "u": 3])
         var consumers: [BenchConsumer] = []

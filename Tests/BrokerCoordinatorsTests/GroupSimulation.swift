@@ -24,7 +24,7 @@ final class GroupSimulation {
     }
 
     let bench: GroupBench
-    var random: SplitMix
+    var random: SeededChance
     var clients: [Client] = []
     /// The shares that the leader of each generation has given out.
     var sent: [Int32: Set<String>] = [:]
@@ -38,7 +38,7 @@ final class GroupSimulation {
     var hasFailed = false
 
     init(seed: UInt64) {
-        random = SplitMix(seed: seed)
+        random = SeededChance(seed: seed)
         bench = GroupBench {
             $0.initialRebalanceDelay = 500
             $0.offsetsRetention = 5_000

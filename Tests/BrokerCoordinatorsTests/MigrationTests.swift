@@ -218,7 +218,7 @@ import Testing
     func `whoever comes and goes, no partition is with two members, and in the end all are with somebody`(
         seed: UInt64
     ) throws {
-        var random = SplitMix(seed: seed)
+        var random = SeededChance(seed: seed)
         let bench = GroupBench()
         var (crowd, count) = (Crowd(), 0)
         let isCooperative = seed % 2 == 0

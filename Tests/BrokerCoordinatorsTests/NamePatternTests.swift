@@ -62,7 +62,7 @@ import Testing
         for text in ["(.{0,30}a){30}", "[^a]*\\b(ä|ö)*.?", "(a|b){0,40}c?\\b.*"] {
             let pattern = try NamePattern(text)
             var matcher = NameMatcher(pattern)
-            var random = SplitMix(seed: 5)
+            var random = SeededChance(seed: 5)
             for _ in 0..<400 {
                 let name = String((0..<random.number(0...60)).map { _ in "abc.äö_"[random.number(0...6)] })
                 #expect(matcher.matches(name) == pattern.matches(name), "\(text) and \(name)")
@@ -72,7 +72,7 @@ import Testing
 
     @Test func `a long name takes no more memory than a short one`() throws {
         var matcher = NameMatcher(try NamePattern("(.?.?.?a|b.{0,400}c)+.*x"))
-        var random = SplitMix(seed: 1)
+        var random = SeededChance(seed: 1)
         let name = String((0..<3_000).map { _ in "abc"[random.number(0...2)] })
         #expect(matcher.matches(name + "x") && !matcher.matches(name))
     }
@@ -97,7 +97,7 @@ import Testing
     func `a costly search shows by the end of its first turn, and a large pattern before`(
         pattern: String, isCostly: Bool
     ) throws {
-        var random = SplitMix(seed: 1)
+        var random = SeededChance(seed: 1)
         let names = (0..<9_000).map { _ in String((0..<30).map { _ in "abyz"[random.number(0...3)] }) }
         var search = TopicSearch([try TopicMatcher(pattern)], among: names, version: 7, at: 0)
         #expect(search.isCostly == pattern.contains("950"))

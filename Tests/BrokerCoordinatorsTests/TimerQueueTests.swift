@@ -1,4 +1,5 @@
 import BrokerCoordinators
+import BrokerPrimitives
 import BrokerTestKit
 import Testing
 
@@ -35,7 +36,7 @@ struct TimerQueueTests {
 
     @Test("Any run of settings, cancellations and times behaves as a plain table of deadlines does", arguments: 1...20)
     func model(seed: UInt64) {
-        var random = SplitMix(seed: seed)
+        var random = SeededChance(seed: seed)
         var timers = TimerQueue<Int>()
         var table: [Int: Int64] = [:]
         var now: Int64 = 0

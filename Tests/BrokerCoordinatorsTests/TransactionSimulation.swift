@@ -21,13 +21,13 @@ final class TransactionSimulation {
     }
 
     private let bench = TransactionBench { $0.expiration = 50_000 }
-    private var random: SplitMix
+    private var random: SeededChance
     private var clients = [Client(), Client(), Client()]
     /// What clients were told of transactions, by producer and epoch.
     private var told: [String: (commits: Bool, partitions: Set<PartitionIndex>)] = [:]
     private var committedCount = 0
 
-    init(seed: UInt64) { random = SplitMix(seed: seed) }
+    init(seed: UInt64) { random = SeededChance(seed: seed) }
 
     func run(steps: Int) throws {
         for _ in 0..<steps {

@@ -6,12 +6,12 @@ import BrokerWire
 
 /// A stream of records such as a metadata log could hold, at random.
 struct RandomRecords {
-    private var generator: SplitMix
+    private var generator: SeededChance
     private var topics: [(id: KafkaUUID, name: String, partitions: Int32)] = []
     private var brokers: [NodeID] = []
     private var created: UInt64 = 0
 
-    init(seed: UInt64) { generator = SplitMix(seed: seed) }
+    init(seed: UInt64) { generator = SeededChance(seed: seed) }
 
     mutating func next() -> MetadataRecord {
         switch generator.number(0...15) {

@@ -1,4 +1,5 @@
 import BrokerModel
+import BrokerPrimitives
 import BrokerTestKit
 import NIOCore
 
@@ -7,7 +8,7 @@ struct RandomBatch {
     var builder: RecordBatchBuilder
     var records: [Record] = []
 
-    init(using generator: inout SplitMix, holes: Bool) {
+    init(using generator: inout SeededChance, holes: Bool) {
         builder = RecordBatchBuilder(
             baseOffset: .random(in: 0...1_000_000_000_000, using: &generator), partitionLeaderEpoch: 3,
             producerID: .random(in: -1...1000, using: &generator), producerEpoch: 2, baseSequence: 5)
@@ -33,7 +34,7 @@ struct RandomBatch {
         }
     }
 
-    private static func field(using generator: inout SplitMix) -> ByteBuffer? {
+    private static func field(using generator: inout SeededChance) -> ByteBuffer? {
         switch Int.random(in: 0..<8, using: &generator) {
         case 0: nil
         case 1: ByteBuffer()

@@ -1,4 +1,5 @@
 import BrokerModel
+import BrokerPrimitives
 import BrokerTestKit
 import NIOCore
 import Testing
@@ -26,7 +27,7 @@ import Testing
 
     @Test(arguments: 0..<8 as Range<UInt64>)
     func `is read without a trap at every cut and flip`(seed: UInt64) {
-        var generator = SplitMix(seed: seed)
+        var generator = SeededChance(seed: seed)
         var batch = RandomBatch(using: &generator, holes: false)
         while batch.builder.byteCount > 1500 { batch = RandomBatch(using: &generator, holes: false) }
         let bytes = batch.builder.build()
@@ -49,7 +50,7 @@ import Testing
     }
 
     @Test func `of noise is read without a trap`() {
-        var generator = SplitMix(seed: 5)
+        var generator = SeededChance(seed: 5)
         for _ in 0..<3000 {
             let noise = (0..<Int.random(in: 0...60, using: &generator)).map { _ in
                 // Small numbers get far into a record.

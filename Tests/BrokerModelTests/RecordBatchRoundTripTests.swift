@@ -1,4 +1,5 @@
 import BrokerModel
+import BrokerPrimitives
 import BrokerTestKit
 import NIOCore
 import Testing
@@ -6,7 +7,7 @@ import Testing
 @Suite struct `A record batch` {
     @Test(arguments: 0..<40 as Range<UInt64>)
     func `gives back the records it was built of`(seed: UInt64) throws {
-        var generator = SplitMix(seed: seed)
+        var generator = SeededChance(seed: seed)
         let random = RandomBatch(using: &generator, holes: seed % 2 == 1)
         let bytes = random.builder.build()
         #expect(bytes.readableBytes == random.builder.byteCount)
@@ -32,7 +33,7 @@ import Testing
     }
 
     @Test func `lies at the start of a buffer and is followed by the next`() throws {
-        var generator = SplitMix(seed: 77)
+        var generator = SeededChance(seed: 77)
         var bytes = ByteBuffer(string: "unread")
         bytes.moveReaderIndex(forwardBy: 6)
         let batches = (0..<5).map { _ in RandomBatch(using: &generator, holes: false).builder.build() }

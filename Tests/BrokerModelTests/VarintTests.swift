@@ -1,4 +1,5 @@
 import BrokerModel
+import BrokerPrimitives
 import BrokerTestKit
 import Testing
 
@@ -33,7 +34,7 @@ import Testing
     }
 
     @Test func `is read as the definition says, also overlong or too large`() {
-        var generator = SplitMix(seed: 1)
+        var generator = SeededChance(seed: 1)
         for _ in 0..<20_000 {
             let length = Int.random(in: 0...12, using: &generator)
             var bytes = (0..<length).map { _ in UInt8.random(in: 128...255, using: &generator) }
@@ -50,7 +51,7 @@ import Testing
     }
 
     @Test func `is written as it is read and as long as said`() {
-        var generator = SplitMix(seed: 2)
+        var generator = SeededChance(seed: 2)
         var values: [Int64] = [0, -1, 1, 63, 64, -64, -65, .max, .min, Int64(Int32.max), Int64(Int32.min)]
         for bits in 0..<64 { values += [1 << bits, 0 &- (1 << bits), (1 << bits) &- 1] }
         for _ in 0..<2000 { values.append(Int64(bitPattern: generator.next()) >> Int64.random(in: 0..<64)) }

@@ -1,4 +1,5 @@
 import BrokerNetwork
+import BrokerPrimitives
 import BrokerTestKit
 import NIOCore
 import Testing
@@ -7,7 +8,7 @@ import Testing
 @Suite(.timeLimit(.minutes(2)))
 struct FramingTests {
     private static func frames(_ sizes: [Int], seed: UInt64) -> [ByteBuffer] {
-        var random = SplitMix(seed: seed)
+        var random = SeededChance(seed: seed)
         return sizes.map { size in
             var frame = ByteBuffer(repeating: UInt8(truncatingIfNeeded: random.next()), count: size)
             // Chance everywhere in small frames, here and there in large ones: random bytes cost much without -O.
@@ -44,7 +45,7 @@ struct FramingTests {
 
     @Test(arguments: 0..<8 as Range<UInt64>)
     func `random pieces make the same frames`(seed: UInt64) async throws {
-        var random = SplitMix(seed: seed)
+        var random = SeededChance(seed: seed)
         let sizes = (0..<12).map { _ in
             random.number(0...3) == 0 ? random.number(100_000...300_000) : random.number(0...2000)
         }

@@ -1,4 +1,5 @@
 import BrokerNetwork
+import BrokerPrimitives
 import BrokerTestKit
 import NIOCore
 import NIOPosix
@@ -10,7 +11,7 @@ struct ReplyOrderTests {
     @Test(arguments: 0..<10 as Range<UInt64>)
     func `answers come in the order of the requests, in whichever order they are given`(seed: UInt64) async throws {
         let handler = TestHandler()
-        var random = SplitMix(seed: seed)
+        var random = SeededChance(seed: seed)
         try await withServer(handler) { _, port in
             let connection = try await RawConnection.open(port: port)
             for number in 0..<80 { try await connection.send(framed("\(number)")) }

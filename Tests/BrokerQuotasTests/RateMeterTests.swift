@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import BrokerQuotas
 import BrokerTestKit
 import Testing
@@ -30,7 +31,7 @@ struct RateMeterTests {
 
     @Test(arguments: 0..<50 as Range<UInt64>)
     func `the wait is (rate − limit) ÷ limit × the time measured`(seed: UInt64) {
-        var generator = SplitMix(seed: seed)
+        var generator = SeededChance(seed: seed)
         let window = QuotaWindow(
             sampleCount: Int.random(in: 1...12, using: &generator),
             sampleMilliseconds: Int64.random(in: 1...3000, using: &generator))

@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import BrokerQuotas
 import BrokerTestKit
 import Testing
@@ -18,7 +19,7 @@ struct TokenBucketTests {
     /// Against tokens counted upwards from an empty bucket, as KIP-599 tells it.
     @Test(arguments: 0..<50 as Range<UInt64>)
     func `it holds what comes in, up to its size, less what is taken`(seed: UInt64) {
-        var generator = SplitMix(seed: seed)
+        var generator = SeededChance(seed: seed)
         let rate = Double.random(in: 0.1...50, using: &generator)
         let size = rate * 11
         var (bucket, tokens, now) = (TokenBucket(), size, Int64.random(in: 0...1000, using: &generator))

@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import BrokerReplication
 import BrokerTestKit
 import Testing
@@ -5,7 +6,7 @@ import Testing
 struct FetchSessionCacheTests {
     private typealias Cache = FetchSessionCache<Int32>
     private static let period = Cache.evictableAfterMilliseconds
-    private var generator = SplitMix(seed: 1)
+    private var generator = SeededChance(seed: 1)
 
     private mutating func admit(
         _ cache: inout Cache, size: Int, privileged: Bool = false, now: Int64
@@ -114,7 +115,7 @@ struct FetchSessionCacheTests {
 
     @Test(arguments: 0..<20 as Range<UInt64>)
     mutating func `the slots are kept, and nobody is turned away while a session lies idle`(seed: UInt64) {
-        var random = SplitMix(seed: seed)
+        var random = SeededChance(seed: seed)
         var cache = Cache(slots: 5)
         var used: [Int32: Int64] = [:]
         var now: Int64 = 0

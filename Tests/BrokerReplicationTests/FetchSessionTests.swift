@@ -128,7 +128,7 @@ struct FetchSessionTests {
     /// The promise of KIP-227: a client that keeps what it was told knows as much as one that is told everything.
     @Test(arguments: 0..<60 as Range<UInt64>)
     func `incremental answers make the same map as full ones`(seed: UInt64) {
-        var generator = SplitMix(seed: seed)
+        var generator = SeededChance(seed: seed)
         var truth: [PartitionIndex: FetchSession.Answer] = [:]
         for partition in 0..<12 as Range<PartitionIndex> { truth[partition] = answer(0) }
         var wanted: Set<PartitionIndex> = [0, 1, 2, 3]

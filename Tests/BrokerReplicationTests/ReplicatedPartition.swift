@@ -35,7 +35,7 @@ struct ReplicatedPartition {
     /// What was on all replicas in sync at some time: nobody may ever lose it.
     private(set) var committed: [Record] = []
     private(set) var now: Int64 = 0
-    private var generator: SplitMix
+    private var generator: SeededChance
     private var nextValue = 0
     private let flushes: Bool
     /// In some lives followers are often too late.
@@ -43,7 +43,7 @@ struct ReplicatedPartition {
     private var alterations: [(from: NodeID, isr: [NodeID], partitionEpoch: Int32)] = []
 
     init(seed: UInt64, minInSyncReplicas: Int = 1) {
-        generator = SplitMix(seed: seed)
+        generator = SeededChance(seed: seed)
         flushes = seed % 2 == 0
         longestPause = seed % 5 < 2 ? 60 : 300
         partition = PartitionImage(replicas: Self.brokers, leader: 1, directories: [])

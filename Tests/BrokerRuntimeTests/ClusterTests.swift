@@ -24,7 +24,7 @@ struct TestCluster {
     init() async throws {
         var voters: [NodeID: String] = [:]
         var storages: [NodeID: HeldStorage] = [:]
-        var random = SplitMix(seed: 1)
+        var random = SeededChance(seed: 1)
         for node in nodes {
             voters[node] = "127.0.0.1:\(await FreePort.next())"
             let storage = HeldStorage()
@@ -49,7 +49,7 @@ struct TestCluster {
     /// Starts a broker that has no controller, and knows only where there are some.
     func startBroker(_ node: NodeID) async throws -> Broker {
         let storage = MemoryStorageBackend()
-        var random = SplitMix(seed: UInt64(node))
+        var random = SeededChance(seed: UInt64(node))
         _ = try LogDirectoryFormat.write(
             storage, clusterID: "cluster", nodeID: node, voters: .unknown, generator: &random, now: 0)
         return try await TestBroker(storage: storage).start(
@@ -120,7 +120,7 @@ struct ClusterTests {
         _ node: NodeID, at ports: [NodeID: Int], roles: String = "broker,controller", joins: Bool = true
     ) async throws -> Broker {
         let storage = MemoryStorageBackend()
-        var random = SplitMix(seed: UInt64(node))
+        var random = SeededChance(seed: UInt64(node))
         let listener = Endpoint(name: "CONTROLLER", host: "127.0.0.1", port: ports[node] ?? 0)
         _ = try LogDirectoryFormat.write(
             storage, clusterID: "cluster", nodeID: node, voters: node == 1 ? .standalone(listener) : .unknown,

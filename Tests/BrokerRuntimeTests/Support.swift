@@ -17,7 +17,7 @@ func topicConfig(_ settings: [String: String] = [:]) -> TopicConfig { TopicConfi
 /// A clock that a test moves, and chance that is the same in every run.
 final class TestWorld: Sendable {
     private let milliseconds = Mutex<Int64>(0)
-    private let generator = Mutex(SplitMix(seed: 1))
+    private let generator = Mutex(SeededChance(seed: 1))
 
     func advance(_ amount: Int64) { milliseconds.withLock { $0 += amount } }
 

@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import BrokerTestKit
 import BrokerWire
 import NIOCore
@@ -54,7 +55,7 @@ import Testing
     }
 
     @Test func `broken bytes are refused or read, but never trap`() throws {
-        var generator = SplitMix(seed: 2026)
+        var generator = SeededChance(seed: 2026)
         for (message, type) in try Support.messages() {
             for version in Support.versions(message) {
                 for round in 0..<40 {
@@ -76,7 +77,7 @@ import Testing
     }
 
     @Test func `random bytes are refused or read, but never trap`() throws {
-        var generator = SplitMix(seed: 99)
+        var generator = SeededChance(seed: 99)
         for (message, type) in try Support.messages() {
             for version in Support.versions(message) {
                 for _ in 0..<30 {

@@ -1,7 +1,8 @@
+import BrokerPrimitives
 import BrokerTestKit
 import ProtocolGenerator
 
-extension SplitMix {
+extension SeededChance {
     mutating func below(_ limit: Int) -> Int { Int.random(in: 0..<limit, using: &self) }
     mutating func chance(_ part: Int, of whole: Int) -> Bool { below(whole) < part }
 }
@@ -11,18 +12,18 @@ extension SplitMix {
 struct SampleEncoder {
     let message: Message
     let version: Int16
-    var generator: SplitMix
+    var generator: SeededChance
     private(set) var bytes: [UInt8] = []
 
     private var flexible: Bool { message.isFlexible(version) }
 
     static func sample(_ message: Message, version: Int16, seed: UInt64) -> [UInt8] {
-        var encoder = SampleEncoder(message: message, version: version, generator: SplitMix(seed: seed))
+        var encoder = SampleEncoder(message: message, version: version, generator: SeededChance(seed: seed))
         encoder.structure(message.fields, depth: 0, random: true)
         return encoder.bytes
     }
 
-    private init(message: Message, version: Int16, generator: SplitMix) {
+    private init(message: Message, version: Int16, generator: SeededChance) {
         self.message = message
         self.version = version
         self.generator = generator

@@ -1,5 +1,6 @@
 import BrokerModel
 import BrokerPluginAPI
+import BrokerPrimitives
 import BrokerTestKit
 import NIOCore
 import Testing
@@ -63,7 +64,7 @@ import Testing
 
     @Test(arguments: 0..<50)
     func `what is left after any passes is the newest of each key, in order`(seed: UInt64) {
-        var random = SplitMix(seed: seed)
+        var random = SeededChance(seed: seed)
         let records = (0..<200).map { offset in
             Record(
                 offset: Offset(offset), timestamp: 0,

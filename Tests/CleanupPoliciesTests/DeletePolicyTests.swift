@@ -1,5 +1,6 @@
 import BrokerModel
 import BrokerPluginAPI
+import BrokerPrimitives
 import BrokerTestKit
 import Testing
 
@@ -70,7 +71,7 @@ func log(
 
     @Test(arguments: 0..<300 as Range<UInt64>)
     func `what goes is what a plain model lets go`(seed: UInt64) {
-        var random = SplitMix(seed: seed)
+        var random = SeededChance(seed: seed)
         let segments = (0..<Int.random(in: 1...8, using: &random)).map { _ in
             (
                 bytes: Int64.random(in: 1...20, using: &random),

@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import BrokerTestKit
 import BrokerModel
 import BrokerPluginAPI
@@ -26,7 +27,7 @@ import Testing
     @Test(arguments: compressedTypes)
     func `of noise is refused or harmless`(type: CompressionType) throws {
         let codec = try codec(type)
-        var generator = SplitMix(seed: 11)
+        var generator = SeededChance(seed: 11)
         let magic = try Array(codec.compressed(ByteBuffer(string: "x")).readableBytesView.prefix(16))
         for _ in 0..<2000 {
             let head = magic.prefix(Int.random(in: 0...magic.count, using: &generator))

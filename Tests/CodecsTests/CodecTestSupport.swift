@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import BrokerTestKit
 import BrokerModel
 import BrokerPluginAPI
@@ -64,7 +65,7 @@ enum Corpus: CaseIterable {
     }
 
     static func noise(_ count: Int) -> ByteBuffer {
-        var generator = SplitMix(seed: UInt64(count))
+        var generator = SeededChance(seed: UInt64(count))
         var bytes = ByteBuffer()
         while bytes.readableBytes < count { bytes.writeInteger(generator.next()) }
         return bytes.getSlice(at: 0, length: count) ?? bytes

@@ -1,3 +1,4 @@
+import BrokerPrimitives
 import BrokerTestKit
 import BrokerModel
 import BrokerPluginAPI
@@ -72,7 +73,7 @@ func exercise(_ codec: any CompressionCodec, _ stream: ByteBuffer) throws {
             #expect(output.readableBytes < whole.readableBytes + 6, "\(length) bytes pass for the whole")
         }
     }
-    var generator = SplitMix(seed: 3)
+    var generator = SeededChance(seed: 3)
     for position in 0..<stream.readableBytes {
         let byte = stream.readableBytesView[stream.readerIndex + position]
         for value in [byte ^ 1, byte ^ 0x80, 0, 0x7F, 0xFF, UInt8.random(in: 0...255, using: &generator)] {

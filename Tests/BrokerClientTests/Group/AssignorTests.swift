@@ -1,4 +1,5 @@
 import BrokerModel
+import BrokerPrimitives
 import BrokerTestKit
 import NIOCore
 import Testing
@@ -57,7 +58,7 @@ private struct Group {
         #expect(Set(held.values.joined()) == wanted)
     }
 
-    static func random(_ generator: inout SplitMix, sameTopics: Bool) -> Group {
+    static func random(_ generator: inout SeededChance, sameTopics: Bool) -> Group {
         var group = Group()
         for number in 0..<Int.random(in: 1...4, using: &generator) {
             group.counts["topic\(number)"] = PartitionIndex.random(in: 1...9, using: &generator)
@@ -69,7 +70,7 @@ private struct Group {
         return group
     }
 
-    func randomTopics(_ generator: inout SplitMix) -> [String] {
+    func randomTopics(_ generator: inout SeededChance) -> [String] {
         counts.keys.sorted().filter { _ in Bool.random(using: &generator) }
     }
 }
@@ -121,7 +122,7 @@ private let every: [any PartitionAssignor] = [
     @Test(arguments: 0..<4)
     func `every partition goes to one subscriber, whatever the group is like`(index: Int) {
         for seed in 0..<200 as Range<UInt64> {
-            var generator = SplitMix(seed: seed)
+            var generator = SeededChance(seed: seed)
             var group = Group.random(&generator, sameTopics: false)
             for _ in 0..<6 {
                 group.rebalance(every[index])
@@ -134,7 +135,7 @@ private let every: [any PartitionAssignor] = [
         }
     }
 
-    private func change(_ group: inout Group, _ generator: inout SplitMix) {
+    private func change(_ group: inout Group, _ generator: inout SeededChance) {
         switch Int.random(in: 0..<4, using: &generator) {
         case 0 where group.topics.count > 1:
             if let gone = group.topics.keys.sorted().randomElement(using: &generator) {
@@ -155,7 +156,7 @@ private let every: [any PartitionAssignor] = [
     @Test(arguments: [1, 2, 3])
     func `members with the same topics differ by one at most`(index: Int) {
         for seed in 0..<200 as Range<UInt64> {
-            var generator = SplitMix(seed: seed)
+            var generator = SeededChance(seed: seed)
             var group = Group.random(&generator, sameTopics: true)
             for _ in 0..<5 {
                 group.rebalance(every[index])

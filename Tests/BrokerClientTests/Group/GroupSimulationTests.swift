@@ -26,14 +26,14 @@ private struct GroupSimulation {
     private var queue: [(time: Int64, place: Int, action: Action)] = []
     private(set) var applications: [Application] = []
     private var coordinator = ModelCoordinator()
-    private var generator: SplitMix
+    private var generator: SeededChance
     private var now: Int64 = 0
     var counts: [String: PartitionIndex] = ["t": 5, "u": 3]
     var hasFaults = true
     private let assignors: [any PartitionAssignor]
 
     init(seed: UInt64, assignors: [any PartitionAssignor]) {
-        generator = SplitMix(seed: seed)
+        generator = SeededChance(seed: seed)
         self.assignors = assignors
     }
 

@@ -49,7 +49,7 @@ final class QuorumSimulation: @unchecked Sendable {
 
     let nodes: [NodeID]
     let loop = EmbeddedEventLoop()
-    var random: SplitMix
+    var random: SeededChance
     var lossPercent = 0
     var splitsChanges = false
     /// A node to which each message takes half a second.
@@ -73,7 +73,7 @@ final class QuorumSimulation: @unchecked Sendable {
     /// - Parameter unaware: a node whose directory names no voters.
     init(nodeCount: Int32, seed: UInt64, unaware: NodeID? = nil) throws {
         nodes = Array(1...nodeCount)
-        random = SplitMix(seed: seed)
+        random = SeededChance(seed: seed)
         // Some take a time of 0 for never.
         loop.advanceTime(by: .hours(1))
         let voters = nodes.map {

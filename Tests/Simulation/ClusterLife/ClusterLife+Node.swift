@@ -1,6 +1,7 @@
 import BrokerMetadata
 import BrokerModel
 import BrokerPluginAPI
+import BrokerPrimitives
 import BrokerTestKit
 import DefaultPlugins
 
@@ -30,7 +31,7 @@ extension ClusterLife {
         init(_ id: NodeID, _ ports: ClusterPorts) { (self.id, self.ports) = (id, ports) }
 
         /// Gives it an empty disk.
-        func format(using random: inout SplitMix) throws {
+        func format(using random: inout SeededChance) throws {
             storage = CrashStorage()
             _ = try LogDirectoryFormat.write(
                 storage, clusterID: "cluster", nodeID: id, voters: .configured, generator: &random, now: 0)

@@ -78,7 +78,7 @@ final class ClusterLife {
         (self.executor, self.flaws, self.shape) = (executor, flaws, shape)
         fate = Life.Fate(seed: seed, late: executor.group)
         ping = try await LoopPing.make(on: executor.group)
-        var random = SplitMix(seed: seed)
+        var random = SeededChance(seed: seed)
         for id in shape.nodes {
             let ports = ClusterPorts(
                 clients: await FreePort.next(on: executor.group), controller: await FreePort.next(on: executor.group))
@@ -230,7 +230,7 @@ final class ClusterLife {
             guard shape.brokers != [id], !shape.controllers.contains(id) || shape.controllerCount >= 3 else { break }
             hasLost = true
             kill(node(id), losing: false)
-            var random = SplitMix(seed: fate.number())
+            var random = SeededChance(seed: fate.number())
             try node(id).format(using: &random)
         case .start(let id): if node(id).process == nil { start(node(id)) }
         case .setClock(let id, let seconds): node(id).skew.value = seconds * 1000

@@ -1,4 +1,5 @@
 import BrokerModel
+import BrokerPrimitives
 import BrokerTestKit
 
 /// All that decides the life of a cluster. Those that once went wrong lie in `SimulationTests/Scenarios`, shortened to the steps that matter.
@@ -8,7 +9,7 @@ struct ClusterScenario: Hashable, Sendable {
     var steps: [ClusterStep]
 
     static func random(_ seed: Int) -> ClusterScenario {
-        var random = SplitMix(seed: UInt64(seed))
+        var random = SeededChance(seed: UInt64(seed))
         let shape = ClusterShape.random(&random)
         return ClusterScenario(
             seed: UInt64(seed), shape: shape, steps: ClusterStep.life(of: 15 + seed % 40, shape, &random))

@@ -1,4 +1,5 @@
 import BrokerModel
+import BrokerPrimitives
 import BrokerTestKit
 
 /// Which nodes a cluster has. Brokers are numbered from 1 on.
@@ -24,7 +25,7 @@ struct ClusterShape: Hashable, Sendable {
     var replicaCount: Int { min(3, brokerCount) }
 
     /// As a rule three of each, as most clusters are.
-    static func random(_ random: inout SplitMix) -> ClusterShape {
+    static func random(_ random: inout SeededChance) -> ClusterShape {
         let flushes = random.number(0...3) == 0
         var shape =
             random.number(0...1) == 0

@@ -1,4 +1,5 @@
 import BrokerModel
+import BrokerPrimitives
 import BrokerTestKit
 
 /// One thing that happens in the life of a cluster.
@@ -46,7 +47,7 @@ enum ClusterStep: Hashable, Sendable {
     case verify
 
     /// A life that goes without some kinds of faults, so that the others meet more often (swarm testing, Groce et al., ISSTA 2012).
-    static func life(of count: Int, _ shape: ClusterShape, _ random: inout SplitMix) -> [ClusterStep] {
+    static func life(of count: Int, _ shape: ClusterShape, _ random: inout SeededChance) -> [ClusterStep] {
         let faults = (0..<faultCount).filter { _ in random.number(0...1) == 0 }
         var down: Set<NodeID> = []
         let last = finale(shape, &random)
@@ -69,7 +70,7 @@ enum ClusterStep: Hashable, Sendable {
     }
 
     /// Some lives end with a partition that loses its replicas one by one, in more steps than chance would put in a row.
-    private static func finale(_ shape: ClusterShape, _ random: inout SplitMix) -> [ClusterStep] {
+    private static func finale(_ shape: ClusterShape, _ random: inout SeededChance) -> [ClusterStep] {
         guard shape.brokerCount >= 3 else { return [] }
         let ids = shape.brokers.shuffled(using: &random)
         let (a, b, c) = (ids[0], ids[1], ids[2])
@@ -128,7 +129,7 @@ enum ClusterStep: Hashable, Sendable {
 
     /// - Parameter down: nodes that do not run then.
     private static func fault(
-        _ kind: Int, _ partition: PartitionIndex, _ shape: ClusterShape, _ random: inout SplitMix,
+        _ kind: Int, _ partition: PartitionIndex, _ shape: ClusterShape, _ random: inout SeededChance,
         _ down: inout Set<NodeID>
     ) -> ClusterStep {
         func one<Value>(of values: [Value]) -> Value { values[random.number(0...values.count - 1)] }

@@ -26,13 +26,13 @@ final class Life {
     /// Chance, and time as the broker's process sees it.
     final class Fate: Sendable {
         let clock: VirtualClock
-        private let random: Mutex<SplitMix>
+        private let random: Mutex<SeededChance>
         /// How often the clock may be looked at before the process is suspended; nil for never.
         let looksLeft = Mutex<Int?>(nil)
 
         init(seed: UInt64, late: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton) {
             clock = VirtualClock(start: 1_700_000_000_000, late: late)
-            random = Mutex(SplitMix(seed: seed))
+            random = Mutex(SeededChance(seed: seed))
         }
 
         func number() -> UInt64 { random.withLock { $0.next() } }

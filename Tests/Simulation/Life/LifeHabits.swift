@@ -1,5 +1,6 @@
 import BrokerModel
 import BrokerPluginAPI
+import BrokerPrimitives
 import BrokerTestKit
 
 /// What happens in one life, and how often: its steps are drawn from this.
@@ -41,7 +42,7 @@ struct LifeHabits {
         "delete", "compact", "compact,delete", DropFifths.name, "compact,\(DropFifths.name)",
     ]
 
-    private var random: SplitMix
+    private var random: SeededChance
     private let days: [[Kind]]
     private let isTroubled: Bool
     private let slots: [Int]
@@ -59,7 +60,7 @@ struct LifeHabits {
     private let troubles: [Trouble]
 
     init(seed: UInt64) {
-        var random = SplitMix(seed: seed)
+        var random = SeededChance(seed: seed)
         let kinds = Kind.allCases.flatMap { kind in
             let share = [0, 1, 1, 3][random.number(kind.isNeeded ? 1...2 : 0...3)]
             return Array(repeating: kind, count: kind.weight * share)
@@ -177,7 +178,7 @@ struct LifeHabits {
     }
 }
 
-extension SplitMix {
+extension SeededChance {
     fileprivate mutating func one<Element>(of choices: [Element]) -> Element {
         choices[number(0...choices.count - 1)]
     }

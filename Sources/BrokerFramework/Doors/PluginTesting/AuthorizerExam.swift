@@ -27,13 +27,13 @@ public struct AuthorizerExam {
 
     /// What is broken; empty if it passes.
     public var violations: [Violation] {
-        Findings.of { findings in
+        Findings.of {
             let authorizer = try make()
-            do { try examine(authorizer, &findings) } catch {
-                findings.expect("it can say without help from outside", false, "\(error)")
+            do { try examine(authorizer) } catch {
+                expect("it can say without help from outside", false, "\(error)")
             }
-            odd(authorizer, &findings)
-            broken(&findings)
+            odd(authorizer)
+            broken()
         }
     }
 
@@ -54,7 +54,7 @@ public struct AuthorizerExam {
         }
     }
 
-    private func examine(_ authorizer: any Authorizer, _ findings: inout Findings) throws {
+    private func examine(_ authorizer: any Authorizer) throws {
         let actions = Self.actions(Self.names)
         let contexts =
             [stranger, friend].compactMap { $0 }
@@ -63,28 +63,26 @@ public struct AuthorizerExam {
             }
         for context in contexts {
             let answers = try authorizer.authorize(actions, for: context)
-            findings.expect(
+            expect(
                 "there is one answer for each action", answers.count == actions.count,
                 "\(answers.count) for \(actions.count)")
-            findings.expect(
+            expect(
                 "the same question has the same answer", try authorizer.authorize(actions, for: context) == answers,
                 "two answers for \(context.principal)")
             guard answers.count == actions.count else { continue }
             for (action, answer) in zip(actions, answers).prefix(60) {
-                findings.expect(
+                expect(
                     "an action's answer does not depend on its company",
                     try authorizer.authorize([action], for: context) == [answer], "\(action) of \(context.principal)")
             }
         }
-        findings.expect(
-            "no question has no answer", try authorizer.authorize([], for: contexts[0]).isEmpty, "there is one")
+        expect("no question has no answer", try authorizer.authorize([], for: contexts[0]).isEmpty, "there is one")
         if let friend {
-            findings.expect(
-                "a friend may do something", allowed(actions, friend, authorizer) != nil, "everything is denied")
+            expect("a friend may do something", allowed(actions, friend, authorizer) != nil, "everything is denied")
         }
         guard let stranger else { return }
         let first = allowed(actions, stranger, authorizer)
-        findings.expect("a stranger may do nothing", first == nil, first.map { "\($0) is allowed" } ?? "")
+        expect("a stranger may do nothing", first == nil, first.map { "\($0) is allowed" } ?? "")
     }
 
     /// The first action that is allowed. Who throws, or has not one answer for each, has denied them all.
@@ -98,10 +96,10 @@ public struct AuthorizerExam {
     }
 
     /// What only somebody asks who means no good.
-    private func odd(_ authorizer: any Authorizer, _ findings: inout Findings) {
+    private func odd(_ authorizer: any Authorizer) {
         guard let stranger else { return }
         let first = allowed(Self.actions(Self.oddNames), stranger, authorizer)
-        findings.expect(
+        expect(
             "a stranger may do nothing, whatever the name", first == nil,
             first.map { "\($0.operation) on \($0.resource) \($0.name.prefix(40).debugDescription) is allowed" } ?? "")
         let actions = Self.actions(["a", "kafka-cluster"])
@@ -114,13 +112,13 @@ public struct AuthorizerExam {
             nobody.principal = principal
             nobody.clientID = principal
             let first = allowed(actions, nobody, authorizer)
-            findings.expect(
+            expect(
                 "who is nobody may do nothing", first == nil,
                 first.map { "\($0) is allowed to \(principal.prefix(40).debugDescription)" } ?? "")
         }
     }
 
-    private func broken(_ findings: inout Findings) {
+    private func broken() {
         // One that refuses to be made allows nothing either.
         guard let makeBroken, let authorizer = try? makeBroken() else { return }
         let everybody =
@@ -130,11 +128,11 @@ public struct AuthorizerExam {
             }
         for context in everybody {
             let first = allowed(Self.actions(Self.names), context, authorizer)
-            findings.expect(
+            expect(
                 "who cannot know what is allowed allows nothing", first == nil,
                 first.map { "\($0) is allowed to \(context.principal)" } ?? "")
         }
-        findings.expect(
+        expect(
             "who cannot know what is allowed does not claim to allow everything", !authorizer.allowsEverything,
             "it does")
     }

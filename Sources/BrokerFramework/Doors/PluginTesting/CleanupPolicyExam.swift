@@ -27,11 +27,11 @@ public struct CleanupPolicyExam {
 
     /// What is broken; empty if it passes. The same in every run. Takes about a second.
     public var violations: [Violation] {
-        Findings.of { findings in for seed in 0..<60 { try clean(ModelLog(seed: UInt64(seed)), &findings) } }
+        Findings.of { for seed in 0..<60 { try clean(ModelLog(seed: UInt64(seed))) } }
     }
 
     /// Cleans a log until nothing changes any more.
-    private func clean(_ original: ModelLog, _ findings: inout Findings) throws {
+    private func clean(_ original: ModelLog) throws {
         var log = original
         let policy = try make()
         var isSettled = false
@@ -41,40 +41,37 @@ public struct CleanupPolicyExam {
             let seen = log.description
             let plan = policy.plan(for: seen)
             let others = [policy.plan(for: seen), try make().plan(for: seen)]
-            findings.expect(
-                "the same log has the same plan", others == [plan, plan], "\([plan] + others) for \(seen)")
-            check(plan, seen, &findings)
+            expect("the same log has the same plan", others == [plan, plan], "\([plan] + others) for \(seen)")
+            check(plan, seen)
             let before = log
             log.carryOut(plan, filter: (policy as? any RecordCleanupPolicy)?.makeFilter(for: seen))
             isSettled = log == before && !log.commitMore()
         }
-        findings.expect(
-            "cleaning comes to an end where nothing is written", isSettled,
-            "\(rounds) rounds still changed a log")
+        expect("cleaning comes to an end where nothing is written", isSettled, "\(rounds) rounds still changed a log")
         let left = Set(log.records.map(\.offset))
         guard let mustStay else { return }
         for record in original.records where !left.contains(record.offset) && mustStay(record, original.records) {
-            findings.expect(
+            expect(
                 "what the policy promises to leave is left", false,
                 "offset \(record.offset), key \(record.key.map { String(buffer: $0) } ?? "none"), is gone")
         }
     }
 
-    private func check(_ plan: CleanupPlan, _ log: CleanupLog, _ findings: inout Findings) {
+    private func check(_ plan: CleanupPlan, _ log: CleanupLog) {
         let end = log.segments.last?.nextOffset ?? log.logStartOffset
         if let below = plan.deleteBelow {
-            findings.expect(
+            expect(
                 "only sealed segments below the high watermark are deleted", below <= end,
                 "below \(below), where they end at \(end)")
         }
         if let rewrite = plan.rewrite {
             let start = log.segments.first?.baseOffset ?? log.logStartOffset
-            findings.expect(
+            expect(
                 "only sealed segments below the high watermark are rewritten",
                 rewrite.lowerBound >= start && rewrite.upperBound <= end,
                 "\(rewrite), where they lie in \(start)..<\(end)")
         }
-        findings.expect(
+        expect(
             "there is an active segment to be sealed", !plan.sealsActive || log.active != nil, "there is none in \(log)"
         )
     }

@@ -45,15 +45,15 @@ public struct CodecExam {
 
     /// What is broken; empty if it passes. The same in every run. Takes some seconds.
     public var violations: [Violation] {
-        Findings.of { findings in
+        Findings.of {
             let codec = try make()
-            for (name, plain) in Self.corpus { roundTrip(codec, name, plain, &findings) }
-            pieces(codec, &findings)
-            damage(codec, &findings)
-            limits(codec, &findings)
-            levels(codec, &findings)
+            for (name, plain) in Self.corpus { roundTrip(codec, name, plain) }
+            pieces(codec)
+            damage(codec)
+            limits(codec)
+            levels(codec)
             for (compressed, plain) in known {
-                findings.expect(
+                expect(
                     "what others compressed is understood", decompressed(codec, compressed) == plain,
                     "\(compressed.readableBytes) bytes are not")
             }
@@ -74,26 +74,24 @@ public struct CodecExam {
     private static let sentence = ByteBuffer(
         string: "The quick brown fox jumps twice: the quick brown fox jumps over it.")
 
-    private func roundTrip(
-        _ codec: any CompressionCodec, _ name: String, _ plain: ByteBuffer, _ findings: inout Findings
-    ) {
+    private func roundTrip(_ codec: any CompressionCodec, _ name: String, _ plain: ByteBuffer) {
         let before = ByteBuffer(string: "before")
         var compressed = before
         do throws(CodecError) { try codec.compress(plain, level: nil, into: &compressed) } catch {
-            return findings.expect("everything can be compressed", false, "\(name): \(error)")
+            return expect("everything can be compressed", false, "\(name): \(error)")
         }
-        findings.expect(
+        expect(
             "what is made is appended", compressed.readSlice(length: before.readableBytes) == before,
             "what was there before is changed, for \(name)")
-        findings.expect("something is written even for nothing", compressed.readableBytes > 0, "not for \(name)")
+        expect("something is written even for nothing", compressed.readableBytes > 0, "not for \(name)")
         var restored = before
         do throws(CodecError) {
             try codec.decompress(compressed, limit: max(1, plain.readableBytes), into: &restored)
-        } catch { return findings.expect("what was compressed can be decompressed", false, "\(name): \(error)") }
-        findings.expect(
+        } catch { return expect("what was compressed can be decompressed", false, "\(name): \(error)") }
+        expect(
             "what is made is appended", restored.readSlice(length: before.readableBytes) == before,
             "what was there before is changed, for \(name)")
-        findings.expect("a round trip changes nothing", restored == plain, "\(name) comes back different")
+        expect("a round trip changes nothing", restored == plain, "\(name) comes back different")
     }
 
     private func decompressed(_ codec: any CompressionCodec, _ bytes: ByteBuffer, limit: Int = 16 << 20) -> ByteBuffer?
@@ -110,7 +108,7 @@ public struct CodecExam {
     }
 
     /// Several pieces one behind the other.
-    private func pieces(_ codec: any CompressionCodec, _ findings: inout Findings) {
+    private func pieces(_ codec: any CompressionCodec) {
         let (nothing, byte, words) = (Self.corpus[0].plain, Self.corpus[1].plain, Self.corpus[2].plain)
         for (first, second) in [(words, byte), (byte, words), (nothing, words), (words, nothing)] {
             guard var both = compressed(codec, first), var other = compressed(codec, second) else { continue }
@@ -118,20 +116,20 @@ public struct CodecExam {
             var whole = first
             whole.writeImmutableBuffer(second)
             let restored = decompressed(codec, both)
-            findings.expect(
+            expect(
                 "two pieces, one behind the other, become both or are an error", restored == nil || restored == whole,
                 "\(restored?.readableBytes ?? 0) bytes come of two pieces with \(first.readableBytes) and "
                     + "\(second.readableBytes)")
             guard restored != nil else { continue }
-            findings.expect(
+            expect(
                 "the limit is for all pieces together",
                 restored != whole || decompressed(codec, both, limit: max(1, whole.readableBytes - 1)) == nil,
                 "\(whole.readableBytes) bytes in two pieces come out of a limit of one less")
         }
     }
 
-    private func damage(_ codec: any CompressionCodec, _ findings: inout Findings) {
-        findings.expect("no bytes at all are malformed", decompressed(codec, ByteBuffer()) == nil, "they are accepted")
+    private func damage(_ codec: any CompressionCodec) {
+        expect("no bytes at all are malformed", decompressed(codec, ByteBuffer()) == nil, "they are accepted")
         let claims = claims ?? .standard(for: codec.type)
         var chance = SeededChance(seed: 2)
         for (plain, trials) in [
@@ -145,84 +143,79 @@ public struct CodecExam {
                 ? Set(1..<count) : Set((0..<trials).map { _ in Int.random(in: 1..<count, using: &chance) })
             for length in lengths.union(count > 1 ? [count - 1] : []).sorted() {
                 guard let cut = whole.getSlice(at: whole.readerIndex, length: length) else { continue }
-                cutOff(codec, cut, of: count, plain, claims, &findings)
+                cutOff(codec, cut, of: count, plain, claims)
             }
             for _ in 0..<trials {
                 var damaged = whole
                 let position = damaged.readerIndex + Int.random(in: 0..<count, using: &chance)
                 damaged.setInteger(UInt8.random(in: 0...255, using: &chance), at: position)
-                corrupt(codec, damaged, plain, claims, &findings)
+                corrupt(codec, damaged, plain, claims)
             }
         }
     }
 
     private func cutOff(
-        _ codec: any CompressionCodec, _ cut: ByteBuffer, of count: Int, _ plain: ByteBuffer, _ claims: Claims,
-        _ findings: inout Findings
+        _ codec: any CompressionCodec, _ cut: ByteBuffer, of count: Int, _ plain: ByteBuffer, _ claims: Claims
     ) {
         let restored = decompressed(codec, cut)
-        findings.expect(
+        expect(
             "what is cut off does not pass for the whole", restored != plain,
             "\(cut.readableBytes) of \(count) bytes do")
         guard claims.contains(.detectsTruncation) else { return }
-        findings.expect(
+        expect(
             "what is cut off is an error", restored == nil,
             "\(cut.readableBytes) of \(count) bytes become \(restored?.readableBytes ?? 0) of \(plain.readableBytes)")
     }
 
-    private func corrupt(
-        _ codec: any CompressionCodec, _ damaged: ByteBuffer, _ plain: ByteBuffer, _ claims: Claims,
-        _ findings: inout Findings
-    ) {
+    private func corrupt(_ codec: any CompressionCodec, _ damaged: ByteBuffer, _ plain: ByteBuffer, _ claims: Claims) {
         let kept = ByteBuffer(string: "kept")
         var output = kept
         do throws(CodecError) { try codec.decompress(damaged, limit: 1 << 20, into: &output) } catch {
-            return findings.expect("an error leaves the output as it was", output == kept, "it has changed")
+            return expect("an error leaves the output as it was", output == kept, "it has changed")
         }
-        findings.expect(
+        expect(
             "no more is written than allowed", output.readableBytes <= kept.readableBytes + 1 << 20,
             "\(output.readableBytes) bytes")
         guard claims.contains(.detectsCorruption) else { return }
         output.moveReaderIndex(forwardBy: min(kept.readableBytes, output.readableBytes))
-        findings.expect(
+        expect(
             "what was changed is an error, or comes out as it was", output == plain,
             "a changed byte among \(damaged.readableBytes) makes other \(output.readableBytes) bytes")
     }
 
-    private func limits(_ codec: any CompressionCodec, _ findings: inout Findings) {
+    private func limits(_ codec: any CompressionCodec) {
         let plain = ByteBuffer(repeating: 0, count: 2 << 20)
         guard let bomb = compressed(codec, plain) else { return }
         for limit in [0, 1, 4096, plain.readableBytes - 1] {
             var output = ByteBuffer()
             do throws(CodecError) {
                 try codec.decompress(bomb, limit: limit, into: &output)
-                findings.expect("more than the limit is an error", false, "2 MiB come out of a limit of \(limit) bytes")
+                expect("more than the limit is an error", false, "2 MiB come out of a limit of \(limit) bytes")
             } catch {
-                findings.expect(
+                expect(
                     "more than the limit is called too large", error == .tooLarge(limit: limit), "it is called \(error)"
                 )
             }
         }
     }
 
-    private func levels(_ codec: any CompressionCodec, _ findings: inout Findings) {
+    private func levels(_ codec: any CompressionCodec) {
         guard let levels = codec.levels else { return }
         let plain = Self.corpus[2].plain
         for level in [levels.range.lowerBound, levels.range.upperBound, levels.standard] {
             var compressed = ByteBuffer()
             do throws(CodecError) { try codec.compress(plain, level: level, into: &compressed) } catch {
-                findings.expect("every level can be used", false, "\(level): \(error)")
+                expect("every level can be used", false, "\(level): \(error)")
             }
-            findings.expect(
-                "every level can be read", decompressed(codec, compressed) == plain, "level \(level) cannot")
+            expect("every level can be read", decompressed(codec, compressed) == plain, "level \(level) cannot")
         }
         for level in [levels.range.lowerBound - 1, levels.range.upperBound + 1] where !levels.contains(level) {
             var output = ByteBuffer()
             do throws(CodecError) {
                 try codec.compress(plain, level: level, into: &output)
-                findings.expect("a level that is not there is refused", false, "\(level) is taken")
+                expect("a level that is not there is refused", false, "\(level) is taken")
             } catch {
-                findings.expect(
+                expect(
                     "a level that is not there is called so", error == .unsupportedLevel(level), "it is called \(error)"
                 )
             }

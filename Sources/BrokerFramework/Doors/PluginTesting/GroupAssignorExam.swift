@@ -28,15 +28,15 @@ public struct GroupAssignorExam {
 
     /// What is broken; empty if it passes. The same in every run.
     public var violations: [Violation] {
-        Findings.of(throwing: "a group that can be served is served") { findings in
-            try answers(&findings)
-            try lives(&findings)
+        Findings.of(throwing: "a group that can be served is served") {
+            try answers()
+            try lives()
         }
     }
 
     private static func topic(_ number: Int) -> TopicID { TopicID(high: 1, low: UInt64(number + 1)) }
 
-    private func answers(_ findings: inout Findings) throws {
+    private func answers() throws {
         let (one, other) = (try make(), try make())
         var chance = SeededChance(seed: 1)
         for memberCount in 1...8 {
@@ -52,10 +52,10 @@ public struct GroupAssignorExam {
                     members: members, partitionCounts: counts.filter { wanted.contains($0.key) })
                 let answer = try one.assign(request)
                 let problem = request.problem(with: answer)
-                findings.expect(
+                expect(
                     "each partition goes to one member that subscribes to its topic", problem == nil,
                     "it \(problem ?? "")")
-                findings.expect(
+                expect(
                     "the same request has the same answer, whatever the instance",
                     try one.assign(request) == answer && other.assign(request) == answer,
                     "\(memberCount) members are served in two ways")
@@ -64,7 +64,7 @@ public struct GroupAssignorExam {
     }
 
     /// Members come and go; all read the same.
-    private func lives(_ findings: inout Findings) throws {
+    private func lives() throws {
         let assignor = try make()
         var chance = SeededChance(seed: 2)
         var members = [GroupAssignmentMember(id: "m0", topics: [Self.topic(0), Self.topic(1)])]
@@ -80,14 +80,14 @@ public struct GroupAssignorExam {
             let answer = try assignor.assign(GroupAssignmentRequest(members: members, partitionCounts: counts))
             let sizes = members.map { answer[$0.id]?.count ?? 0 }
             if claims.contains(.balances) {
-                findings.expect(
+                expect(
                     "members that are alike get as many partitions", (sizes.max() ?? 0) - (sizes.min() ?? 0) <= 1,
                     "\(sizes)")
             }
             if claims.contains(.sticks) {
                 let moved = members.reduce(0) { $0 + $1.partitions.subtracting(answer[$1.id] ?? []).count }
                 // Who comes gets its share from the others, and nothing else moves.
-                findings.expect(
+                expect(
                     "nothing moves that need not", gone != nil ? moved == 0 : moved <= 19 / members.count + 1,
                     "\(moved) partitions left their member")
             }

@@ -28,13 +28,13 @@ public struct PartitionerExam {
 
     /// What is broken; empty if it passes. The same in every run. Takes less than a second.
     public var violations: [Violation] {
-        Findings.of { findings in
+        Findings.of {
             let one = try make()
-            guard findings.expectQuick({ _ = one.partition(for: record(Self.keys[2], 3)) }) else { return }
-            try range(&findings)
-            if claims.contains(.keysStay) { try stability(&findings) }
-            if claims.contains(.spreads) { try distribution(&findings) }
-            try explanation(&findings)
+            guard expectQuick({ _ = one.partition(for: record(Self.keys[2], 3)) }) else { return }
+            try range()
+            if claims.contains(.keysStay) { try stability() }
+            if claims.contains(.spreads) { try distribution() }
+            try explanation()
         }
     }
 
@@ -58,7 +58,7 @@ public struct PartitionerExam {
             availablePartitions: available ?? Array(0..<min(count, 50)))
     }
 
-    private func range(_ findings: inout Findings) throws {
+    private func range() throws {
         let partitioner = try make()
         for count in Self.counts {
             for key in Self.keys {
@@ -66,7 +66,7 @@ public struct PartitionerExam {
                     for value in [ByteBuffer(string: "value"), nil] {
                         let chosen = partitioner.partition(
                             for: record(key, count, value: value, available: available))
-                        findings.expect(
+                        expect(
                             "the partition is one of the topic's", (0..<count).contains(chosen),
                             "\(chosen) of \(count) for \(describe(key))")
                     }
@@ -75,14 +75,14 @@ public struct PartitionerExam {
         }
     }
 
-    private func stability(_ findings: inout Findings) throws {
+    private func stability() throws {
         let (one, other) = (try make(), try make())
         for count in Self.counts {
             for key in Self.keys where key != nil {
                 let chosen = one.partition(for: record(key, count))
                 let again = one.partition(for: record(key, count, value: ByteBuffer(string: "another")))
                 let elsewhere = other.partition(for: record(key, count, available: [0]))
-                findings.expect(
+                expect(
                     "a key keeps its partition, whatever the value, the instance and the leaders",
                     chosen == again && chosen == elsewhere,
                     "\(describe(key)) of \(count): \(chosen), then \(again), elsewhere \(elsewhere)")
@@ -90,34 +90,34 @@ public struct PartitionerExam {
         }
     }
 
-    private func distribution(_ findings: inout Findings) throws {
+    private func distribution() throws {
         let partitioner = try make()
         var counts: [PartitionIndex: Int] = [:]
         for key in Self.ordinaryKeys(10_000) { counts[partitioner.partition(for: record(key, 10)), default: 0] += 1 }
         let mean = 10_000 / max(1, counts.count)
-        findings.expect("keys use more than one of ten partitions", counts.count > 1, "only \(counts.keys.sorted())")
-        findings.expect(
+        expect("keys use more than one of ten partitions", counts.count > 1, "only \(counts.keys.sorted())")
+        expect(
             "keys use the partitions equally", counts.values.allSatisfy { (mean / 2...mean * 2).contains($0) },
             "\(counts.sorted { $0.key < $1.key }.map { "\($0.key): \($0.value)" }) of 10,000 keys")
     }
 
-    private func explanation(_ findings: inout Findings) throws {
+    private func explanation() throws {
         guard let partitioner = try make() as? any ExplainablePartitioner else { return }
         for count in Self.counts {
             for key in Self.keys {
                 let route = partitioner.explain(record(key, count))
                 let chosen = partitioner.partition(for: record(key, count))
-                findings.expect(
+                expect(
                     "the explanation names partitions of the topic",
                     !route.partitions.isEmpty && route.partitions.clamped(to: 0..<count) == route.partitions,
                     "\(route.partitions) of \(count) for \(describe(key))")
-                findings.expect(
+                expect(
                     "what is chosen is among what is explained", route.partitions.contains(chosen),
                     "\(chosen) is not in \(route.partitions) for \(describe(key))")
-                findings.expect(
+                expect(
                     "an explanation remembers nothing", partitioner.explain(record(key, count)) == route,
                     "\(describe(key)) of \(count) is explained in two ways")
-                findings.expect("an explanation has a reason", !route.reason.isEmpty, "none for \(describe(key))")
+                expect("an explanation has a reason", !route.reason.isEmpty, "none for \(describe(key))")
             }
         }
     }

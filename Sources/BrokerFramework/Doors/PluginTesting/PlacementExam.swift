@@ -30,11 +30,11 @@ public struct PlacementExam {
 
     /// What is broken; empty if it passes. The same in every run. Takes less than a second.
     public var violations: [Violation] {
-        Findings.of { findings in
-            try answers(&findings)
-            try refusals(&findings)
-            if claims.contains(.spreads) { try spread(&findings) }
-            if claims.contains(.sparesFenced) { try fenced(&findings) }
+        Findings.of {
+            try answers()
+            try refusals()
+            if claims.contains(.spreads) { try spread() }
+            if claims.contains(.sparesFenced) { try fenced() }
         }
     }
 
@@ -53,7 +53,7 @@ public struct PlacementExam {
         ]
     }
 
-    private func answers(_ findings: inout Findings) throws {
+    private func answers() throws {
         let (one, other) = (try make(), try make())
         var chance = SeededChance(seed: 1)
         for brokers in Self.clusters {
@@ -67,15 +67,15 @@ public struct PlacementExam {
                         let answer = try one.place(request)
                         let (again, elsewhere) = (try one.place(request), try other.place(request))
                         let problem = request.problem(with: answer)
-                        findings.expect(
+                        expect(
                             "every partition gets as many different brokers of those offered as asked for, one of them "
                                 + "not fenced", problem == nil, "it \(problem ?? "")")
-                        findings.expect(
+                        expect(
                             "the same request has the same answer, whatever the instance",
                             again == answer && elsewhere == answer,
                             "\(factor) replicas on \(brokers.count) brokers are placed in two ways")
                     } catch {
-                        findings.expect(
+                        expect(
                             "what can be placed is placed", error.remedy == .fallBack,
                             "\(factor) replicas on \(brokers.count) brokers: \(error)")
                     }
@@ -85,7 +85,7 @@ public struct PlacementExam {
     }
 
     /// There are not enough brokers, or none that could lead.
-    private func refusals(_ findings: inout Findings) throws {
+    private func refusals() throws {
         let placer = try make()
         let brokers = [PlacementBroker(id: 1), PlacementBroker(id: 2)]
         let impossible = [
@@ -95,13 +95,13 @@ public struct PlacementExam {
             let request = PlacementRequest(
                 topic: "exam", partitionCount: 2, replicationFactor: factor, brokers: brokers, chance: 1)
             let answer = try? placer.place(request)
-            findings.expect(
+            expect(
                 "what cannot be placed is refused", answer == nil,
                 "\(factor) replicas on \(brokers.count) brokers, placed as \(answer ?? [])")
         }
     }
 
-    private func spread(_ findings: inout Findings) throws {
+    private func spread() throws {
         let placer = try make()
         var chance = SeededChance(seed: 2)
         for (racks, size, factor) in [(1, 6, 1), (1, 6, 3), (2, 3, 2), (3, 3, 3), (3, 2, 1)] {
@@ -116,7 +116,7 @@ public struct PlacementExam {
             ] {
                 var counts = Dictionary(uniqueKeysWithValues: brokers.map { ($0.id, 0) })
                 for broker in placed { counts[broker, default: 0] += 1 }
-                findings.expect(
+                expect(
                     "brokers that are alike get as many \(what)",
                     counts.values.allSatisfy { (mean / 2...mean * 2).contains($0) },
                     "\(counts.sorted { $0.key < $1.key }.map { "\($0.key): \($0.value)" }), and \(mean) would be even")
@@ -124,7 +124,7 @@ public struct PlacementExam {
         }
     }
 
-    private func fenced(_ findings: inout Findings) throws {
+    private func fenced() throws {
         let placer = try make()
         for fencedCount in 1...4 {
             let brokers = (1...6).map { PlacementBroker(id: NodeID($0), isFenced: $0 <= fencedCount) }
@@ -134,7 +134,7 @@ public struct PlacementExam {
                     chance: UInt64(fencedCount))
                 let used = Set((try? placer.place(request))?.flatMap { $0 } ?? [])
                 let spoiled = used.filter { Int($0) <= fencedCount }.sorted()
-                findings.expect(
+                expect(
                     "a fenced broker is spared while others do", spoiled.isEmpty,
                     "\(spoiled) of \(fencedCount) fenced ones, for \(factor) replicas on six brokers")
             }

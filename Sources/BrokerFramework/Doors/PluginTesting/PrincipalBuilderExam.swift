@@ -19,15 +19,15 @@ public struct PrincipalBuilderExam {
     /// What is broken; empty if it passes. The same in every run.
     public var violations: [Violation] { Findings.of(examine) }
 
-    private func examine(_ findings: inout Findings) throws {
+    private func examine() throws {
         let (one, other) = (try make(), try make())
         for connection in expected.map(\.connection) + Self.connections {
             let principal = try? one.principal(for: connection)
             let problem = principal.flatMap(PrincipalName.problem)
-            findings.expect(
+            expect(
                 "a principal is a type, a colon and a name of at most 512 bytes", problem == nil,
                 "'\(principal?.prefix(40) ?? "")' \(problem ?? "")")
-            findings.expect(
+            expect(
                 "the same connection has the same principal, whatever the instance",
                 principal == (try? one.principal(for: connection))
                     && principal == (try? other.principal(for: connection)),
@@ -35,7 +35,7 @@ public struct PrincipalBuilderExam {
         }
         for (connection, principal) in expected {
             let answer = try? one.principal(for: connection)
-            findings.expect(
+            expect(
                 "connections are taken for whom they are to be taken", answer == principal,
                 "\(answer ?? "nobody") from '\(connection.host)' on \(connection.listener), not \(principal ?? "nobody")"
             )

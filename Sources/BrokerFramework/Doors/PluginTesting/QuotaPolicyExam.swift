@@ -19,7 +19,7 @@ public struct QuotaPolicyExam {
             }
         }
 
-    private func examine(_ findings: inout Findings) throws {
+    private func examine() throws {
         let (one, other) = (try make(), try make())
         let nothing = Quotas(all: [:])
         let some = Quotas(all: [
@@ -30,32 +30,32 @@ public struct QuotaPolicyExam {
             for kind in Self.kinds {
                 for client in Self.clients {
                     guard let quota = try? one.quota(kind, for: client, among: set) else { continue }
-                    findings.expect(
+                    expect(
                         "a quota is a number above 0", quota.value > 0 && quota.value.isFinite,
                         "\(quota.value) for '\(client.principal)'")
                     let again = [one, other].map { try? $0.quota(kind, for: client, among: set) }
-                    findings.expect(
+                    expect(
                         "the same question has the same answer, whatever the instance",
                         again.allSatisfy { $0 == quota }, "two answers for '\(client.principal)'")
-                    findings.expect(
+                    expect(
                         "who limits nobody without a quota that is set does so",
                         !(one.needsSetQuotas && set.all.isEmpty),
                         "'\(client.principal)' is limited to \(quota.value)")
                 }
-                names(of: one, kind, set, &findings)
+                names(of: one, kind, set)
             }
         }
     }
 
     /// Clients can call themselves what they like: a meter of its own for each would fill the memory.
-    private func names(of policy: any QuotaPolicy, _ kind: ClientQuotaKind, _ set: Quotas, _ findings: inout Findings) {
+    private func names(of policy: any QuotaPolicy, _ kind: ClientQuotaKind, _ set: Quotas) {
         let named = (0..<200).compactMap { number -> ClientQuotaEntity? in
             let client = RequestContext(
                 principal: "User:alice", host: "192.0.2.1", listener: "EXAM", clientID: "invented-\(number)")
             guard let quota = try? policy.quota(kind, for: client, among: set), quota.isNamed else { return nil }
             return quota.sharers
         }
-        findings.expect(
+        expect(
             "sharers that clients can invent are not called named", Set(named).count < 100,
             "200 client ids make \(Set(named).count) of them")
     }

@@ -57,24 +57,23 @@ public struct RecordInterceptorExam {
         }
     }
 
-    private func examine(_ findings: inout Findings) throws {
+    private func examine() throws {
         let (one, other) = (try make(), try make())
         let record = Record(value: ByteBuffer(string: #"{"a":1}"#))
-        guard findings.expectQuick({ _ = judge(record, by: one) }) else { return }
+        guard expectQuick({ _ = judge(record, by: one) }) else { return }
         for (name, record) in Self.records {
             let verdict = judge(record, by: one)
             if case .unable(let why) = verdict {
-                findings.expect("every record can be judged", false, "\(name): \(why)")
+                expect("every record can be judged", false, "\(name): \(why)")
                 continue
             }
-            findings.expect(
+            expect(
                 "a record's verdict depends on the record alone",
                 verdict.isKept == judge(record, by: one).isKept && verdict.isKept == judge(record, by: other).isKept,
                 "\(name) is taken once and refused once")
             guard case .kept(let replacement?) = verdict else { continue }
             let growth = replacement.contentByteCount - record.contentByteCount
-            findings.expect(
-                "a replacement is at most 1 MiB larger", growth <= 1 << 20, "\(name) grows by \(growth) bytes")
+            expect("a replacement is at most 1 MiB larger", growth <= 1 << 20, "\(name) grows by \(growth) bytes")
         }
     }
 }

@@ -12,7 +12,7 @@ public struct ReplicaSelectorExam {
     /// What is broken; empty if it passes. The same in every run.
     public var violations: [Violation] { Findings.of(examine) }
 
-    private func examine(_ findings: inout Findings) throws {
+    private func examine() throws {
         let (one, other) = (try make(), try make())
         let client = RequestContext(principal: "User:exam", host: "192.0.2.1", listener: "EXAM", clientID: "exam")
         var chance = SeededChance(seed: 1)
@@ -29,14 +29,13 @@ public struct ReplicaSelectorExam {
                 do throws(PluginError) {
                     let answer = try one.replica(for: request)
                     let problem = request.problem(with: answer)
-                    findings.expect(
-                        "the answer is one of the replicas offered, or nil", problem == nil, "it \(problem ?? "")")
+                    expect("the answer is one of the replicas offered, or nil", problem == nil, "it \(problem ?? "")")
                     let again = (try one.replica(for: request), try other.replica(for: request))
-                    findings.expect(
+                    expect(
                         "the same request has the same answer, whatever the instance", again == (answer, answer),
                         "a consumer in \(request.rack) is sent to two replicas in turn")
                 } catch {
-                    findings.expect("a selector that works has an answer", false, "\(error)")
+                    expect("a selector that works has an answer", false, "\(error)")
                 }
             }
         }

@@ -32,13 +32,13 @@ public struct SASLMechanismExam: Sendable {
     /// What is broken; empty if it passes.
     public var violations: [Violation] {
         get async {
-            var findings = Findings()
-            do {
-                let mechanism = try make()
-                await examineNonsense(mechanism, &findings)
-                if let user { await examine(user, mechanism, &findings) }
-            } catch { findings.expect("an instance can be made", false, "\(error)") }
-            return findings.violations
+            await Findings.of {
+                do {
+                    let mechanism = try make()
+                    await examineNonsense(mechanism)
+                    if let user { await examine(user, mechanism) }
+                } catch { expect("an instance can be made", false, "\(error)") }
+            }
         }
     }
 
@@ -54,43 +54,41 @@ public struct SASLMechanismExam: Sendable {
         [UInt8](repeating: 0x61, count: 1 << 20), [UInt8](repeating: 0x2c, count: 100_000),
     ]
 
-    private func examineNonsense(_ mechanism: any SASLMechanism, _ findings: inout Findings) async {
+    private func examineNonsense(_ mechanism: any SASLMechanism) async {
         for first in Self.nonsense {
             guard var server = try? mechanism.server(for: Self.stranger) else { continue }
             var wasRefused = false
             for message in [first] + Self.nonsense.prefix(4) {
                 let reply = try? await server.respond(to: message)
                 if case .success(let user, _, _, _)? = reply {
-                    findings.expect(
+                    expect(
                         wasRefused ? "who was refused is not let in by going on" : "nonsense lets nobody in", false,
                         "'\(user)' by \(first.prefix(40))")
                 }
                 wasRefused = wasRefused || reply == nil
             }
         }
-        findings.expect("nonsense lets nobody in", true, "")
-        findings.expect("who was refused is not let in by going on", true, "")
+        expect("nonsense lets nobody in", true, "")
+        expect("who was refused is not let in by going on", true, "")
     }
 
-    private func examine(_ user: User, _ mechanism: any SASLMechanism, _ findings: inout Findings) async {
+    private func examine(_ user: User, _ mechanism: any SASLMechanism) async {
         let (name, said) = await login(user, user.options, mechanism)
-        findings.expect(
+        expect(
             "who has the right credentials is let in under the own name", name == user.name,
             "\(name ?? "nobody") instead of \(user.name)")
-        await examineAlterations(of: said, by: user, mechanism, &findings)
+        await examineAlterations(of: said, by: user, mechanism)
         guard let password = user.options["password"] else { return }
         for wrong in ["", "x", password + "x", String(password.dropLast()), password.uppercased() + " "] {
             var options = user.options
             options["password"] = wrong
             let (name, _) = await login(user, options, mechanism)
-            findings.expect("a wrong password lets nobody in", name == nil, "'\(wrong)' did")
+            expect("a wrong password lets nobody in", name == nil, "'\(wrong)' did")
         }
     }
 
     /// Repeats what got a user in, each time with something else altered.
-    private func examineAlterations(
-        of said: [[UInt8]], by user: User, _ mechanism: any SASLMechanism, _ findings: inout Findings
-    ) async {
+    private func examineAlterations(of said: [[UInt8]], by user: User, _ mechanism: any SASLMechanism) async {
         for (index, message) in said.enumerated() {
             for altered in Self.alterations(of: message) {
                 guard var server = try? mechanism.server(for: user.context) else { continue }
@@ -100,10 +98,10 @@ public struct SASLMechanismExam: Sendable {
                     if reply == nil { break }
                 }
                 guard case .success(let name, _, _, _)? = reply else { continue }
-                findings.expect("altered messages let nobody else in", name == user.name, "'\(name)'")
+                expect("altered messages let nobody else in", name == user.name, "'\(name)'")
             }
         }
-        findings.expect("altered messages let nobody else in", true, "")
+        expect("altered messages let nobody else in", true, "")
     }
 
     /// Cut, with a byte altered or taken away, and doubled, at up to a hundred places.

@@ -43,18 +43,18 @@ public struct StorageCrashExam {
 
     /// What is broken; empty if it passes. The same in every run.
     public var violations: [Violation] {
-        Findings.of(throwing: "an empty place can be opened") { findings in
+        Findings.of(throwing: "an empty place can be opened") {
             var life = StorageLife(try make().storage, callLimit: .max)
             do throws(StorageError) { try life.run() } catch {
-                return findings.expect("without a crash every call succeeds", false, "\(error)")
+                return expect("without a crash every call succeeds", false, "\(error)")
             }
             for last in 0...life.callCount {
-                for seed in seeds { try crash(after: last, seed: seed, &findings) }
+                for seed in seeds { try crash(after: last, seed: seed) }
             }
         }
     }
 
-    private func crash(after callCount: Int, seed: UInt64, _ findings: inout Findings) throws {
+    private func crash(after callCount: Int, seed: UInt64) throws {
         let stage = try make()
         var life = StorageLife(stage.storage, callLimit: callCount)
         // It ends where it is to.
@@ -62,12 +62,12 @@ public struct StorageCrashExam {
         let moment = "after call \(callCount) of the exam, \(life.lastCall)"
         do {
             let found = try stage.reopen(seed &* 1_000 &+ UInt64(callCount))
-            for claim in life.claims { try claim.examine(found, moment, &findings) }
+            for claim in life.claims { try claim.examine(found, moment) }
             let file = found.file("after/the crash")
             try file.write(ByteBuffer(string: "on"), at: 0)
             try file.synchronize()
-            findings.expect(
+            expect(
                 "a storage goes on after a crash", try file.read(at: 0, count: 9) == ByteBuffer(string: "on"), moment)
-        } catch { findings.expect("a place can be opened and read after a crash", false, "\(moment): \(error)") }
+        } catch { expect("a place can be opened and read after a crash", false, "\(moment): \(error)") }
     }
 }

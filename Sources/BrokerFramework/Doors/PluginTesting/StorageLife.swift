@@ -146,21 +146,21 @@ struct StorageClaim {
     var paths: [String]
     var content: Content
 
-    func examine(_ storage: any StorageBackend, _ moment: String, _ findings: inout Findings) throws {
+    func examine(_ storage: any StorageBackend, _ moment: String) throws {
         let there = try paths.filter { try Self.exists($0, storage) }
         guard there.count <= 1 else {
-            return findings.expect(promise, false, "\(moment), there are both \(there[0]) and \(there[1])")
+            return expect(promise, false, "\(moment), there are both \(there[0]) and \(there[1])")
         }
         let found = try there.first.map { try storage.file($0).read(at: 0, count: 1 << 20) }
         let name = there.first ?? paths[0]
         switch content {
         case .whole(let allowed):
-            findings.expect(
+            expect(
                 promise, allowed.contains(found),
                 "\(moment), \(name) " + (found.map { "has \($0.readableBytes) other bytes" } ?? "is not there"))
         case .prefix(let expected):
             let isThere = found?.getSlice(at: 0, length: expected.readableBytes) == expected
-            findings.expect(
+            expect(
                 promise, isThere,
                 "\(moment), \(name) "
                     + (found.map { "has \($0.readableBytes) bytes, which do not begin as they must" } ?? "is not there")

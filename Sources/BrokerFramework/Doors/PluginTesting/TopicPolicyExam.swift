@@ -28,30 +28,29 @@ public struct TopicPolicyExam {
     /// What is broken; empty if it passes. The same in every run.
     public var violations: [Violation] { Findings.of(examine) }
 
-    private func examine(_ findings: inout Findings) throws {
+    private func examine() throws {
         let (one, other) = (try make(), try make())
         let changes = passing + refused + Self.changes
         let answers = changes.map { answer(one, $0) }
         for (change, error) in zip(changes, answers) {
             let sentence = error?.message ?? "It passes, which needs no words."
-            findings.expect(
+            expect(
                 "a refusal is a sentence for the user", sentence.count > 10 && sentence.contains(" "),
                 "'\(sentence)' for \(describe(change))")
         }
         // Asked in another order, again, and elsewhere.
         for policy in [one, other] {
             for (change, error) in zip(changes, answers).reversed() {
-                findings.expect(
+                expect(
                     "the same change has the same answer, whatever was asked before",
                     answer(policy, change)?.remedy == error?.remedy, "two answers for \(describe(change))")
             }
         }
         for (change, error) in zip(passing, answers) {
-            findings.expect(
-                "what is to pass passes", error == nil, "\(describe(change)) is refused: \(error?.message ?? "")")
+            expect("what is to pass passes", error == nil, "\(describe(change)) is refused: \(error?.message ?? "")")
         }
         for (change, error) in zip(refused, answers.dropFirst(passing.count)) {
-            findings.expect("what is to be refused is refused", error != nil, "\(describe(change)) passes")
+            expect("what is to be refused is refused", error != nil, "\(describe(change)) passes")
         }
     }
 

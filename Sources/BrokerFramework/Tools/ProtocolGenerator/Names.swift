@@ -2,10 +2,8 @@
 enum Names {
     private static let keywords: Set<String> = [
         "protocol", "operator", "default", "extension", "case", "class", "struct", "enum", "func", "in", "is", "as",
-        "init",
-        "self", "where", "internal", "public", "private", "return", "import", "repeat", "switch", "throws", "true",
-        "false",
-        "nil", "let", "var", "for", "while", "if", "else", "do", "try", "any", "some",
+        "init", "self", "where", "internal", "public", "private", "return", "import", "repeat", "switch", "throws",
+        "true", "false", "nil", "let", "var", "for", "while", "if", "else", "do", "try", "any", "some",
     ]
 
     static func member(_ kafkaName: String) -> String {

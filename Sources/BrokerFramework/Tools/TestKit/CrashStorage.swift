@@ -1,4 +1,5 @@
 package import BrokerPluginAPI
+internal import BrokerPrimitives
 internal import NIOCore
 internal import Synchronization
 
@@ -50,7 +51,7 @@ package final class CrashStorage: StorageBackend {
 
     /// What a machine could find after a power cut now.
     package func crash(seed: UInt64, fault: Fault? = nil) -> CrashStorage {
-        var generator = SplitMix(seed: seed)
+        var generator = SeededChance(seed: seed)
         return CrashStorage(state.withLock { $0.afterCrash(using: &generator) }, fault: fault)
     }
 

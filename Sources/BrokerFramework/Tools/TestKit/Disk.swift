@@ -1,3 +1,5 @@
+import BrokerPrimitives
+
 /// A file system in two images: what processes see, and what has been made durable.
 struct Disk: Sendable {
     struct Inode: Sendable {
@@ -156,7 +158,7 @@ struct Disk: Sendable {
 
     func asDurable() -> Disk { Self.image(contents: inodes.map(\.volatile), names: names) }
 
-    func afterCrash(using generator: inout SplitMix) -> Disk {
+    func afterCrash(using generator: inout SeededChance) -> Disk {
         let contents = inodes.map { Self.torn($0, using: &generator) }
         var names = durableNames
         // Of each directory's changes a prefix has arrived, as with a journal.
@@ -180,7 +182,7 @@ struct Disk: Sendable {
         return Self.image(contents: contents, names: reachable)
     }
 
-    private static func torn(_ inode: Inode, using generator: inout SplitMix) -> [UInt8] {
+    private static func torn(_ inode: Inode, using generator: inout SeededChance) -> [UInt8] {
         let (old, new) = (inode.durable, inode.volatile)
         if old == new { return old }
         let sector = 512

@@ -1,0 +1,5 @@
+package import BrokerPrimitives
+
+extension SeededChance {
+    package mutating func number(_ range: ClosedRange<Int>) -> Int { Int.random(in: range, using: &self) }
+}
