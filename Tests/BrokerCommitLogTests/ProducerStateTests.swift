@@ -426,6 +426,23 @@ struct ProducerStateTests {
         #expect(try open(storage, facts: .init(wasClean: true, recoveryPoint: 200)).activeProducers.count == share)
     }
 
+    @Test func `a power cut during a stop does not take producers of which only a snapshot is left`() throws {
+        let storage = CrashStorage()
+        let log = try open(storage, smallSegments { $0.segmentBytes = 1 << 30 })
+        for id in Int64(0)..<200 {
+            _ = try log.appendReplicated(batch(offset: id, producer: id, producerEpoch: 0, sequence: 0), now: 0)
+        }
+        try log.flush(upTo: log.roll(now: 0), now: 0)
+        try log.unlink(log.deleteSegments(below: 200))
+        try storage.synchronizeAll()
+        let share = try #require(PartitionLog.limitProducers(of: [log], to: 100))
+        try log.close(now: 0, durably: false)
+        for seed in 0..<30 as Range<UInt64> {
+            let found = try open(storage.crash(seed: seed), facts: .init(wasClean: false, recoveryPoint: 200))
+            #expect(found.activeProducers.count >= share, "seed \(seed)")
+        }
+    }
+
     @Test func `where half of the producers are not idle, not each new one has all of them sorted`() throws {
         let log = try open(MemoryStorageBackend(), smallSegments { $0.segmentBytes = 1 << 30 })
         var bytes = ByteBuffer()

@@ -126,6 +126,16 @@ struct BrokerRegistrationTests {
         #expect(cluster.controller.image.nextProducerID == 5 * size)
     }
 
+    @Test func `the last producer ids are not given out, whatever the metadata say`() throws {
+        var cluster = try Cluster(brokers: 1)
+        try cluster.commit([.producerIDs(ProducerIdsRecord(brokerID: 1, brokerEpoch: 2, nextProducerID: .max - 1))])
+        let answer = try cluster.decide { controller, random in
+            AllocateProducerIdsRequest(brokerID: 1, brokerEpoch: 2).decide(
+                DecisionInput(controller, .broker), using: &random)
+        }
+        #expect(answer.errorCode == .unknownServerError && cluster.controller.image.nextProducerID == .max - 1)
+    }
+
     @Test func `a new cluster begins with its metadata version`() throws {
         var cluster = try Cluster()
         try cluster.commit(Controller.bootstrapRecords(metadataVersion: 30))

@@ -1,3 +1,4 @@
+import BrokerCommitLog
 import BrokerTestKit
 import BrokerCoordinators
 import BrokerModel
@@ -108,6 +109,36 @@ struct GroupCoordinatorTests {
         let answer = try await client.receive(OffsetCommitResponse.self, version: 8, id: call)
         #expect(answer.topics.first?.partitions.first?.errorCode == ErrorCode.none)
         #expect(try await committed("t", other) == 2)
+        await broker.stop()
+    }
+
+    @Test func `who has megabytes of commits under way is told to come again`() async throws {
+        let storage = HeldStorage()
+        let broker = try await TestBroker(storage: storage).start(
+            quick.merging(["log.flush.interval.messages": "1", "background.threads": "2"]) { $1 })
+        let client = try await TestClient(broker)
+        try await client.create("t", partitions: 200)
+        _ = try await find(client: client)
+        #expect(try await commit(1, client) == .none)
+        let log = try broker.partitions.leading(
+            "__consumer_offsets", CoordinatorPartitioning.partition(of: "g", count: 5)
+        ).log
+        var large = commitRequest(2)
+        large.topics[0].partitions = (0..<200).map {
+            .init(partitionIndex: $0, committedOffset: 2, committedMetadata: String(repeating: "x", count: 4000))
+        }
+        storage.hold("__consumer_offsets")
+        var others: [TestClient] = []
+        while log.byteCount < 8_500_000, !Task.isCancelled {
+            let end = log.logEndOffset
+            others.append(try await TestClient(broker))
+            try await others.last?.send(large, version: 8)
+            while log.logEndOffset < end + 200, !Task.isCancelled { await Task.yield() }
+        }
+        #expect(try await commit(3, client) == .coordinatorLoadInProgress)
+        storage.release()
+        for other in others { _ = try await other.receive(OffsetCommitResponse.self, version: 8, id: 1) }
+        #expect(try await commit(3, client) == .none)
         await broker.stop()
     }
 

@@ -448,6 +448,23 @@ def test_controllers_that_are_all_full_do_not_hand_over_at_every_refusal(small_d
     assert quorum.topics[0].partitions[0].leader_epoch < 25
 
 
+def test_controllers_do_not_hand_over_for_partitions_that_their_volume_is_too_small_for(crowded):
+    def create():
+        topic = {"name": f"wide-{next(numbers)}", "partitions": 10_000, "replication": 1}
+        return wire.call(CREATE_TOPICS, 5, topics=[topic], timeout=30_000).topics[0]
+
+    def epoch():
+        quorum = wire.call(DESCRIBE_QUORUM, 1, topics=[{"name": "__cluster_metadata", "partitions": [{"index": 0}]}])
+        return quorum.topics and quorum.topics[0].partitions[0].leader_epoch
+
+    numbers = itertools.count()
+    with crowded[1].connect(60) as wire:
+        until(lambda: "too small" in (create().message or ""), 90, what="a refusal")
+        before = until(epoch, 30, what="a controller")
+        assert all(create().error for _ in range(6))
+        assert until(epoch, 30, what="a controller") - before < 2
+
+
 def test_a_user_s_configs_leave_room_to_delete_a_topic_and_to_start(small_disk, start_broker):
     broker = start_broker({"authorizer": "acl", "allow.everyone.if.no.acl.found": "true"}, directory=os.path.join(small_disk, "data"))
     name, reserve = create_topic(broker), pathlib.Path(small_disk, "data", "room-for-a-start")
