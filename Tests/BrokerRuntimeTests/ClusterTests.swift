@@ -219,37 +219,6 @@ struct ClusterTests {
         for broker in brokers { await broker.stop() }
     }
 
-    @Test(arguments: [1, 2] as [NodeID])
-    func `a replica that is being given megabytes is moved and deleted without the metadata waiting`(held: NodeID)
-        async throws
-    {
-        let cluster = try await TestCluster()
-        let brokers = try await cluster.start()
-        let (storage, busy) = (try #require(cluster.storages[held]), brokers[Int(held) - 1])
-        let (client, producer) = (try await TestClient(brokers[2]), try await TestClient(brokers[0]))
-        try await client.create("t", on: [1, 2], configs: [("max.message.bytes", "9000000")])
-        while brokers[0].metadata.image.topics["t"] == nil { await Task.yield() }
-        storage.hold("t-0/000", [.write])
-        var batch = RecordBatchBuilder()
-        batch.append(timestamp: 1, key: nil, value: ByteBuffer(repeating: 7, count: 5 << 20))
-        _ = try await producer.send(TestClient.produceRequest(batch.build(), "t", acks: 0), version: 12)
-        while storage.heldCount == 0 { await Task.yield() }
-
-        _ = try await client.call(
-            AlterPartitionReassignmentsRequest(topics: [
-                .init(name: "t", partitions: [.init(partitionIndex: 0, replicas: [1])])
-            ]),
-            version: 1)
-        _ = try await client.call(DeleteTopicsRequest(topics: [.init(name: "t")], timeoutMs: 10_000), version: 6)
-        try await client.create("after")
-        while busy.metadata.image.topics["after"] == nil, !Task.isCancelled { await Task.yield() }
-        #expect(try await TestClient(busy).describe(.topic, "after").errorCode == .none)
-        #expect(storage.heldCount == 1)
-        storage.release()
-        while try storage.list("").contains(where: { $0.name == "t-0" }), !Task.isCancelled { await Task.yield() }
-        for broker in brokers { await broker.stop() }
-    }
-
     @Test func `a partition that moves takes its records along, and leaves nothing behind`() async throws {
         let brokers = try await TestCluster().start()
         let client = try await TestClient(brokers[0])

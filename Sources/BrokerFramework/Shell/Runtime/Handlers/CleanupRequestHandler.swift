@@ -58,7 +58,7 @@ struct CleanupRequestHandler<Request: CleanupRequest>: APIHandler {
                 ?? Request.Response(
                     KafkaError(.requestTimedOut, "The partition is being cleaned; ask again when that is done."))
         } catch let error as PartitionError { return Request.Response(KafkaError(error)) } catch {
-            return Request.Response(KafkaError(.kafkaStorageError, "\(error)"))
+            return Request.Response(KafkaError((error as? LogError)?.code ?? .kafkaStorageError, "\(error)"))
         }
     }
 }

@@ -155,8 +155,15 @@ package final class DirectoryLogs: Sendable {
         let (entry, isGone) = state.withLock {
             ($0.entries[partition], $0.isClosed || $0.isDeleted(topicID))
         }
-        guard !isGone, entry == nil || entry?.topicID == topicID || entry?.leaves != nil else { throw .closed }
+        guard !isGone, entry.map({ $0.leaves == nil ? $0.topicID == topicID : !$0.isBusy }) ?? true else {
+            throw .closed
+        }
         return entry
+    }
+
+    /// Whether a log is to stay. One that is not goes on working until its write has ended.
+    func keeps(_ log: PartitionLog) -> Bool {
+        state.withLock { $0.entries[log.partition].map { $0.log === log && $0.leaves == nil } ?? false }
     }
 
     /// What a new log begins with. Before it does, the directory of any other of its name is out of the way, and the
@@ -279,7 +286,11 @@ package final class DirectoryLogs: Sendable {
             state.outdated.insert(partition)
         }
         pendingDeletes.add(after: 1000) { [weak self] in
-            try self?.inTurn(partition) { () throws(StorageError) in try self?.clear(partition) }
+            guard let self else { return }
+            if state.withLock({ $0.entries[partition].map { $0.leaves != nil && $0.isBusy } }) == true {
+                return clearLater(partition)
+            }
+            try inTurn(partition) { () throws(StorageError) in try self.clear(partition) }
         }
     }
 

@@ -201,8 +201,10 @@ package final class LogManager: Sendable {
     /// Lets go of topics' logs, wherever they are: soon, where that may take its time.
     package func delete(_ topics: [TopicImage]) { forEach { $0.delete(topics) } }
 
-    /// Lets go of what moved to other brokers, in the same way.
-    func deleteMoved(_ topic: TopicImage) { forEach { [owner] in $0.deleteMoved(topic, from: owner.nodeID) } }
+    /// Lets go of what moved to other brokers, in the same way. The topic is asked for then: a replica may have come back.
+    func deleteMoved(_ topic: @escaping @Sendable () -> TopicImage) {
+        forEach { [owner] in $0.deleteMoved(topic(), from: owner.nodeID) }
+    }
 
     private func forEach(_ body: @escaping @Sendable (DirectoryLogs) -> Void) {
         for logs in open {

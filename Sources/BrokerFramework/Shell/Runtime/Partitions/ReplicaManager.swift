@@ -401,6 +401,6 @@ package final class ReplicaManager: Sendable {
             workers.run { try? self.place(of: id, PartitionIndex(number)).run(for: .asTheyAre) { _ in } }
         }
         followLeaders(of: topic)
-        storages.deleteMoved(topic)
+        storages.deleteMoved { [metadata] in metadata.image.topics[id] ?? topic }
     }
 }

@@ -162,9 +162,9 @@ extension ReplicaManager {
         }
         partition.follow(image)
         // What was published meanwhile found nothing to change: whoever leads has been told after this.
-        guard let leader = source(of: key) else {
+        guard let leader = source(of: key), partition.logs.keeps(partition.log) else {
             endFollowing(key)
-            return storages.deleteMoved(metadata.image.topics[key.topic] ?? topic)
+            return storages.deleteMoved { [metadata] in metadata.image.topics[key.topic] ?? topic }
         }
         fetchers.follow(partition, from: leader)
         // That may have taken the place of what a faster thread had told the fetchers.

@@ -1,0 +1,90 @@
+import BrokerCommitLog
+import BrokerMetadata
+import BrokerModel
+import BrokerPluginAPI
+import BrokerPrimitives
+import BrokerTestKit
+import BrokerWire
+import NIOCore
+import Testing
+
+@testable import BrokerRuntime
+
+/// A cluster in which one replica of the topic `t`, on brokers 1 and 2, stands in a write of megabytes.
+private struct BusyLog {
+    let brokers: [Broker]
+    let busy: Broker
+    let storage: HeldStorage
+    let client: TestClient
+
+    init(on held: NodeID) async throws {
+        let cluster = try await TestCluster()
+        brokers = try await cluster.start()
+        (storage, busy) = (try #require(cluster.storages[held]), brokers[Int(held) - 1])
+        client = try await TestClient(brokers[2])
+        try await client.create("t", on: [1, 2], configs: [("max.message.bytes", "9000000")])
+        while brokers[0].metadata.image.topics["t"] == nil { await Task.yield() }
+        storage.hold("t-0/000", [.write])
+        var batch = RecordBatchBuilder()
+        batch.append(timestamp: 1, key: nil, value: ByteBuffer(repeating: 7, count: 5 << 20))
+        try await TestClient(brokers[0]).send(TestClient.produceRequest(batch.build(), "t", acks: 1), version: 12)
+        while storage.heldCount == 0 { await Task.yield() }
+    }
+
+    /// Returns when the busy broker knows that much of the partition.
+    func until(_ holds: (PartitionImage?) -> Bool) async {
+        while !holds(busy.metadata.image.topics["t"]?.partitions.first), !Task.isCancelled { await Task.yield() }
+    }
+
+    func move(to replicas: [NodeID]) async throws {
+        let wanted = AlterPartitionReassignmentsRequest.ReassignablePartition(partitionIndex: 0, replicas: replicas)
+        _ = try await client.call(
+            AlterPartitionReassignmentsRequest(topics: [.init(name: "t", partitions: [wanted])]), version: 1)
+        await until { $0?.replicas == replicas }
+    }
+}
+
+extension ClusterTests {
+    @Test(arguments: [1, 2] as [NodeID])
+    func `a log that is being given megabytes is moved, deleted and made anew, and nobody waits`(held: NodeID)
+        async throws
+    {
+        let log = try await BusyLog(on: held)
+        try await log.move(to: [1])
+        // Until its removal is due.
+        let due = ContinuousClock.now + .milliseconds(1100)
+        await log.until { _ in .now > due }
+        log.busy.parts.data.storages.main.removeDeleted()
+        _ = try await log.client.call(DeleteTopicsRequest(topics: [.init(name: "t")], timeoutMs: 10_000), version: 6)
+        await log.until { $0 == nil }
+        try await log.client.create("t", on: [held])
+        await log.until { $0 != nil }
+        let (producer, batch) = (try await TestClient(log.busy), producerBatch(1).build())
+        #expect(try await producer.produce(batch, to: "t").errorCode == .notLeaderOrFollower)
+
+        log.storage.release()
+        while try await producer.produce(batch, to: "t").errorCode != .none, !Task.isCancelled {}
+        #expect(try await producer.fetch("t", offset: 0).values.count == 1)
+        for broker in log.brokers { await broker.stop() }
+    }
+
+    @Test(arguments: [1, 2] as [NodeID])
+    func `a replica that goes and comes back during one write is copied anew`(held: NodeID) async throws {
+        let log = try await BusyLog(on: held)
+        let other = 3 - held
+        if held == 1 {
+            try await log.move(to: [2, 1])
+            _ = try await log.client.call(ElectLeadersRequest(topicPartitions: nil), version: 2)
+            await log.until { $0?.leader == 2 }
+        }
+        try await log.move(to: [other])
+        try await log.move(to: [other, held])
+        log.storage.release()
+        await log.until { $0?.isr.count == 2 }
+        let leader = try await TestClient(log.brokers[Int(other) - 1])
+        let offset = try await leader.produce(producerBatch(1).build(), to: "t").baseOffset
+        try await log.move(to: [held])
+        #expect(try await TestClient(log.busy).fetch("t", offset: offset).values.count == 1)
+        for broker in log.brokers { await broker.stop() }
+    }
+}
