@@ -134,6 +134,33 @@ def test_what_little_a_follower_lacks_does_not_wait_for_the_backlogs_of_others(e
         assert [bool(topic.partitions[0].records) for topic in answer.topics] == [True, True, False, True, True]
 
 
+def test_what_little_a_follower_lacks_goes_along_with_a_large_batch_that_was_read_later(executable):
+    large = {"storage": "memory", "max.message.bytes": 3_000_000}
+    with running(under_one_controller(executable, 2, more=PATIENT)) as (first, second), first.connect() as wire:
+        topics = [create({1: first, 2: second}, [1, 2], configs) for configs in (large, {})]
+        second.freeze()
+        for topic, size in zip(topics, (2_000_000, 2000)):
+            put(first, topic, bytes(size), acks=1)
+        for _ in range(5):
+            answer = wire.call(FETCH, 11, replica_id=2, max_bytes=1000, topics=[place(topic, 0, 11, 0) for topic in topics])
+            assert all(topic.partitions[0].records for topic in answer.topics)
+
+
+def test_a_follower_asks_ever_more_seldom_for_large_batches_that_it_has_no_room_for(executable):
+    def read_byte_count():
+        return int(open(f"/proc/{second.process.pid}/io").readline().split()[1])
+
+    first, second = under_one_controller(executable, 2, more=PATIENT)
+    second.overrides = {"storage.memory.capacity": "8MiB"}
+    with running([first, second]):
+        configs = {"storage": "memory", "max.message.bytes": 30_000_000}
+        for topic in [create({1: first, 2: second}, [1, 2], configs) for _ in range(3)]:
+            put(first, topic, bytes(25_000_000), acks=1)
+        time.sleep(10)
+        # Each second would make it a gigabyte.
+        assert 25_000_000 < read_byte_count() < 650_000_000
+
+
 def test_a_deposed_leader_acknowledges_nothing_because_fewer_replicas_are_enough_now(executable):
     with running(under_one_controller(executable, 2, 3)) as (first, old, new), old.connect(60) as waiting:
         commands = CommandLine(executable, first)

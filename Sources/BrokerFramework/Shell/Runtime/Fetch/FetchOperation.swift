@@ -178,15 +178,23 @@ final class FetchOperation: Sendable {
         /// Leaves out the last records, as far as that is needed for so many more bytes.
         private mutating func makeRoom(for count: Int) {
             for index in answers.indices.reversed() where count > maxBytes - byteCount {
-                byteCount -= answers[index].partition?.records.byteCount ?? 0
+                guard let own = answers[index].partition?.records.byteCount, !spare(own) else { continue }
+                byteCount -= own
                 answers[index].partition?.records = .none
             }
+        }
+
+        /// Answers whether so many bytes may go beyond a full answer.
+        private mutating func spare(_ count: Int) -> Bool {
+            guard count <= spareByteCount / 2 else { return false }
+            spareByteCount -= count
+            return true
         }
 
         /// The same without records: its client asks again.
         var emptied: Results {
             var emptied = self
-            (emptied.maxBytes, emptied.mustAnswer) = (0, true)
+            (emptied.maxBytes, emptied.spareByteCount, emptied.mustAnswer) = (0, 0, true)
             emptied.makeRoom(for: 0)
             return emptied
         }
@@ -219,14 +227,8 @@ final class FetchOperation: Sendable {
                 }
                 // Partitions that are read at the same time do not know of each other.
                 let count = fetched.records.byteCount
-                if byteCount > 0, count > maxBytes - byteCount {
-                    if count <= spareByteCount / 2 {
-                        spareByteCount -= count
-                    } else if index == firstWithRecords {
-                        makeRoom(for: count)
-                    } else {
-                        fetched.records = .none
-                    }
+                if byteCount > 0, count > maxBytes - byteCount, !spare(count) {
+                    if index == firstWithRecords { makeRoom(for: count) } else { fetched.records = .none }
                 }
                 byteCount += fetched.records.byteCount
                 if case .bytes = fetched.records {

@@ -322,7 +322,7 @@ final class ReplicaFetcher: Sendable {
     private func take(_ answer: Answer) {
         let (partition, asked) = (answer.partition, answer.asked)
         switch answer.data.errorCode {
-        case _ where answer.needsStart: backOff(partition.key, mayLast: true)
+        case _ where answer.needsStart: backOff(partition.key, wasting: 0)
         case .none where answer.data.divergingEpoch != .init():
             cutAside(partition) { [self, diverging = answer.data.divergingEpoch] () throws(LogError) in
                 let committed = partition.highWatermark
@@ -344,7 +344,8 @@ final class ReplicaFetcher: Sendable {
         case .none
         where partition.restarts(taking: answer.records, leaderStart: answer.data.logStartOffset, askedAt: asked):
             appendAside(answer)
-        case .none: do throws(LogError) { try append(answer) } catch { failed(partition, error) }
+        case .none:
+            do throws(LogError) { try append(answer) } catch { failed(partition, error, answer.records.readableBytes) }
         case .offsetOutOfRange:
             cutAside(partition) { () throws(LogError) in try partition.mendGap(askedAt: asked) }
         default: backOff(partition.key)
@@ -394,7 +395,7 @@ final class ReplicaFetcher: Sendable {
         guard isFree else { return }
         let work: TurnsByName.Work = { [self] in
             do throws(LogError) { if !state.withLock({ $0.isStopped }) { try cut() } } catch {
-                failed(partition, error)
+                failed(partition, error, byteCount)
             }
             state.withLock { state in
                 state.set([partition.key], aside: false)
@@ -405,20 +406,23 @@ final class ReplicaFetcher: Sendable {
         cuts.hand(work, of: partition.topic.topic, to: surroundings.threads.runLong)
     }
 
-    private func failed(_ partition: Partition, _ error: LogError) {
+    private func failed(_ partition: Partition, _ error: LogError, _ byteCount: Int) {
         surroundings.complaints.log(
             .warning, "a replica cannot take what its leader has",
             ["partition": "\(partition.topic)", "leader": "\(source)", "error": "\(error)"], to: surroundings.logger)
-        backOff(partition.key, mayLast: true)
+        backOff(partition.key, wasting: Int64(byteCount))
     }
 
     /// Does not ask for a partition for a while. Not long at first: as a rule its new leader has not heard yet that it leads.
     ///
-    /// - Parameter mayLast: as on a full disk. Then thousands are tried so seldom that the others are still copied.
-    private func backOff(_ key: Key, mayLast: Bool = false) {
+    /// - Parameter wasted: the bytes that came in vain, where that may last, as on a full disk. Thousands of partitions, or large
+    ///   batches, are tried so seldom then that the others are still copied: about 16 MB a second, every half minute at least.
+    private func backOff(_ key: Key, wasting wasted: Int64? = nil) {
         let milliseconds = state.withLock { state in
-            let doubled = min(state.backoffs[key].map { 2 * $0 } ?? 5, surroundings.backoffMilliseconds)
-            let milliseconds = max(1, doubled, mayLast ? Int64(state.backoffs.count / 2) : 0)
+            let (count, bytes) = (Int64(state.backoffs.count), wasted ?? 0)
+            let longest = max(surroundings.backoffMilliseconds, min(max(1, count) * bytes / 16_000, 30_000))
+            let doubled = min(state.backoffs[key].map { 2 * $0 } ?? 5 + bytes / 100_000, longest)
+            let milliseconds = max(1, doubled, wasted == nil ? 0 : count / 2)
             state.backoffs[key] = milliseconds
             return milliseconds
         }
