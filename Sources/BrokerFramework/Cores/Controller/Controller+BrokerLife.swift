@@ -205,8 +205,7 @@ extension BrokerImage {
         self.init(
             id: request.brokerID, incarnation: request.incarnationID,
             endpoints: request.listeners.map {
-                Endpoint(
-                    name: $0.name, host: $0.host, port: Int($0.port), securityProtocol: $0.securityProtocol)
+                Endpoint(name: $0.name, host: $0.host, port: Int($0.port), securityProtocol: $0.securityProtocol)
             },
             features: request.features.map {
                 .init(name: $0.name, minimum: $0.minSupportedVersion, maximum: $0.maxSupportedVersion)

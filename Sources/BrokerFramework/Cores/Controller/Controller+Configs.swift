@@ -64,8 +64,7 @@ extension Controller {
                 throw KafkaError(.invalidRequest, "Config '\(change.name.excerpt)' is named more than once.")
             }
             guard let operation = ResourceAlteration.Operation(rawValue: change.operation) else {
-                throw KafkaError(
-                    .invalidRequest, "Unknown operation \(change.operation) on '\(change.name.excerpt)'.")
+                throw KafkaError(.invalidRequest, "Unknown operation \(change.operation) on '\(change.name.excerpt)'.")
             }
             if operation != .delete, change.value == nil {
                 throw KafkaError(.invalidRequest, "Null value not supported for '\(change.name.excerpt)'.")

@@ -76,8 +76,7 @@ extension Controller {
             throw KafkaError(.invalidTopicException, "Topic '\(topic.name.prefix(64))' is invalid: \(problem).")
         }
         if topic.name == TopicName.clusterMetadata {
-            throw KafkaError(
-                .invalidRequest, "Creation of internal topic \(TopicName.clusterMetadata) is prohibited.")
+            throw KafkaError(.invalidRequest, "Creation of internal topic \(TopicName.clusterMetadata) is prohibited.")
         }
         if TopicName.isReserved(topic.name) {
             throw KafkaError(.invalidTopicException, "The name '\(topic.name)' is kept for the broker itself.")
@@ -99,8 +98,7 @@ extension Controller {
     private func checkConfigs(of topic: CreateTopicsRequest.CreatableTopic) throws(KafkaError) {
         for config in topic.configs {
             guard let value = config.value else {
-                throw KafkaError(
-                    .invalidConfig, "Null value not supported for topic configs: \(config.name.excerpt)")
+                throw KafkaError(.invalidConfig, "Null value not supported for topic configs: \(config.name.excerpt)")
             }
             guard let key = settings.config.schemas.topic[config.name] else {
                 throw unknown(config.name, .topic(topic.name))
@@ -129,8 +127,7 @@ extension Controller {
     ) throws(KafkaError) -> [[NodeID]] {
         guard topic.assignments.isEmpty else { return try manualAssignments(for: topic) }
         guard topic.replicationFactor == -1 || topic.replicationFactor > 0 else {
-            throw KafkaError(
-                .invalidReplicationFactor, "Replication factor was set to an invalid non-positive value.")
+            throw KafkaError(.invalidReplicationFactor, "Replication factor was set to an invalid non-positive value.")
         }
         guard topic.numPartitions == -1 || topic.numPartitions > 0 else {
             throw KafkaError(.invalidPartitions, "Number of partitions was set to an invalid non-positive value.")
@@ -150,8 +147,7 @@ extension Controller {
         }
         let sorted = topic.assignments.sorted { $0.partitionIndex < $1.partitionIndex }
         guard sorted.map({ Int($0.partitionIndex) }).elementsEqual(sorted.indices) else {
-            throw KafkaError(
-                .invalidReplicaAssignment, "partitions should be a consecutive 0-based integer sequence.")
+            throw KafkaError(.invalidReplicaAssignment, "partitions should be a consecutive 0-based integer sequence.")
         }
         let factor = sorted[0].brokerIDs.count
         for assignment in sorted { try check(assignment.brokerIDs, replicationFactor: factor) }

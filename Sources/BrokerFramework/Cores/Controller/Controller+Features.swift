@@ -15,8 +15,7 @@ extension Controller {
             var seen: Set<String> = []
             for update in request.featureUpdates {
                 guard seen.insert(update.feature).inserted else {
-                    throw KafkaError(
-                        .invalidRequest, "The feature \(update.feature.excerpt) is named more than once.")
+                    throw KafkaError(.invalidRequest, "The feature \(update.feature.excerpt) is named more than once.")
                 }
                 let kind = version == 0 ? (update.allowDowngrade ? 2 : 1) : update.upgradeType
                 // An upgrade, a safe downgrade or an unsafe one.

@@ -39,8 +39,7 @@ extension Controller {
         }
         guard Set(deletions.map(\.mechanism) + upsertions.map(\.mechanism)).count == deletions.count + upsertions.count
         else {
-            throw KafkaError(
-                .duplicateResource, "A user credential cannot be altered twice in the same request.")
+            throw KafkaError(.duplicateResource, "A user credential cannot be altered twice in the same request.")
         }
         var records: [MetadataRecord] = []
         for deletion in deletions {

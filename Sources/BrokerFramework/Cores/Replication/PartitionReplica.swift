@@ -167,8 +167,7 @@ package struct PartitionReplica: Sendable {
     ) -> Proposal? {
         guard role == .leader, let index = followers.firstIndex(where: { $0.id == follower }) else { return nil }
         followers[index].start = logStart
-        followers[index].fetched(
-            from: offset, logEnd: logEnd, at: now, isEligible: isEligible, maximumLag: maximumLag)
+        followers[index].fetched(from: offset, logEnd: logEnd, at: now, isEligible: isEligible, maximumLag: maximumLag)
         advance()
         guard isEligible, followers[index].isThere, proposedISR == nil, !partition.isr.contains(follower),
             offset >= max(highWatermark, epochStart)

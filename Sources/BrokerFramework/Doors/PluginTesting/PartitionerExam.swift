@@ -64,8 +64,7 @@ public struct PartitionerExam {
             for key in Self.keys {
                 for available in [nil, [], [count - 1]] as [[PartitionIndex]?] {
                     for value in [ByteBuffer(string: "value"), nil] {
-                        let chosen = partitioner.partition(
-                            for: record(key, count, value: value, available: available))
+                        let chosen = partitioner.partition(for: record(key, count, value: value, available: available))
                         expect(
                             "the partition is one of the topic's", (0..<count).contains(chosen),
                             "\(chosen) of \(count) for \(describe(key))")

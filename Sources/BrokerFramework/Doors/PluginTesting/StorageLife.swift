@@ -33,8 +33,7 @@ struct StorageLife {
             try append(log, byteCount: 5_000)
             try append(log, byteCount: 700)
             try flush(log)
-            try replace(
-                "recovery-point", "t 0 \(round)\n", after: round == 0 ? nil : "t 0 \(round - 1)\n")
+            try replace("recovery-point", "t 0 \(round)\n", after: round == 0 ? nil : "t 0 \(round - 1)\n")
             // What is cut off was secured once; what takes its place is other bytes.
             try cut(log, to: 2_000)
             try append(log, byteCount: 900)

@@ -151,8 +151,7 @@ package final class NetworkServer: Sendable {
             if let encryption {
                 try handshakes.protect(channel, by: encryption)
                 // What waits is in memory, encrypted.
-                try channel.syncOptions?.setOption(
-                    .writeBufferWaterMark, value: .init(low: 256 << 10, high: 1 << 20))
+                try channel.syncOptions?.setOption(.writeBufferWaterMark, value: .init(low: 256 << 10, high: 1 << 20))
             }
             try channel.pipeline.syncOperations.addHandler(
                 ConnectionHandler(

@@ -30,8 +30,7 @@ public struct World: Sendable {
         wallTime: { Timestamp(nanoseconds(of: CLOCK_REALTIME) / 1_000_000) },
         random: { UInt64.random(in: .min ... .max) },
         pause: { nanoseconds in
-            var time = timespec(
-                tv_sec: Int(nanoseconds / 1_000_000_000), tv_nsec: Int(nanoseconds % 1_000_000_000))
+            var time = timespec(tv_sec: Int(nanoseconds / 1_000_000_000), tv_nsec: Int(nanoseconds % 1_000_000_000))
             nanosleep(&time, nil)
         })
 

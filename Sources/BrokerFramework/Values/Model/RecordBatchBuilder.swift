@@ -47,8 +47,7 @@ public struct RecordBatchBuilder: Sendable {
     public mutating func append(
         timestamp: Timestamp, key: ByteBuffer?, value: ByteBuffer?, headers: [Record.Header] = []
     ) {
-        append(
-            offsetDelta: lastOffsetDelta &+ 1, timestamp: timestamp, key: key, value: value, headers: headers)
+        append(offsetDelta: lastOffsetDelta &+ 1, timestamp: timestamp, key: key, value: value, headers: headers)
     }
 
     /// Adds a record at its own offset, which must lie behind the last one: batches of compacted topics have holes.

@@ -17,8 +17,7 @@ struct PasswordServer: SASLServer {
             throw .reject("Authentication failed: Invalid username or password")
         }
         guard other.isEmpty || other == user else {
-            throw .reject(
-                "Authentication failed: Client requested an authorization id that is different from username")
+            throw .reject("Authentication failed: Client requested an authorization id that is different from username")
         }
         return .success(user: user)
     }

@@ -65,8 +65,7 @@ extension ClassicGroup {
         }
         for member in members.values {
             if let join = member.join {
-                context.reply(
-                    join.call, .join(generationReply(to: member.id, withMembers: leader == member.id)))
+                context.reply(join.call, .join(generationReply(to: member.id, withMembers: leader == member.id)))
             }
             update(member.id) { member in
                 member.join = nil

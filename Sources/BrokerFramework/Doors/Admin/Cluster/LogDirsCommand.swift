@@ -17,8 +17,7 @@ struct LogDirsCommand: ClientCommand {
               broker log-dirs --broker 1 --output json | jq '.topics[] | {name, bytes}'
             """)
 
-    @Argument(
-        help: "The topics to show; all if left out.", completion: .custom(Candidates.topics))
+    @Argument(help: "The topics to show; all if left out.", completion: .custom(Candidates.topics))
     var topics: [String] = []
     @Option(
         help: ArgumentHelp("A broker to ask; may be repeated. All if left out.", valueName: "id"),
@@ -34,8 +33,7 @@ struct LogDirsCommand: ClientCommand {
         try await connection.withAdmin(topics: topics) { admin in
             let brokers = broker.isEmpty ? nil : Set(broker).sorted()
             if let brokers { try await admin.cluster.check(brokers) }
-            let directories = try await admin.describeLogDirectories(
-                of: brokers, topics: topics.isEmpty ? nil : topics)
+            let directories = try await admin.describeLogDirectories(of: brokers, topics: topics.isEmpty ? nil : topics)
             output.write(json: directories.map(json)) { out in
                 for directory in directories { write(directory, to: &out) }
             }

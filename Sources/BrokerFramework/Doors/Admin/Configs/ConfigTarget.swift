@@ -9,8 +9,7 @@ struct ConfigTarget: ParsableArguments {
         name: [.short, .long], help: ArgumentHelp("The topic of that name.", valueName: "name"),
         completion: .custom(Candidates.topics))
     var topic: String?
-    @Option(
-        help: ArgumentHelp("The broker of that id.", valueName: "id"), completion: .custom(Candidates.brokers))
+    @Option(help: ArgumentHelp("The broker of that id.", valueName: "id"), completion: .custom(Candidates.brokers))
     var broker: Int32?
     @Flag(help: "The defaults of all brokers of the cluster.")
     var allBrokers = false

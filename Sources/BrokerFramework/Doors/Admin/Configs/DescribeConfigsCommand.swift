@@ -19,8 +19,7 @@ struct DescribeConfigsCommand: ClientCommand {
             """,
         aliases: ["get"])
 
-    @Argument(
-        help: "The keys to show; all if left out.", completion: .custom(Candidates.keys))
+    @Argument(help: "The keys to show; all if left out.", completion: .custom(Candidates.keys))
     var keys: [String] = []
     @OptionGroup(title: "Whose") var target: ConfigTarget
     @Flag(help: "Only what is set on the resource itself.")

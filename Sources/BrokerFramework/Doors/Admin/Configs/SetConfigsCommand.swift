@@ -19,8 +19,7 @@ struct SetConfigsCommand: AsyncParsableCommand {
               broker configs set --topic orders retention.ms=7d --dry-run
             """)
 
-    @Argument(
-        help: ArgumentHelp("The values.", valueName: "key=value"), completion: .custom(Candidates.settings))
+    @Argument(help: ArgumentHelp("The values.", valueName: "key=value"), completion: .custom(Candidates.settings))
     var settings: [ConfigSetting]
     @OptionGroup var options: ConfigChangeOptions
 

@@ -18,8 +18,7 @@ struct DevSecurity: Sendable {
     /// - Parameter host: where the broker listens.
     init(host: String) throws(CommandFailure) {
         place = try TemporaryDirectory(for: "dev")
-        passwords = Dictionary(
-            uniqueKeysWithValues: Self.users.map { ($0, World.system.randomID().description) })
+        passwords = Dictionary(uniqueKeysWithValues: Self.users.map { ($0, World.system.randomID().description) })
         do throws(CommandFailure) {
             try makeCertificates(host)
             for user in Self.users { try TextFile.write(client(user), to: clientFile(of: user)) }

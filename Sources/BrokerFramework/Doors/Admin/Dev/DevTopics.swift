@@ -89,8 +89,7 @@ struct DevTopics: Sendable, Equatable {
         _ line: some Collection<UInt8>, of topic: String, _ place: String
     ) throws(CommandFailure) {
         do throws(JSONError) {
-            records.append(
-                try RecordJSON.record(line, topic: topic, keepsPartition: true, keepsTimestamp: true))
+            records.append(try RecordJSON.record(line, topic: topic, keepsPartition: true, keepsTimestamp: true))
         } catch { throw Self.wrong("\(place) is \(error).") }
     }
 

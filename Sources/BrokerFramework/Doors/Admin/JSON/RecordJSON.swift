@@ -28,8 +28,7 @@ enum RecordJSON {
         guard let value = json["value"] ?? json["payload"] else {
             throw JSONError(reason: "it has no 'value'; a tombstone has null there")
         }
-        var record = ProducerRecord(
-            topic: topic, key: try bytes(json["key"], "key"), value: try bytes(value, "value"))
+        var record = ProducerRecord(topic: topic, key: try bytes(json["key"], "key"), value: try bytes(value, "value"))
         if keepsPartition, let given = json["partition"], given != .null {
             guard let partition = given.number.flatMap({ PartitionIndex(exactly: $0) }), partition >= 0 else {
                 throw JSONError(reason: "'partition' is no number, or out of range")

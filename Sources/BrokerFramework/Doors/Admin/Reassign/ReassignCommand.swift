@@ -96,8 +96,7 @@ struct ApplyReassignmentCommand: ClientCommand {
             }
             if let rate { try await limit.begin(rate, for: targets) }
             try await desk.apply(targets)
-            Output.note(
-                "\(HumanUnits.count(targets.count, "partition")) on the way; see 'broker reassign status'.")
+            Output.note("\(HumanUnits.count(targets.count, "partition")) on the way; see 'broker reassign status'.")
             if watch {
                 try await desk.waitForArrival(at: targets)
                 Output.note("Done.")

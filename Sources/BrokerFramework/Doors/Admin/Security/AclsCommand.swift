@@ -24,8 +24,7 @@ struct AclsCommand: AsyncParsableCommand {
 
 /// `acls list`.
 struct ListAclsCommand: ClientCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "List the ACLs.", aliases: ["ls"])
+    static let configuration = CommandConfiguration(commandName: "list", abstract: "List the ACLs.", aliases: ["ls"])
 
     @Option(help: "Only those of a user.")
     var user: String?

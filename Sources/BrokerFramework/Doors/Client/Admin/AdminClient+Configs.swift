@@ -93,8 +93,7 @@ extension AdminClient {
                 case .append(let value): (2, value)
                 case .subtract(let value): (3, value)
                 }
-            return IncrementalAlterConfigsRequest.AlterableConfig(
-                name: name, configOperation: operation, value: value)
+            return IncrementalAlterConfigsRequest.AlterableConfig(name: name, configOperation: operation, value: value)
         }
         let request = IncrementalAlterConfigsRequest(
             resources: [.init(resourceType: resource.kind.rawValue, resourceName: resource.name, configs: configs)],

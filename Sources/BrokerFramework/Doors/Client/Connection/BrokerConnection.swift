@@ -88,8 +88,7 @@ public final class BrokerConnection: Sendable {
 
 extension OutboundConfiguration {
     fileprivate init(_ configuration: ClientConfiguration) {
-        self.init(
-            clientID: configuration.clientID, softwareName: "swift-broker-client", softwareVersion: "1.0.0")
+        self.init(clientID: configuration.clientID, softwareName: "swift-broker-client", softwareVersion: "1.0.0")
         connectTimeoutMilliseconds = configuration.connectTimeoutMilliseconds
         requestTimeoutMilliseconds = configuration.requestTimeoutMilliseconds
         maximumResponseByteCount = configuration.maximumResponseByteCount

@@ -52,8 +52,7 @@ extension Consumer {
     /// What a rebalance brings, as a sequence, for those who need not be waited for. Ends with the consumer. Make it
     /// before polling: what happened earlier is not in it. Of what nobody takes, the last 64 are kept.
     public var rebalances: AsyncStream<Rebalance> {
-        let (stream, continuation) = AsyncStream<Rebalance>.makeStream(
-            bufferingPolicy: .bufferingNewest(64))
+        let (stream, continuation) = AsyncStream<Rebalance>.makeStream(bufferingPolicy: .bufferingNewest(64))
         if group == nil { continuation.finish() } else { group?.listeners.append(continuation) }
         return stream
     }

@@ -86,8 +86,7 @@ extension Consumer {
             if isCommitted {
                 partitions[partition]?.committed = range.upperBound
             } else {
-                partitions[partition]?.go(
-                    to: .undecided(range, mark: progress.mark), generation: nextGeneration())
+                partitions[partition]?.go(to: .undecided(range, mark: progress.mark), generation: nextGeneration())
             }
         }
         wake()

@@ -27,8 +27,7 @@ public struct ProducerRecord: Sendable, Hashable {
     }
 
     public init(topic: String, key: String? = nil, value: String?) {
-        self.init(
-            topic: topic, key: key.map { ByteBuffer(string: $0) }, value: value.map { ByteBuffer(string: $0) })
+        self.init(topic: topic, key: key.map { ByteBuffer(string: $0) }, value: value.map { ByteBuffer(string: $0) })
     }
 
     /// At least the bytes the record takes in a batch, uncompressed.

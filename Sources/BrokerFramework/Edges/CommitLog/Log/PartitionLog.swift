@@ -92,8 +92,7 @@ package final class PartitionLog: Sendable {
         try loader.load()
         if loader.state.topicID == nil { loader.state.topicID = topicID }
         let (recovery, hasDirectory) = (loader.report, loader.foundMetadata)
-        return PartitionLog(
-            partition: partition, state: loader.state, recovery: recovery, hasDirectory: hasDirectory)
+        return PartitionLog(partition: partition, state: loader.state, recovery: recovery, hasDirectory: hasDirectory)
     }
 
     // MARK: Facts
@@ -379,8 +378,7 @@ package final class PartitionLog: Sendable {
 
     package func removeExpiredProducers(now: Timestamp) {
         state.withLock { state in
-            state.producers.removeExpired(
-                now: now, lifetime: state.configuration.producerExpirationMilliseconds)
+            state.producers.removeExpired(now: now, lifetime: state.configuration.producerExpirationMilliseconds)
             // Lets go of ended transactions also where nobody reads.
             _ = state.producers.lastStableOffset(highWatermark: highWatermark)
         }

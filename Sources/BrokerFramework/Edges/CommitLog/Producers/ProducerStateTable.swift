@@ -106,8 +106,7 @@ package struct ProducerStateTable: Hashable, Sendable {
         producers[producer.producerID] = producer
         if let start = producer.transactionStart {
             let place = openTransactions.partitioningIndex { $0.firstOffset > start }
-            openTransactions.insert(
-                OpenTransaction(producerID: producer.producerID, firstOffset: start), at: place)
+            openTransactions.insert(OpenTransaction(producerID: producer.producerID, firstOffset: start), at: place)
         }
     }
 

@@ -50,8 +50,7 @@ public struct ConfigKey<Configuration: PluginConfiguration>: Sendable {
         _ name: String, _ path: any WritableKeyPath<Configuration, Value> & Sendable, _ documentation: String,
         check: (@Sendable (Value) -> String?)? = nil
     ) {
-        self.init(
-            name, path, documentation, isShared: false, expectation: Value.expectation, check: check)
+        self.init(name, path, documentation, isShared: false, expectation: Value.expectation, check: check)
     }
 
     /// An option whose values lie within bounds, both included.
