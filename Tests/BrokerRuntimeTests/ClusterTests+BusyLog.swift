@@ -16,6 +16,7 @@ private struct BusyLog {
     let busy: Broker
     let storage: HeldStorage
     let client: TestClient
+    private let log: PartitionLog
 
     init(on held: NodeID) async throws {
         let cluster = try await TestCluster()
@@ -29,11 +30,15 @@ private struct BusyLog {
         batch.append(timestamp: 1, key: nil, value: ByteBuffer(repeating: 7, count: 5 << 20))
         try await TestClient(brokers[0]).send(TestClient.produceRequest(batch.build(), "t", acks: 1), version: 12)
         while storage.heldCount == 0 { await Task.yield() }
+        log = try #require(busy.partitions.all.first).log
     }
 
-    /// Returns when the busy broker knows that much of the partition.
+    /// Returns when the busy broker knows that much of the partition. Only a log that is closed gets its piece written meanwhile.
     func until(_ holds: (PartitionImage?) -> Bool) async {
-        while !holds(busy.metadata.image.topics["t"]?.partitions.first), !Task.isCancelled { await Task.yield() }
+        while !holds(busy.metadata.image.topics["t"]?.partitions.first), !Task.isCancelled {
+            if log.isClosed { storage.release(holdsNext: true) }
+            await Task.yield()
+        }
     }
 
     func move(to replicas: [NodeID]) async throws {
@@ -51,19 +56,13 @@ extension ClusterTests {
     {
         let log = try await BusyLog(on: held)
         try await log.move(to: [1])
-        // Until its removal is due.
-        let due = ContinuousClock.now + .milliseconds(1100)
-        await log.until { _ in .now > due }
-        log.busy.parts.data.storages.main.removeDeleted()
         _ = try await log.client.call(DeleteTopicsRequest(topics: [.init(name: "t")], timeoutMs: 10_000), version: 6)
         await log.until { $0 == nil }
         try await log.client.create("t", on: [held])
         await log.until { $0 != nil }
-        let (producer, batch) = (try await TestClient(log.busy), producerBatch(1).build())
-        #expect(try await producer.produce(batch, to: "t").errorCode == .notLeaderOrFollower)
-
         log.storage.release()
-        while try await producer.produce(batch, to: "t").errorCode != .none, !Task.isCancelled {}
+        let producer = try await TestClient(log.busy)
+        #expect(try await producer.produce(producerBatch(1).build(), to: "t").errorCode == .none)
         #expect(try await producer.fetch("t", offset: 0).values.count == 1)
         for broker in log.brokers { await broker.stop() }
     }

@@ -32,9 +32,10 @@ final class HeldStorage: StorageBackend {
     /// How many calls are being held.
     var heldCount: Int { state.withLock { $0.waiting.count } }
 
-    func release() {
+    /// - Parameter holdsNext: whether only those go on that are held now.
+    func release(holdsNext: Bool = false) {
         let waiting = state.withLock { state in
-            defer { state = State() }
+            defer { if holdsNext { state.waiting = [] } else { state = State() } }
             return state.waiting
         }
         for semaphore in waiting { semaphore.signal() }

@@ -1,6 +1,7 @@
 import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel
+import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerTestKit
 import BrokerTesting
@@ -71,29 +72,75 @@ struct SlowDiskTests {
         await broker.stop()
     }
 
-    @Test(.timeLimit(.minutes(2))) func `a log that is written to holds up neither the metadata nor a network thread`()
-        async throws
-    {
-        let storage = HeldStorage()
-        let broker = try await TestBroker(storage: storage).start(["num.network.threads": "1"])
-        let (client, reader) = (try await TestClient(broker), try await TestClient(broker))
-        try await client.create("t")
-        let log = try broker.partitions.leading("t", 0).log
+    /// Begins an append of so many bytes on a thread of its own, and returns when the storage holds it.
+    private func hold(
+        _ byteCount: Int, in log: PartitionLog, _ storage: HeldStorage,
+        epoch: @escaping @Sendable () -> LeaderEpoch? = { 0 }
+    ) async -> AsyncStream<Offset?> {
+        let (ends, end) = AsyncStream<Offset?>.makeStream()
         storage.hold("t-0/000", [.write])
         DispatchQueue(label: "writer").async {
             var builder = RecordBatchBuilder()
-            builder.append(timestamp: 0, key: nil, value: ByteBuffer(repeating: 0, count: 5 << 20))
+            builder.append(timestamp: 0, key: nil, value: ByteBuffer(repeating: 0, count: byteCount))
             var batch = builder.build()
-            _ = try? log.append(&batch, leaderEpoch: 0, origin: .raftLeader, now: 0)
+            end.yield(try? log.append(&batch, leaderEpoch: epoch(), origin: .raftLeader, now: 0).baseOffset)
         }
         while storage.heldCount == 0 { await Task.yield() }
-        _ = try await reader.send(
-            ListOffsetsRequest(topics: [.init(name: "t", partitions: [.init(timestamp: -2)])]), version: 7)
+        return ends
+    }
+
+    @Test(.timeLimit(.minutes(2))) func `the metadata go on while a log that gets new configs is written to`()
+        async throws
+    {
+        let storage = HeldStorage()
+        let broker = try await TestBroker(storage: storage).start()
+        let client = try await TestClient(broker)
+        try await client.create("t")
+        let log = try broker.partitions.leading("t", 0).log
+        _ = await hold(1, in: log, storage)
         for size in ["20000000", "30000000"] {
             #expect(try await client.alter(.topic, "t", [("segment.bytes", size)]).code == .none)
         }
         storage.release()
         while log.configuration.segmentBytes != 30_000_000, !Task.isCancelled { await Task.yield() }
+        await broker.stop()
+    }
+
+    @Test(.timeLimit(.minutes(2))) func `a log that is given megabytes is read meanwhile, and holds no network thread`()
+        async throws
+    {
+        let storage = HeldStorage()
+        let broker = try await TestBroker(storage: storage).start(["num.network.threads": "1"])
+        let (producer, reader) = (try await TestClient(broker), try await TestClient(broker))
+        try await reader.create("t")
+        _ = try await producer.produce(producerBatch(1).build(), to: "t")
+        let partition = try broker.partitions.leading("t", 0)
+        _ = await hold(5 << 20, in: partition.log, storage)
+        let call = try await producer.send(
+            TestClient.produceRequest(producerBatch(1).build(), "t", acks: 1), version: 12)
+        while !partition.lane.isInUse, !Task.isCancelled { await Task.yield() }
+        #expect(try await reader.fetch("t", offset: 0).values.count == 1)
+        storage.release()
+        let answer = try await producer.receive(ProduceResponse.self, version: 12, id: call)
+        #expect(answer.responses.first?.partitionResponses.first?.baseOffset == 2)
+        await broker.stop()
+    }
+
+    @Test(.timeLimit(.minutes(2)), arguments: [nil, 1] as [LeaderEpoch?])
+    func `megabytes do not count, and leave nothing behind, if the lead changes while they are written`(
+        next: LeaderEpoch?
+    ) async throws {
+        let storage = HeldStorage()
+        let broker = try await TestBroker(storage: storage).start()
+        try await TestClient(broker).create("t")
+        let log = try broker.partitions.leading("t", 0).log
+        let epoch = Mutex<LeaderEpoch?>(0)
+        let ends = await hold(5 << 20, in: log, storage) { epoch.withLock { $0 } }
+        epoch.withLock { $0 = next }
+        storage.release()
+        #expect(await ends.first { _ in true } == .some(nil))
+        #expect(try log.logEndOffset == 0 && storage.file("t-0/00000000000000000000.log").size() == 0)
+        #expect(try await TestClient(broker).produce(producerBatch(1).build(), to: "t").baseOffset == 0)
         await broker.stop()
     }
 

@@ -95,7 +95,7 @@ extension LogState {
         }
         let whole = records.getSlice(at: records.readerIndex, length: position) ?? records
         let result = try write(whole, headers, producerAppend, logAppendTime: -1, now: now)
-        for snapshot in snapshots { producers.recall(from: snapshot) }
+        for snapshot in snapshots where aside == nil { producers.recall(from: snapshot) }
         return result
     }
 
@@ -107,6 +107,34 @@ extension LogState {
         guard let first = headers.first else {
             throw .invalidBatch(.truncated(needed: RecordBatchHeader.byteCount, available: records.readableBytes))
         }
+        if aside == nil { try makeRoom(for: headers, first: first, now: now) }
+        let file = activeFile
+        if records.readableBytes <= Self.largestWrite {
+            do { try file.write(records, at: Int64(active.size)) } catch { throw failWriting(error, at: now) }
+        } else if let written = aside.take() {
+            guard written.logAppendTime == logAppendTime else {
+                throw .notNow(reason: "the topic's configs have changed")
+            }
+        } else {
+            aside = (records, logAppendTime)
+            return AppendResult(
+                baseOffset: -1, lastOffset: -1, logAppendTime: -1, logStartOffset: -1, isDuplicate: false,
+                mustFlush: false)
+        }
+        hasActiveFile(file)
+        accept(first)
+        for header in headers.rest { accept(header) }
+        let aborted = producerAppend.commit(to: &producers)
+        if !aborted.isEmpty { active.aborted?.append(contentsOf: aborted) }
+        return AppendResult(
+            baseOffset: first.baseOffset, lastOffset: headers.lastOffset, logAppendTime: logAppendTime,
+            logStartOffset: logStartOffset, isDuplicate: false, mustFlush: mustFlush)
+    }
+
+    @inline(__always)
+    private mutating func makeRoom(for headers: AppendedHeaders, first: RecordBatchHeader, now: Timestamp)
+        throws(LogError)
+    {
         try cutTornTail()
         let rolls = mustRoll(
             byteCount: headers.byteCount, lastOffset: headers.lastOffset, maxTimestamp: headers.maxTimestamp, now: now)
@@ -121,28 +149,17 @@ extension LogState {
             // A replica whose leader's log has a hole: the segment must begin where the records do.
             moveActive(to: first.baseOffset)
         }
-        let file = activeFile
-        do {
-            // Each time that it has doubled: all at once, a few records would fill a disk.
-            if configuration.preallocate,
-                (active.size + records.readableBytes).leadingZeroBitCount < active.size.leadingZeroBitCount
-            {
-                let ahead = 2 * Int64(active.size + records.readableBytes)
-                try file.reserve(upTo: min(ahead, Int64(configuration.segmentBytes)))
-            }
-            try file.write(records, at: Int64(active.size))
-        } catch {
-            (hasTornTail, lastFailedWrite) = (true, now)
-            throw fail(error)
+        // Each time that it has doubled: all at once, a few records would fill a disk.
+        let size = active.size + headers.byteCount
+        guard configuration.preallocate, size.leadingZeroBitCount < active.size.leadingZeroBitCount else { return }
+        do { try activeFile.reserve(upTo: Int64(min(2 * size, configuration.segmentBytes))) } catch {
+            throw failWriting(error, at: now)
         }
-        hasActiveFile(file)
-        accept(first)
-        for header in headers.rest { accept(header) }
-        let aborted = producerAppend.commit(to: &producers)
-        if !aborted.isEmpty { active.aborted?.append(contentsOf: aborted) }
-        return AppendResult(
-            baseOffset: first.baseOffset, lastOffset: headers.lastOffset, logAppendTime: logAppendTime,
-            logStartOffset: logStartOffset, isDuplicate: false, mustFlush: mustFlush)
+    }
+
+    mutating func failWriting(_ error: StorageError, at now: Timestamp) -> LogError {
+        (hasTornTail, lastFailedWrite) = (true, now)
+        return fail(error)
     }
 
     /// Whether `flush.messages` asks for a flush before the newest records are acknowledged.

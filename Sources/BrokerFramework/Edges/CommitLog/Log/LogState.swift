@@ -1,6 +1,7 @@
 internal import BrokerModel
 internal import BrokerPluginAPI
 internal import BrokerPrimitives
+internal import NIOCore
 
 /// Everything a log knows of itself. Guarded by the log's lock; its methods do no I/O but the append's own write, and
 /// what a write that failed has left to be cut.
@@ -50,6 +51,9 @@ struct LogState: ~Copyable, Sendable {
     var snapshots: [Offset] = []
     /// The active file may have bytes beyond the segment's size, from a write that failed.
     var hasTornTail = false
+    /// What an append of more than `largestWrite` has left to be written beside the lock. It is called again when that is done.
+    var aside: (records: ByteBuffer, logAppendTime: Timestamp)?
+    static var largestWrite: Int { 4 << 20 }
     /// When a write failed last.
     var lastFailedWrite: Timestamp?
 

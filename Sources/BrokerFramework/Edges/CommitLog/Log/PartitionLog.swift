@@ -7,8 +7,8 @@ internal import Synchronization
 /// The log of one partition, in Kafka's files.
 ///
 /// Safe on any thread. Reads, lookups and appends may run at the same time; appends, cuts and closing exclude each
-/// other. One lock guards what is known and is held for microseconds: of all I/O only an append's own write happens
-/// under it. Calls that say "may block" are not for an event loop.
+/// other. One lock guards what is known and is held for microseconds: of all I/O only the write of an append of
+/// up to 4 MiB happens under it. Calls that say "may block" are not for an event loop.
 ///
 /// Lazy: a partition that was never written has no directory, file or descriptor, and opening it does no I/O.
 package final class PartitionLog: Sendable {
@@ -27,7 +27,7 @@ package final class PartitionLog: Sendable {
     /// Whether somebody found it held who wanted to clean.
     private let isCleaningDue = Atomic(false)
     let hasDirectory: Atomic<Bool>
-    private let writesMuch = Atomic(false)
+    private let largeAppendCount = Atomic(0)
     private let committed = Atomic<Offset>(0)
     private let gapOffset: Atomic<Offset>
     private let followedEpoch = Atomic<LeaderEpoch>(-1)
@@ -126,8 +126,8 @@ package final class PartitionLog: Sendable {
     /// From `partition.metadata`, or as given when the log was opened.
     package var topicID: KafkaUUID? { state.withLock { $0.topicID } }
     package var configuration: LogConfiguration { state.withLock { $0.configuration } }
-    /// Whether megabytes are being written. If the system holds that back, whoever asks the log anything waits for seconds.
-    package var isWritingMuch: Bool { writesMuch.load(ordering: .relaxed) }
+    /// Whether megabytes are being written, or about to be. If the system holds that back, the next append waits for seconds.
+    package var isWritingMuch: Bool { largeAppendCount.load(ordering: .relaxed) > 0 }
     /// Why the log is offline or closed; nil while it works.
     package var failure: LogError? { state.withLock { $0.failure } }
     /// Whether the log is offline, or a write has failed within so many milliseconds. Of one that failed long ago nobody can tell
@@ -206,14 +206,10 @@ package final class PartitionLog: Sendable {
     package func append(
         _ records: inout ByteBuffer, leaderEpoch: @autoclosure () -> LeaderEpoch?, origin: AppendOrigin, now: Timestamp
     ) throws(LogError) -> AppendResult {
-        try writer.withLock { _ throws(LogError) in
-            try makeDirectory(now: now)
-            writesMuch.store(records.readableBytes > 4 << 20, ordering: .relaxed)
-            defer { writesMuch.store(false, ordering: .relaxed) }
-            return try state.withLock { state throws(LogError) in
-                guard let epoch = leaderEpoch() else { throw .closed }
-                return try state.append(&records, leaderEpoch: epoch, origin: origin, now: now)
-            }
+        var stamped: LeaderEpoch?
+        return try write(records.readableBytes, now: now) { state throws(LogError) in
+            guard let epoch = leaderEpoch(), exchange(&stamped, with: epoch) ?? epoch == epoch else { throw .closed }
+            return try state.append(&records, leaderEpoch: epoch, origin: origin, now: now)
         }
     }
 
@@ -234,13 +230,46 @@ package final class PartitionLog: Sendable {
     package func appendReplicated(
         _ records: ByteBuffer, contiguous: Bool = false, now: Timestamp
     ) throws(LogError) -> AppendResult {
-        try writer.withLock { _ throws(LogError) in
+        try write(records.readableBytes, now: now) { state throws(LogError) in
+            try state.appendReplicated(records, contiguous: contiguous, now: now)
+        }
+    }
+
+    private typealias Append = (inout LogState) throws(LogError) -> AppendResult
+
+    @inline(__always)
+    private func write(_ byteCount: Int, now: Timestamp, _ append: Append) throws(LogError) -> AppendResult {
+        let isLarge = byteCount > LogState.largestWrite
+        if isLarge { largeAppendCount.add(1, ordering: .relaxed) }
+        defer { if isLarge { largeAppendCount.subtract(1, ordering: .relaxed) } }
+        return try writer.withLock { _ throws(LogError) in
             try makeDirectory(now: now)
-            writesMuch.store(records.readableBytes > 4 << 20, ordering: .relaxed)
-            defer { writesMuch.store(false, ordering: .relaxed) }
-            return try state.withLock { state throws(LogError) in
-                try state.appendReplicated(records, contiguous: contiguous, now: now)
+            let result = try state.withLock { state throws(LogError) in try append(&state) }
+            return isLarge ? try writeAside(now: now, append) ?? result : result
+        }
+    }
+
+    /// Writes what an append has left, if anything, while others read the log; in pieces, so that whoever closes it waits for one.
+    /// The records count if the append would still take them then.
+    private func writeAside(now: Timestamp, _ append: Append) throws(LogError) -> AppendResult? {
+        let (left, file, start) = state.withLock { ($0.aside?.records, $0.activeFile, $0.active.size) }
+        guard var left else { return nil }
+        let end = start + left.readableBytes
+        do throws(LogError) {
+            while left.readableBytes > 0, let piece = left.readSlice(length: min(left.readableBytes, 1 << 20)) {
+                try checkUsable()
+                do throws(StorageError) {
+                    try file.write(piece, at: Int64(end - left.readableBytes - piece.readableBytes))
+                } catch {
+                    throw state.withLock { $0.failWriting(error, at: now) }
+                }
             }
+            return try state.withLock { state throws(LogError) in try append(&state) }
+        } catch {
+            // The next append would cut it under the lock.
+            if failure == nil { try? file.truncate(to: Int64(start)) }
+            state.withLock { ($0.aside, $0.hasTornTail) = (nil, true) }
+            throw error
         }
     }
 

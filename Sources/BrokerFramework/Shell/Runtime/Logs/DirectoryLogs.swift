@@ -34,8 +34,6 @@ package final class DirectoryLogs: Sendable {
             log.map { $0.isClosed && $0.gap == nil } ?? (facts.wasClean && !isOutdated) || leaves != nil
         }
 
-        var isBusy: Bool { log?.isWritingMuch == true }
-
         /// The high watermark for the checkpoint.
         var committed: Offset? { leaves == nil ? log?.highWatermark ?? highWatermark : nil }
 
@@ -155,15 +153,8 @@ package final class DirectoryLogs: Sendable {
         let (entry, isGone) = state.withLock {
             ($0.entries[partition], $0.isClosed || $0.isDeleted(topicID))
         }
-        guard !isGone, entry.map({ $0.leaves == nil ? $0.topicID == topicID : !$0.isBusy }) ?? true else {
-            throw .closed
-        }
+        guard !isGone, entry == nil || entry?.topicID == topicID || entry?.leaves != nil else { throw .closed }
         return entry
-    }
-
-    /// Whether a log is to stay. One that is not goes on working until its write has ended.
-    func keeps(_ log: PartitionLog) -> Bool {
-        state.withLock { $0.entries[log.partition].map { $0.log === log && $0.leaves == nil } ?? false }
     }
 
     /// What a new log begins with. Before it does, the directory of any other of its name is out of the way, and the
@@ -234,18 +225,15 @@ package final class DirectoryLogs: Sendable {
             let names = numbers.map { TopicPartition(topic: topic.name, partition: $0) }
             // All at once, or the next one's flush would begin while this one's is waited for.
             let entries = state.withLock { state in names.compactMap { state.entries[$0] } }
-            for entry in entries where entry.topicID == topic.id && !entry.isBusy { entry.log?.refuseCalls() }
+            for entry in entries where entry.topicID == topic.id { entry.log?.refuseCalls() }
             for partition in names {
                 inTurn(partition) {
                     guard let entry = state.withLock({ $0.entries[partition] }), entry.topicID == topic.id else {
                         return
                     }
                     state.withLock { $0.entries[partition]?.leaves = .delete }
-                    if world.monotonicMilliseconds < end, !entry.isBusy {
-                        clearSoon(partition)
-                    } else {
-                        clearLater(partition)
-                    }
+                    entry.log?.abandon()
+                    if world.monotonicMilliseconds < end { clearSoon(partition) } else { clearLater(partition) }
                     hadLogs = true
                 }
             }
@@ -286,18 +274,13 @@ package final class DirectoryLogs: Sendable {
             state.outdated.insert(partition)
         }
         pendingDeletes.add(after: 1000) { [weak self] in
-            guard let self else { return }
-            if state.withLock({ $0.entries[partition].map { $0.leaves != nil && $0.isBusy } }) == true {
-                return clearLater(partition)
-            }
-            try inTurn(partition) { () throws(StorageError) in try self.clear(partition) }
+            try self?.inTurn(partition) { () throws(StorageError) in try self?.clear(partition) }
         }
     }
 
     /// Makes room for another log of the same name, if this one is to go. The caller has the partition's turn.
     func clear(_ partition: TopicPartition) throws(StorageError) {
         guard let entry = state.withLock({ $0.entries[partition] }), let suffix = entry.leaves else { return }
-        entry.log?.abandon()
         let name = PartitionDirectoryName(partition, suffix: suffix, unique: world.randomID())
         do {
             // Where the file system ignores case, the name may lead to another topic's.

@@ -1,3 +1,4 @@
+import BrokerCommitLog
 import BrokerModel
 import BrokerWorld
 
@@ -8,7 +9,8 @@ struct OwnAppend: PartitionWork {
     var append: @Sendable (Partition) throws(PartitionError) -> (end: Offset, isAcknowledged: Bool)
 
     func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) -> (Partition, end: Offset) {
-        (partition, try append(partition).end)
+        if room == 0, partition.log.isWritingMuch { throw .lackOfRoom }
+        return (partition, try append(partition).end)
     }
 
     /// - Parameters:
@@ -19,7 +21,7 @@ struct OwnAppend: PartitionWork {
         at find: () throws(PartitionError) -> PartitionPlace, within milliseconds: Int64, _ timers: Timers,
         then: @escaping @Sendable (PartitionError?) -> Void
     ) {
-        var round = PartitionRound(OneAnswer<Self>())
+        var round = PartitionRound(OneAnswer<Self>(), room: 0)
         round.ask(for: ()) { () throws(PartitionError) in (self, try find()) }
         round.finish(timers) { answer in
             switch answer.result {

@@ -165,9 +165,12 @@ package final class Partition: Sendable {
         }
     }
 
-    /// Runs `body` now, or on another thread where a write may hold the log for long: the controller's thread must not wait for that.
+    /// Whether a write may hold up others for long.
+    var mayBeHeld: Bool { logs.threads != nil || log.isWritingMuch }
+
+    /// Runs `body` now, or on another thread if it might have to wait for that: the controller's must not.
     func whenFree(_ body: @escaping @Sendable () -> Void) {
-        if logs.threads == nil, !log.isWritingMuch { body() } else { lane.run(.asTheyAre, for: topic.topic, body) }
+        if mayBeHeld { lane.run(.asTheyAre, for: topic.topic, body) } else { body() }
     }
 
     func reconfigure(_ settings: TopicSettings) {
@@ -233,10 +236,10 @@ package final class Partition: Sendable {
     /// Whether work may be done on the thread of who asks, and not only on the lane.
     func mayBeTouchedAnywhere(for use: RecordUse) -> Bool {
         switch use {
-        case .asTheyAre, .replicating: !log.isWritingMuch
+        case .asTheyAre, .replicating: true
         // What plug-ins look at first, or what comes after such, would overtake it.
-        case .appending: !lane.isInUse
-        case .lookingInside: !log.isWritingMuch && !settings.plugins.codecs.takesCustom
+        case .appending: !lane.isInUse && !log.isWritingMuch
+        case .lookingInside: !settings.plugins.codecs.takesCustom
         }
     }
 
@@ -266,9 +269,9 @@ package final class Partition: Sendable {
                 room -= min(room, 64 * effort)
             }
             admitted = try admit(batch, settings, now: now, room: &room)
-            // Who seals such a segment flushes it: that is not for a thread whose room is bounded.
-            if settings.config.flushMessages == 1, room < Int32.max,
-                takingLog?.rolls(before: admitted.header, now: now) == true
+            // Who seals such a segment flushes it, and megabytes may have come first by now: neither is for a thread whose room is bounded.
+            if room < Int32.max, let log = settings.hasIntake ? takingLog : log,
+                log.isWritingMuch || settings.config.flushMessages == 1 && log.rolls(before: admitted.header, now: now)
             {
                 throw .lackOfRoom
             }

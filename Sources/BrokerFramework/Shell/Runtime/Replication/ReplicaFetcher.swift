@@ -300,7 +300,7 @@ final class ReplicaFetcher: Sendable {
         guard response.errorCode == .none else { return rest() }
         answeredAt.store(surroundings.timers.now(), ordering: .relaxed)
         // What takes its time is not done on the connection's thread.
-        if response.isQuickToCopy, answers.allSatisfy({ $0.partition.logs.threads == nil && !$0.needsStart }) {
+        if response.isQuickToCopy, answers.allSatisfy({ !$0.partition.mayBeHeld && !$0.needsStart }) {
             for answer in answers { take(answer) }
             return next()
         }

@@ -162,7 +162,7 @@ extension ReplicaManager {
         }
         partition.follow(image)
         // What was published meanwhile found nothing to change: whoever leads has been told after this.
-        guard let leader = source(of: key), partition.logs.keeps(partition.log) else {
+        guard let leader = source(of: key), !partition.log.isClosed else {
             endFollowing(key)
             return storages.deleteMoved { [metadata] in metadata.image.topics[key.topic] ?? topic }
         }
