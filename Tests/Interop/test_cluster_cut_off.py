@@ -146,7 +146,7 @@ def test_what_little_a_follower_lacks_goes_along_with_a_large_batch_that_was_rea
             assert all(topic.partitions[0].records for topic in answer.topics)
 
 
-def test_a_follower_asks_ever_more_seldom_for_large_batches_that_it_has_no_room_for(executable):
+def test_a_follower_seldom_asks_for_large_batches_that_it_has_no_room_for(executable):
     def read_byte_count():
         return int(open(f"/proc/{second.process.pid}/io").readline().split()[1])
 

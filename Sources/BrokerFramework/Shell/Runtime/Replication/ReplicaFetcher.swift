@@ -410,19 +410,20 @@ final class ReplicaFetcher: Sendable {
         surroundings.complaints.log(
             .warning, "a replica cannot take what its leader has",
             ["partition": "\(partition.topic)", "leader": "\(source)", "error": "\(error)"], to: surroundings.logger)
+        if case .notNow = error { return backOff(partition.key, wasting: 0) }
         backOff(partition.key, wasting: Int64(byteCount))
     }
 
     /// Does not ask for a partition for a while. Not long at first: as a rule its new leader has not heard yet that it leads.
     ///
     /// - Parameter wasted: the bytes that came in vain, where that may last, as on a full disk. Thousands of partitions, or large
-    ///   batches, are tried so seldom then that the others are still copied: about 16 MB a second, every half minute at least.
+    ///   batches, are tried so seldom then that the others are still copied: about 16 MB a second, every minute at least.
     private func backOff(_ key: Key, wasting wasted: Int64? = nil) {
         let milliseconds = state.withLock { state in
-            let (count, bytes) = (Int64(state.backoffs.count), wasted ?? 0)
-            let longest = max(surroundings.backoffMilliseconds, min(max(1, count) * bytes / 16_000, 30_000))
-            let doubled = min(state.backoffs[key].map { 2 * $0 } ?? 5 + bytes / 100_000, longest)
-            let milliseconds = max(1, doubled, wasted == nil ? 0 : count / 2)
+            let doubled = min(state.backoffs[key].map { 2 * $0 } ?? 5, surroundings.backoffMilliseconds)
+            let count = Int64(state.backoffs.count)
+            let milliseconds = max(
+                1, doubled, wasted.map { max(count / 2, min((count + 1) * $0 / 16_000, 60_000)) } ?? 0)
             state.backoffs[key] = milliseconds
             return milliseconds
         }
