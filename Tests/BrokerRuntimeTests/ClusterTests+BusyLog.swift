@@ -50,6 +50,16 @@ private struct BusyLog {
 }
 
 extension ClusterTests {
+    @Test func `a follower that is elected while it writes megabytes serves when they are written`() async throws {
+        let log = try await BusyLog(on: 2)
+        try await log.move(to: [2])
+        let (producer, batch) = (try await TestClient(log.busy), producerBatch(1).build())
+        #expect(try await producer.produce(batch, to: "t").errorCode == .notLeaderOrFollower)
+        log.storage.release()
+        while try await producer.produce(batch, to: "t").errorCode != .none, !Task.isCancelled {}
+        for broker in log.brokers { await broker.stop() }
+    }
+
     @Test(arguments: [1, 2] as [NodeID])
     func `a log that is being given megabytes is moved, deleted and made anew, and nobody waits`(held: NodeID)
         async throws

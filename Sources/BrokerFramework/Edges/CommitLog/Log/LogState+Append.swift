@@ -22,7 +22,7 @@ extension LogState {
     /// Appends as leader: the batches get offsets, epoch and perhaps time, in place.
     mutating func append(
         _ records: inout ByteBuffer, leaderEpoch: LeaderEpoch, origin: AppendOrigin, now: Timestamp
-    ) throws(LogError) -> AppendResult {
+    ) throws(LogError) -> AppendResult? {
         try checkUsable()
         var headers = AppendedHeaders()
         var producerAppend = ProducerAppend()
@@ -62,7 +62,7 @@ extension LogState {
     /// Appends what another replica has: offsets and epochs stay as they are.
     mutating func appendReplicated(
         _ records: ByteBuffer, contiguous: Bool, now: Timestamp
-    ) throws(LogError) -> AppendResult {
+    ) throws(LogError) -> AppendResult? {
         try checkUsable()
         var headers = AppendedHeaders()
         var producerAppend = ProducerAppend()
@@ -95,15 +95,15 @@ extension LogState {
         }
         let whole = records.getSlice(at: records.readerIndex, length: position) ?? records
         let result = try write(whole, headers, producerAppend, logAppendTime: -1, now: now)
-        for snapshot in snapshots where aside == nil { producers.recall(from: snapshot) }
+        for snapshot in snapshots where result != nil { producers.recall(from: snapshot) }
         return result
     }
 
-    /// Rolls if due, writes, and only then changes what is known.
+    /// Rolls if due, writes, and only then changes what is known. Answers nil if the records were put `aside`.
     private mutating func write(
         _ records: ByteBuffer, _ headers: AppendedHeaders, _ producerAppend: ProducerAppend,
         logAppendTime: Timestamp, now: Timestamp
-    ) throws(LogError) -> AppendResult {
+    ) throws(LogError) -> AppendResult? {
         guard let first = headers.first else {
             throw .invalidBatch(.truncated(needed: RecordBatchHeader.byteCount, available: records.readableBytes))
         }
@@ -111,15 +111,17 @@ extension LogState {
         let file = activeFile
         if records.readableBytes <= Self.largestWrite {
             do { try file.write(records, at: Int64(active.size)) } catch { throw failWriting(error, at: now) }
-        } else if let written = aside.take() {
-            guard written.logAppendTime == logAppendTime else {
-                throw .notNow(reason: "the topic's configs have changed")
-            }
         } else {
-            aside = (records, logAppendTime)
-            return AppendResult(
-                baseOffset: -1, lastOffset: -1, logAppendTime: -1, logStartOffset: -1, isDuplicate: false,
-                mustFlush: false)
+            // All but the last byte: what is given up is torn, whatever a crash keeps of it.
+            var last = records
+            let most = last.readSlice(length: records.readableBytes - 1) ?? ByteBuffer()
+            guard let written = aside.take() else {
+                aside = (most, logAppendTime)
+                return nil
+            }
+            if written.logAppendTime != logAppendTime { throw .notNow(reason: "the topic's configs have changed") }
+            let position = Int64(active.size + most.readableBytes)
+            do { try file.write(last, at: position) } catch { throw failWriting(error, at: now) }
         }
         hasActiveFile(file)
         accept(first)

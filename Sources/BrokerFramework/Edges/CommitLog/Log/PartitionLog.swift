@@ -210,6 +210,8 @@ package final class PartitionLog: Sendable {
         return try write(records.readableBytes, now: now) { state throws(LogError) in
             guard let epoch = leaderEpoch(), exchange(&stamped, with: epoch) ?? epoch == epoch else { throw .closed }
             return try state.append(&records, leaderEpoch: epoch, origin: origin, now: now)
+        } while: {
+            leaderEpoch() == stamped
         }
     }
 
@@ -235,40 +237,48 @@ package final class PartitionLog: Sendable {
         }
     }
 
-    private typealias Append = (inout LogState) throws(LogError) -> AppendResult
+    private typealias Append = (inout LogState) throws(LogError) -> AppendResult?
 
     @inline(__always)
-    private func write(_ byteCount: Int, now: Timestamp, _ append: Append) throws(LogError) -> AppendResult {
+    private func write(_ byteCount: Int, now: Timestamp, _ append: Append, while isWanted: () -> Bool = { true })
+        throws(LogError) -> AppendResult
+    {
         let isLarge = byteCount > LogState.largestWrite
         if isLarge { largeAppendCount.add(1, ordering: .relaxed) }
         defer { if isLarge { largeAppendCount.subtract(1, ordering: .relaxed) } }
         return try writer.withLock { _ throws(LogError) in
             try makeDirectory(now: now)
-            let result = try state.withLock { state throws(LogError) in try append(&state) }
-            return isLarge ? try writeAside(now: now, append) ?? result : result
+            if let result = try state.withLock({ state throws(LogError) in try append(&state) }) { return result }
+            return try writeAside(now: now, append, while: isWanted)
         }
     }
 
-    /// Writes what an append has left, if anything, while others read the log; in pieces, so that whoever closes it waits for one.
+    /// Writes what an append has put aside while others read the log; in pieces, so that whoever closes it waits for one.
     /// The records count if the append would still take them then.
-    private func writeAside(now: Timestamp, _ append: Append) throws(LogError) -> AppendResult? {
-        let (left, file, start) = state.withLock { ($0.aside?.records, $0.activeFile, $0.active.size) }
-        guard var left else { return nil }
-        let end = start + left.readableBytes
+    private func writeAside(now: Timestamp, _ append: Append, while isWanted: () -> Bool) throws(LogError)
+        -> AppendResult
+    {
+        var (left, file, start) = state.withLock { ($0.aside?.records ?? ByteBuffer(), $0.activeFile, $0.active.size) }
         do throws(LogError) {
-            while left.readableBytes > 0, let piece = left.readSlice(length: min(left.readableBytes, 1 << 20)) {
+            for position in stride(from: start, to: start + left.readableBytes, by: 1 << 20) {
                 try checkUsable()
-                do throws(StorageError) {
-                    try file.write(piece, at: Int64(end - left.readableBytes - piece.readableBytes))
-                } catch {
+                guard isWanted(), let piece = left.readSlice(length: min(left.readableBytes, 1 << 20)) else {
+                    throw .closed
+                }
+                do throws(StorageError) { try file.write(piece, at: Int64(position)) } catch {
                     throw state.withLock { $0.failWriting(error, at: now) }
                 }
             }
-            return try state.withLock { state throws(LogError) in try append(&state) }
+            guard let result = try state.withLock({ state throws(LogError) in try append(&state) }) else {
+                throw .closed
+            }
+            return result
         } catch {
             // The next append would cut it under the lock.
             if failure == nil { try? file.truncate(to: Int64(start)) }
             state.withLock { ($0.aside, $0.hasTornTail) = (nil, true) }
+            // These bytes are stamped: only their client can send them again.
+            if case .unverifiedTransaction = error { throw .notNow(reason: "the transaction is to be verified again") }
             throw error
         }
     }

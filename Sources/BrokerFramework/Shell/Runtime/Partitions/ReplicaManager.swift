@@ -159,6 +159,11 @@ package final class ReplicaManager: Sendable {
     /// A topic that was just made anew waits for the checkpoints. Requests do that for a second, and then for a quarter of the time.
     /// Not at all where those are long.
     private func leadingSoon(_ topic: TopicImage, _ number: PartitionIndex) throws(PartitionError) -> Partition {
+        if state.withLock({ $0.followed[Key(topic: topic.id, partition: number)] })?.log.isWritingMuch == true {
+            try check(topic, number)
+            throw PartitionError(
+                .notLeaderOrFollower, "A large batch of the former leader's is being written; try again.")
+        }
         let name = TopicPartition(topic: topic.name, partition: number)
         guard storages.main.isInCheckpoints(former: name) else { return try leading(topic, number) }
         let begun = timers.now()
