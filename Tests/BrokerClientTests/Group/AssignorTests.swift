@@ -230,13 +230,15 @@ private let every: [any PartitionAssignor] = [
     }
 
     @Test func `sticky's own words survive, and others' are not understood as them`() {
-        let data = StickyUserData(partitions: partitions("t", 1, 3) + partitions("u", 0), generation: 7)
-        #expect(StickyUserData(decoding: data.encoded) == data)
         // As Kafka's assignor writes it: one topic "t" with partition 1, generation 7.
         let bytes: [UInt8] = [0, 0, 0, 1, 0, 1, 0x74, 0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 7]
-        #expect(
-            StickyUserData(partitions: partitions("t", 1), generation: 7).encoded == ByteBuffer(bytes: bytes))
-        #expect(StickyUserData(decoding: ByteBuffer(bytes: bytes[..<9])) == nil)
-        #expect(StickyUserData(decoding: ByteBuffer(bytes: [0x7F, 0xFF, 0xFF, 0xFF])) == nil)
+        #expect(StickyAssignor().userData(previous: partitions("t", 1), generation: 7) == ByteBuffer(bytes: bytes))
+        for (told, kept) in [(bytes[...], 1), (bytes[..<15], 1), (bytes[..<9], 0), ([0x7F, 0xFF, 0xFF, 0xFF], 0)] {
+            let members: [GroupSubscription.Member] = [
+                .init(id: "a", topics: ["t"], userData: ByteBuffer(bytes: told)), .init(id: "b", topics: ["t"]),
+            ]
+            let assignment = StickyAssignor().assign(GroupSubscription(members: members, partitionCounts: ["t": 2]))
+            #expect(assignment["a"] == partitions("t", Int32(kept)))
+        }
     }
 }

@@ -15,6 +15,7 @@ public enum WireRegistry {
         ResponseHeader.self,
         SnapshotFooterRecord.self,
         SnapshotHeaderRecord.self,
+        StickyAssignorUserData.self,
         VotersRecord.self,
         OffsetCommitKey.self,
         OffsetCommitValue.self,

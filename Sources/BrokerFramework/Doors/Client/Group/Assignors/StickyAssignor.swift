@@ -1,4 +1,5 @@
 public import BrokerModel
+internal import BrokerWire
 public import NIOCore
 
 /// Balances as well as can be, and moves no more partitions than that takes.
@@ -10,12 +11,27 @@ public struct StickyAssignor: PartitionAssignor {
     public var name: String { "sticky" }
 
     public func userData(previous: [TopicPartition], generation: Int32) -> ByteBuffer? {
-        StickyUserData(partitions: previous, generation: generation).encoded
+        try? StickyAssignorUserData(
+            previousAssignment: previous.byTopic.map { .init(topic: $0, partitions: $1) }, generation: generation
+        ).encode(version: 1)
     }
 
     public func assign(_ group: GroupSubscription) -> [String: [TopicPartition]] {
-        let told = group.members.map { $0.userData.flatMap(StickyUserData.init(decoding:)) }
-        return StickyBalancer(group, claims: told.map { ($0?.partitions ?? [], $0?.generation ?? -1) }).assignment
+        StickyBalancer(group, claims: group.members.map { Self.claim(in: $0.userData ?? ByteBuffer()) }).assignment
+    }
+
+    /// Nothing, if the bytes are something else. They do not tell their version.
+    private static func claim(in bytes: ByteBuffer) -> (partitions: [TopicPartition], generation: Int32) {
+        for version: Int16 in [1, 0] {
+            var rest = bytes
+            guard let told = try? StickyAssignorUserData.decode(consuming: &rest, version: version, isUntrusted: true)
+            else { continue }
+            let had = told.previousAssignment.flatMap { topic in
+                topic.partitions.map { TopicPartition(topic: topic.topic, partition: $0) }
+            }
+            return (had, told.generation)
+        }
+        return ([], -1)
     }
 }
 
@@ -50,45 +66,5 @@ public struct CooperativeStickyAssignor: PartitionAssignor {
     private static func generation(of member: GroupSubscription.Member) -> Int32 {
         guard member.generation < 0, let data = member.userData else { return member.generation }
         return data.getInteger(at: data.readerIndex) ?? -1
-    }
-}
-
-/// What Kafka's `sticky` puts into a subscription: the partitions a member had, by topic, and since when.
-struct StickyUserData: Hashable {
-    var partitions: [TopicPartition]
-    var generation: Int32
-
-    var encoded: ByteBuffer {
-        var buffer = ByteBuffer()
-        let topics = partitions.byTopic
-        buffer.writeInteger(Int32(topics.count))
-        for (topic, partitions) in topics {
-            buffer.writeInteger(Int16(topic.utf8.count))
-            buffer.writeString(topic)
-            buffer.writeInteger(Int32(partitions.count))
-            for partition in partitions { buffer.writeInteger(partition) }
-        }
-        buffer.writeInteger(generation)
-        return buffer
-    }
-}
-
-extension StickyUserData {
-    /// Nil if the bytes are something else. The first version of the format had no generation.
-    init?(decoding bytes: ByteBuffer) {
-        var bytes = bytes
-        guard let topicCount: Int32 = bytes.readInteger(), topicCount >= 0 else { return nil }
-        partitions = []
-        for _ in 0..<topicCount {
-            guard let length: Int16 = bytes.readInteger(), length >= 0,
-                let topic = bytes.readString(length: Int(length)),
-                let count: Int32 = bytes.readInteger(), count >= 0
-            else { return nil }
-            for _ in 0..<count {
-                guard let partition: PartitionIndex = bytes.readInteger() else { return nil }
-                partitions.append(TopicPartition(topic: topic, partition: partition))
-            }
-        }
-        generation = bytes.readInteger() ?? -1
     }
 }
