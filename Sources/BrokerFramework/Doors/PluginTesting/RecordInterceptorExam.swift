@@ -18,9 +18,7 @@ public struct RecordInterceptorExam {
         case refused
         case unable(String)
 
-        var isKept: Bool {
-            if case .kept = self { true } else { false }
-        }
+        var isKept: Bool { if case .kept = self { true } else { false } }
     }
 
     private static let records: [(name: String, record: Record)] = {

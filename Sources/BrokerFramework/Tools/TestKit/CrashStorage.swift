@@ -37,17 +37,9 @@ package final class CrashStorage: StorageBackend {
     /// Whether the fault has happened.
     package var hasFailed: Bool { state.withLock { $0.hasFailed } }
     /// Whether it has, and was the end.
-    package var hasStopped: Bool {
-        state.withLock { disk in
-            if case .stop = disk.fault { disk.hasFailed } else { false }
-        }
-    }
+    package var hasStopped: Bool { state.withLock { if case .stop = $0.fault { $0.hasFailed } else { false } } }
     /// Whether there is no room, now or soon.
-    package var isFull: Bool {
-        state.withLock { disk in
-            if case .full = disk.fault { true } else { false }
-        }
-    }
+    package var isFull: Bool { state.withLock { if case .full = $0.fault { true } else { false } } }
 
     /// What a machine could find after a power cut now.
     package func crash(seed: UInt64, fault: Fault? = nil) -> CrashStorage {
@@ -62,12 +54,7 @@ package final class CrashStorage: StorageBackend {
 
     /// Makes later calls fail; counting begins anew.
     package func inject(_ fault: Fault?) {
-        state.withLock { disk in
-            disk.fault = fault
-            disk.calls = 0
-            disk.looks = 0
-            disk.hasFailed = false
-        }
+        state.withLock { ($0.fault, $0.calls, $0.looks, $0.hasFailed) = (fault, 0, 0, false) }
     }
 
     package func list(_ directory: String) throws(StorageError) -> [StorageEntry] {

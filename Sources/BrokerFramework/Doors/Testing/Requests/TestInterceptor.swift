@@ -111,12 +111,9 @@ struct TestInterceptor: RequestInterceptor {
             case .fail(let error):
                 guard let failed = end.failed(with: error, matching), faults.strike(rule.id) else { continue }
                 return call.end(failed)
-            case .hold(let duration):
-                guard end.isAbout(matching), faults.strike(rule.id) else { continue }
-                return hold(end, of: call, rule, duration, since: received)
-            case .drop:
-                guard end.isAbout(matching), faults.strike(rule.id) else { continue }
-                return call.close()
+            case _ where !end.isAbout(matching) || !faults.strike(rule.id): continue
+            case .hold(let duration): return hold(end, of: call, rule, duration, since: received)
+            case .drop: return call.close()
             }
         }
         call.end(end)
