@@ -269,9 +269,10 @@ package final class Partition: Sendable {
                 room -= min(room, 64 * effort)
             }
             admitted = try admit(batch, settings, now: now, room: &room)
-            // Who seals such a segment flushes it, and megabytes may have come first by now: neither is for a thread whose room is bounded.
-            if room < Int32.max, let log = settings.hasIntake ? takingLog : log,
-                log.isWritingMuch || settings.config.flushMessages == 1 && log.rolls(before: admitted.header, now: now)
+            // Megabytes may have come first by now, and who seals such a segment flushes it: neither is for a bounded thread.
+            if room < Int32.max,
+                log.isWritingMuch || settings.hasIntake && takingLog?.isWritingMuch == true
+                    || settings.config.flushMessages == 1 && takingLog?.rolls(before: admitted.header, now: now) == true
             {
                 throw .lackOfRoom
             }
@@ -322,7 +323,7 @@ package final class Partition: Sendable {
     }
 
     /// Who must have a batch that has been appended: it may be that very append which stood still.
-    fileprivate func needed(_ acks: Acks) -> Acks {
+    func needed(_ acks: Acks) -> Acks {
         acks == .leader && standstill.doubts(at: world.monotonicNanoseconds()) && hasEnoughInSync ? .all : acks
     }
 
@@ -459,30 +460,6 @@ package final class Partition: Sendable {
         }
         do { try log.advanceLogStart(to: target) } catch { throw PartitionError(error) }
         return log.logStartOffset
-    }
-}
-
-/// What became of a batch.
-package struct AppendedBatch: Sendable {
-    package var partition: Partition
-    /// −1 for what the topic's partitioner places: its records are not together any more.
-    package var baseOffset: Offset
-    /// The offset after its last record; in the partition's intake, if the partitioner places them.
-    package var end: Offset
-    package var logAppendTime: Timestamp
-    package var logStartOffset: Offset
-    /// Whether it is as safe already as its producer wants it; otherwise that is to be waited for.
-    package var isAcknowledged: Bool
-
-    /// Calls `then` once the batch is as safe as `acks` says, as `Partition.whenAcknowledged` does.
-    package func whenAcknowledged(
-        by acks: Acks, within milliseconds: Int64, then: @escaping @Sendable (PartitionError?) -> Void
-    ) {
-        let acks = partition.needed(acks)
-        if baseOffset < 0, let router = partition.state.withLock({ $0.router }) {
-            return router.whenAcknowledged(below: end, by: acks, within: milliseconds, then: then)
-        }
-        partition.whenAcknowledged(below: end, by: acks, within: milliseconds, then: then)
     }
 }
 

@@ -1,7 +1,9 @@
 package import BrokerCommitLog
+package import BrokerModel
 package import BrokerNetwork
 package import BrokerPluginAPI
 package import NIOCore
+internal import Synchronization
 
 /// Who must have a record before its producer is told so.
 package enum Acks: Int16, Sendable {
@@ -65,5 +67,29 @@ extension ProducedBatch: PartitionWork {
     package func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) -> AppendedBatch {
         guard let peer = sender.connection else { return try partition.append(self, room: &room) }
         return try peer.append(self, to: partition, room: &room)
+    }
+}
+
+/// What became of a batch.
+package struct AppendedBatch: Sendable {
+    package var partition: Partition
+    /// −1 for what the topic's partitioner places: its records are not together any more.
+    package var baseOffset: Offset
+    /// The offset after its last record; in the partition's intake, if the partitioner places them.
+    package var end: Offset
+    package var logAppendTime: Timestamp
+    package var logStartOffset: Offset
+    /// Whether it is as safe already as its producer wants it; otherwise that is to be waited for.
+    package var isAcknowledged: Bool
+
+    /// Calls `then` once the batch is as safe as `acks` says, as `Partition.whenAcknowledged` does.
+    package func whenAcknowledged(
+        by acks: Acks, within milliseconds: Int64, then: @escaping @Sendable (PartitionError?) -> Void
+    ) {
+        let acks = partition.needed(acks)
+        if baseOffset < 0, let router = partition.state.withLock({ $0.router }) {
+            return router.whenAcknowledged(below: end, by: acks, within: milliseconds, then: then)
+        }
+        partition.whenAcknowledged(below: end, by: acks, within: milliseconds, then: then)
     }
 }
