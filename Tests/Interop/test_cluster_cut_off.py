@@ -154,11 +154,12 @@ def test_a_follower_seldom_asks_for_large_batches_that_it_has_no_room_for(execut
     second.overrides = {"storage.memory.capacity": "8MiB"}
     with running([first, second]):
         configs = {"storage": "memory", "max.message.bytes": 30_000_000}
-        for topic in [create({1: first, 2: second}, [1, 2], configs) for _ in range(3)]:
-            put(first, topic, bytes(25_000_000), acks=1)
+        for topic in [create({1: first, 2: second}, [1, 2], configs) for _ in range(6)]:
+            put(first, topic, bytes(12_000_000), acks=1)
+        until(lambda: read_byte_count() > 72_000_000, 30, what="each to be fetched")
+        before, begun = read_byte_count(), time.monotonic()
         time.sleep(10)
-        # Each second would make it a gigabyte.
-        assert 25_000_000 < read_byte_count() < 650_000_000
+        assert read_byte_count() - before < 8_000_000 * (time.monotonic() - begun) + 75_000_000
 
 
 def test_a_deposed_leader_acknowledges_nothing_because_fewer_replicas_are_enough_now(executable):

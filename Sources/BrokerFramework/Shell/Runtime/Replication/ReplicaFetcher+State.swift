@@ -19,6 +19,8 @@ extension ReplicaFetcher {
         var cuttingByteCount = 0
         /// For how many milliseconds those have rested last whose last answer was an error.
         var backoffs: [Key: Int64] = [:]
+        /// Until when the records that could not be taken have used up their share of the line, in the timers' milliseconds.
+        var wasteMadeUpAt = Int64.min
         /// Those that may have records which count only once they are on the disk.
         var unflushed: Set<Key> = []
         /// Throttled ones that had all that was committed. They do not rest: their leader, and its producers, wait for them.

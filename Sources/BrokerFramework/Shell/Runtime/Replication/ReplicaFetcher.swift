@@ -417,13 +417,15 @@ final class ReplicaFetcher: Sendable {
     /// Does not ask for a partition for a while. Not long at first: as a rule its new leader has not heard yet that it leads.
     ///
     /// - Parameter wasted: the bytes that came in vain, where that may last, as on a full disk. Thousands of partitions, or large
-    ///   batches, are tried so seldom then that the others are still copied: about 16 MB a second, every minute at least.
+    ///   batches, are tried so seldom then that the others are still copied: 8 MB a second in all, each within two minutes.
     private func backOff(_ key: Key, wasting wasted: Int64? = nil) {
         let milliseconds = state.withLock { state in
             let doubled = min(state.backoffs[key].map { 2 * $0 } ?? 5, surroundings.backoffMilliseconds)
-            let count = Int64(state.backoffs.count)
-            let milliseconds = max(
-                1, doubled, wasted.map { max(count / 2, min((count + 1) * $0 / 16_000, 60_000)) } ?? 0)
+            var milliseconds = max(1, doubled, wasted == nil ? 0 : Int64(state.backoffs.count / 2))
+            if let wasted, wasted > 0, case let now = surroundings.timers.now() / 1_000_000 {
+                state.wasteMadeUpAt = min(max(state.wasteMadeUpAt, now) + wasted / 8_000, now + 120_000)
+                milliseconds = max(milliseconds, state.wasteMadeUpAt - now)
+            }
             state.backoffs[key] = milliseconds
             return milliseconds
         }
