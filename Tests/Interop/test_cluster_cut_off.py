@@ -12,8 +12,8 @@ import pytest
 
 from broker import until
 from command_line import CommandLine
-from messages import (ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, FETCH, FIND_COORDINATOR, INIT_PRODUCER_ID,
-                      METADATA, OFFSET_FETCH, PRODUCE)
+from messages import (ALTER_PARTITION_REASSIGNMENTS, CREATE_PARTITIONS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, FETCH,
+                      FIND_COORDINATOR, INIT_PRODUCER_ID, METADATA, OFFSET_FETCH, PRODUCE)
 from records import Record, batch
 from talk import fetch, list_offset, place, produce
 from test_cluster import start_together, until_known
@@ -154,11 +154,16 @@ def test_a_follower_seldom_asks_for_large_batches_that_it_has_no_room_for(execut
     second.overrides = {"storage.memory.capacity": "8MiB"}
     with running([first, second]):
         configs = {"storage": "memory", "max.message.bytes": 30_000_000}
-        for topic in [create({1: first, 2: second}, [1, 2], configs) for _ in range(6)]:
+        topics = [create({1: first, 2: second}, [1, 2], configs) for _ in range(6)]
+        for topic in topics:
             put(first, topic, bytes(12_000_000), acks=1)
         until(lambda: read_byte_count() > 72_000_000, 30, what="each to be fetched")
         before, begun = read_byte_count(), time.monotonic()
-        time.sleep(10)
+        with first.connect() as wire:
+            # News of a topic are no reason to try again.
+            for count in range(2, 12):
+                wire.call(CREATE_PARTITIONS, 2, topics=[{"name": topic, "count": count, "assignments": None} for topic in topics])
+                time.sleep(1)
         assert read_byte_count() - before < 8_000_000 * (time.monotonic() - begun) + 75_000_000
 
 

@@ -38,7 +38,11 @@ final class ReplicaFetcher: Sendable {
         let waiting = state.withLock { state -> Int? in
             state.stirred.insert(key)
             // Who is in sync changes all the time, and nothing that is asked with it.
-            if state.partitions[key] === partition, state.session.told[key]?.leaderEpoch == partition.leaderEpoch {
+            // Nor does it make room for one that rests for long.
+            let isSpared = state.backoffs[key] ?? 0 > surroundings.backoffMilliseconds
+            if state.partitions[key] === partition,
+                isSpared || state.session.told[key]?.leaderEpoch == partition.leaderEpoch
+            {
                 return nil
             }
             defer { state.partitions[key] = partition }
