@@ -334,6 +334,9 @@ def test_a_request_does_not_wait_for_each_connection_of_one_who_asks_for_costly_
 
 
 def test_a_router_does_not_wait_for_those_of_a_topic_with_costly_records(start_broker):
+    def routed_count():
+        return sum(end_offset(wire, mined, index) for index in range(100))
+
     victim = start_broker()
     mined, plain = (create_topic(victim, partitions=count, partitioner_mode="route") for count in (100, 1))
     record = b"\0\0\0\2a\2v" + varint(500_000) + b"\0\1" * 500_000  # empty headers
@@ -342,9 +345,11 @@ def test_a_router_does_not_wait_for_those_of_a_topic_with_costly_records(start_b
     with victim.connect(timeout=120) as wire:
         wire.call(PRODUCE, 9, acks=1, topics=[{"name": mined, "partitions": [
             {"index": index, "records": costly} for index in range(100)]}])
+        # On a quick machine the routers keep up with the admission, and nothing is left to wait for.
+        before = routed_count()
         assert produce(wire, plain, batch()).error == 0
         until(lambda: end_offset(wire, plain), 120, what="the record")
-        assert sum(end_offset(wire, mined, index) for index in range(100)) < 160
+        assert routed_count() < 160 or before > 100
     victim.kill()
 
 
