@@ -20,7 +20,10 @@ struct SlowDiskTests {
     @Test(.timeLimit(.minutes(2)), arguments: [1, 4])
     func `flushes that nobody waits for, or of many segments, leave workers to the others`(segments: Int) async throws {
         let storage = HeldStorage()
-        let broker = try await TestBroker(storage: storage).start(["background.threads": "6"])
+        // The periodic flush would take a lane for a log that another lane flushes.
+        let clock = segments > 1 ? VirtualClock(start: nil) : nil
+        let broker = try await TestBroker(storage: storage).start(
+            ["background.threads": "6"], world: clock?.world ?? .system, timers: clock?.timers)
         let client = try await TestClient(broker)
         try await client.create("many", partitions: 20)
         try await client.create("safe", configs: [("flush.messages", "1")])
@@ -33,10 +36,9 @@ struct SlowDiskTests {
             }
             if segments > 1 { partition.flusher.flush(partition, upTo: Offset(segments)) }
         }
-        // The periodic flush may have taken a lane for a log that another lane flushes.
-        while storage.heldCount < (segments > 1 ? 2 : 4), !Task.isCancelled { await Task.yield() }
+        while storage.heldCount < 4, !Task.isCancelled { await Task.yield() }
         _ = try await broker.produce(to: "safe", partition: 0, key: "k", value: "v")
-        #expect(storage.heldCount <= 4)
+        #expect(storage.heldCount == 4)
         storage.release()
         await broker.stop()
     }

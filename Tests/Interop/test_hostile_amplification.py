@@ -342,14 +342,14 @@ def test_a_router_does_not_wait_for_those_of_a_topic_with_costly_records(start_b
     record = b"\0\0\0\2a\2v" + varint(500_000) + b"\0\1" * 500_000  # empty headers
     costly = batch([Record()] * 2, codec=ZSTD,
                    payload=compress(ZSTD, varint(len(record)) + record + Record(key=b"b").encode(1, 0, 0)))
-    with victim.connect(timeout=120) as wire:
-        wire.call(PRODUCE, 9, acks=1, topics=[{"name": mined, "partitions": [
+    with victim.connect(timeout=120) as miner, victim.connect(timeout=120) as wire:
+        # Its answer may come only when all is routed.
+        miner.send(PRODUCE, 9, acks=1, topics=[{"name": mined, "partitions": [
             {"index": index, "records": costly} for index in range(100)]}])
-        # On a quick machine the routers keep up with the admission, and nothing is left to wait for.
-        before = routed_count()
+        until(lambda: len(list(victim.data.glob("__intake*/partition.metadata"))) >= 100, 120, 0.01, "all taken in")
         assert produce(wire, plain, batch()).error == 0
-        until(lambda: end_offset(wire, plain), 120, what="the record")
-        assert routed_count() < 160 or before > 100
+        until(lambda: end_offset(wire, plain), 120, 0.01, "the record")
+        assert routed_count() < 160
     victim.kill()
 
 
