@@ -152,6 +152,34 @@ struct CrashTests {
         }
     }
 
+    /// The write of megabytes is several calls of the storage, between which the log goes on.
+    @Test(arguments: 1...8)
+    func `megabytes that were refused at any call are in no log that a crash leaves`(call: Int) throws {
+        for fault in [CrashStorage.Fault.stop(at: call), .fail(at: call, .noSpace), .full(from: call)] {
+            let storage = CrashStorage()
+            let log = try open(storage, LogConfiguration())
+            try log.append(batch(tag: 1))
+            try log.flush(now: 0)
+            storage.inject(fault)
+            let isTaken = (try? log.append(batch(value: PartitionLog.largestWrite, tag: 2))) != nil
+            #expect(isTaken == (call > 6), "\(fault)")
+            func offsets(in storage: CrashStorage) throws -> [Offset] {
+                try open(storage, LogConfiguration()).everything().map(\.header.baseOffset)
+            }
+            // One that was torn in its last byte may be whole, as any write whose outcome nobody has learned.
+            if !storage.hasStopped || call != 6 {
+                #expect(try offsets(in: storage.reopened()) == (isTaken ? [0, 1] : [0]), "\(fault)")
+            }
+            guard !storage.hasStopped else { continue }
+            storage.inject(nil)
+            try log.append(batch(tag: 3))
+            try log.flush(now: 0)
+            let found = try open(storage.crash(seed: UInt64(call)), LogConfiguration())
+            #expect(try found.everything().map(\.buffer) == log.everything().map(\.buffer), "\(fault)")
+            #expect(found.logEndOffset == (isTaken ? 3 : 2) && found.recovery.damage.isEmpty, "\(fault)")
+        }
+    }
+
     @Test func `an append without room changes nothing and succeeds when there is room`() throws {
         // Calls 1 and 2… are the first append's: its metadata file and its write; then one write each.
         for call in 1...20 {

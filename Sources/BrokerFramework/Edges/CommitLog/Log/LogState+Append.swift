@@ -109,7 +109,7 @@ extension LogState {
         }
         if aside == nil { try makeRoom(for: headers, first: first, now: now) }
         let file = activeFile
-        if records.readableBytes <= Self.largestWrite {
+        if records.readableBytes <= PartitionLog.largestWrite {
             do { try file.write(records, at: Int64(active.size)) } catch { throw failWriting(error, at: now) }
         } else {
             // All but the last byte: what is given up is torn, whatever a crash keeps of it.

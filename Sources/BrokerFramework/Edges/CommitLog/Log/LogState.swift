@@ -51,9 +51,8 @@ struct LogState: ~Copyable, Sendable {
     var snapshots: [Offset] = []
     /// The active file may have bytes beyond the segment's size, from a write that failed.
     var hasTornTail = false
-    /// What an append of more than `largestWrite` has left to be written beside the lock. It is called again when that is done.
+    /// What an append of more than `PartitionLog.largestWrite` has left to be written beside the lock. It is called again when that is done.
     var aside: (records: ByteBuffer, logAppendTime: Timestamp)?
-    static var largestWrite: Int { 4 << 20 }
     /// When a write failed last.
     var lastFailedWrite: Timestamp?
 

@@ -12,6 +12,9 @@ internal import Synchronization
 ///
 /// Lazy: a partition that was never written has no directory, file or descriptor, and opening it does no I/O.
 package final class PartitionLog: Sendable {
+    /// The most bytes that are written under the lock; more are for threads that may block.
+    package static var largestWrite: Int { 4 << 20 }
+
     package let partition: TopicPartition
     let files: SegmentFiles
     /// What opening the log found and did.
@@ -243,7 +246,7 @@ package final class PartitionLog: Sendable {
     private func write(_ byteCount: Int, now: Timestamp, _ append: Append, while isWanted: () -> Bool = { true })
         throws(LogError) -> AppendResult
     {
-        let isLarge = byteCount > LogState.largestWrite
+        let isLarge = byteCount > Self.largestWrite
         if isLarge { largeAppendCount.add(1, ordering: .relaxed) }
         defer { if isLarge { largeAppendCount.subtract(1, ordering: .relaxed) } }
         return try writer.withLock { _ throws(LogError) in

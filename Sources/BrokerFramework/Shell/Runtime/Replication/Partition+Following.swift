@@ -295,7 +295,7 @@ extension FetchResponse {
         var count = 0
         for topic in responses {
             for answer in topic.partitions {
-                let isMuch = answer.records?.buffer?.readableBytes ?? 0 > 4 << 20
+                let isMuch = answer.records?.buffer?.readableBytes ?? 0 > PartitionLog.largestWrite
                 guard answer.errorCode == .none, answer.divergingEpoch == .init(), !isMuch else { return false }
                 if let first: Offset = answer.records?.buffer?.peekInteger() { count += first == 0 ? 60 : 1 }
             }

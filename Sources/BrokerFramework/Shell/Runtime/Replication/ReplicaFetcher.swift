@@ -326,7 +326,7 @@ final class ReplicaFetcher: Sendable {
     private func take(_ answer: Answer) {
         let (partition, asked) = (answer.partition, answer.asked)
         switch answer.data.errorCode {
-        case _ where answer.needsStart: backOff(partition.key, wasting: 0)
+        case _ where answer.needsStart: backOff(partition.key, mayLast: true)
         case .none where answer.data.divergingEpoch != .init():
             cutAside(partition) { [self, diverging = answer.data.divergingEpoch] () throws(LogError) in
                 let committed = partition.highWatermark
@@ -414,19 +414,19 @@ final class ReplicaFetcher: Sendable {
         surroundings.complaints.log(
             .warning, "a replica cannot take what its leader has",
             ["partition": "\(partition.topic)", "leader": "\(source)", "error": "\(error)"], to: surroundings.logger)
-        if case .notNow = error { return backOff(partition.key, wasting: 0) }
-        backOff(partition.key, wasting: Int64(byteCount))
+        if case .notNow = error { return backOff(partition.key, mayLast: true) }
+        backOff(partition.key, mayLast: true, wasted: Int64(byteCount))
     }
 
     /// Does not ask for a partition for a while. Not long at first: as a rule its new leader has not heard yet that it leads.
     ///
-    /// - Parameter wasted: the bytes that came in vain, where that may last, as on a full disk. Thousands of partitions, or large
-    ///   batches, are tried so seldom then that the others are still copied: 8 MB a second in all, each within two minutes.
-    private func backOff(_ key: Key, wasting wasted: Int64? = nil) {
+    /// Where the cause `mayLast`, as on a full disk, thousands of partitions or large batches are tried so seldom that the others
+    /// are still copied: 8 MB a second in all are `wasted`, and each is tried within two minutes.
+    private func backOff(_ key: Key, mayLast: Bool = false, wasted: Int64 = 0) {
         let milliseconds = state.withLock { state in
             let doubled = min(state.backoffs[key].map { 2 * $0 } ?? 5, surroundings.backoffMilliseconds)
-            var milliseconds = max(1, doubled, wasted == nil ? 0 : Int64(state.backoffs.count / 2))
-            if let wasted, wasted > 0, case let now = surroundings.timers.now() / 1_000_000 {
+            var milliseconds = max(1, doubled, mayLast ? Int64(state.backoffs.count / 2) : 0)
+            if wasted > 0, case let now = surroundings.timers.now() / 1_000_000 {
                 state.wasteMadeUpAt = min(max(state.wasteMadeUpAt, now) + wasted / 8_000, now + 120_000)
                 milliseconds = max(milliseconds, state.wasteMadeUpAt - now)
             }
