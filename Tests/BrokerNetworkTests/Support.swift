@@ -53,6 +53,9 @@ final class TestHandler: FrameHandler {
 
     func hasRecords(_ key: Int16) -> Bool { key != 0x3F3F }
 
+    func waitsForEarlier(_ key: Int16) -> Bool { false }
+    func isAwaited(_ key: Int16, from peer: Peer) -> Bool { false }
+
     func disconnected(_ peer: Peer) { departed.yield(peer) }
 }
 

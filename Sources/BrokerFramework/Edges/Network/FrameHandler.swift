@@ -29,14 +29,6 @@ package protocol FrameHandler: AnyObject, Sendable {
     func disconnected(_ peer: Peer)
 }
 
-extension FrameHandler {
-    package func waitsForEarlier(_ key: Int16) -> Bool { false }
-
-    package func hasRecords(_ key: Int16) -> Bool { true }
-
-    package func isAwaited(_ key: Int16, from peer: Peer) -> Bool { false }
-}
-
 /// The two ends of a connection that is served.
 package final class Peer: Sendable {
     /// Unique in the process.

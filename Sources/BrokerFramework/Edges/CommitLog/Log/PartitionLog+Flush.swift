@@ -36,15 +36,11 @@ extension PartitionLog {
     /// asking again would only hide it. What stands beside the records and finds no room is left for the next flush:
     /// without it a start reads more, and misses nothing.
     ///
+    /// - Parameter durably: if not, everything is written as for a flush, and nothing is durable yet.
     /// - Returns: up to where the log is durable, at least the smaller of `offset` and the log's end at the time of the
     ///   call.
     @discardableResult
-    package func flush(upTo offset: Offset = .max, now: Timestamp) throws(LogError) -> Offset {
-        try flush(upTo: offset, now: now, durably: true)
-    }
-
-    /// - Parameter durably: if not, everything is written as for a flush, and nothing is durable yet.
-    private func flush(upTo offset: Offset, now: Timestamp, durably: Bool) throws(LogError) -> Offset {
+    package func flush(upTo offset: Offset = .max, now: Timestamp, durably: Bool = true) throws(LogError) -> Offset {
         try flusher.withLock { _ throws(LogError) in
             // Only the oldest segments can go meanwhile. That voids nothing, and must not keep a flush from ending.
             let offset = min(offset, logEndOffset)

@@ -165,7 +165,7 @@ package struct Cleaner: Sendable {
             .min()
         let groups = Self.groups(of: chosen.filter { $0.baseOffset < pass.end }, largest: Int64(config.segmentBytes)) {
             guard let longest else { return true }
-            return view.now - $0.largestTimestamp > longest * 10
+            return (view.now - $0.largestTimestamp) / 10 > longest
         }
         for group in groups {
             guard partition.isCleaned(by: policy) else { return }
