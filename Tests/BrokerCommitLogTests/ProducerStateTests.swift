@@ -140,6 +140,29 @@ struct ProducerStateTests {
         #expect(try log.abortedTransactions(in: 4..<9) == [])
     }
 
+    @Test(arguments: 0..<20)
+    func `the oldest open transaction is known in whatever order they end, and after a start`(seed: UInt64) throws {
+        let storage = MemoryStorageBackend()
+        var (log, chance, starts) = (try open(storage), SeededChance(seed: seed), [ProducerID: Offset]())
+        for step in 1...400 {
+            // The first ones stay open for long.
+            let producer = ProducerID(chance.number(step % 40 == 1 ? 0...2 : 3...6))
+            if starts.removeValue(forKey: producer) != nil {
+                let end = try log.append(marker(producer, epoch: Int16(step), commits: false), origin: .coordinator)
+                let aborted = try log.abortedTransactions(in: end.lastOffset..<log.logEndOffset).last
+                #expect(aborted?.lastStableOffset == starts.values.min() ?? log.logEndOffset)
+            } else {
+                let first = idempotent(0, epoch: Int16(step), producer: producer, transactional: true)
+                starts[producer] = try log.append(first).baseOffset
+            }
+            if step % 150 == 0 {
+                try log.close(now: 0)
+                log = try open(storage, facts: LogRecoveryFacts(wasClean: true, recoveryPoint: log.logEndOffset))
+            }
+            #expect(log.lastStableOffset(highWatermark: log.logEndOffset) == starts.values.min() ?? log.logEndOffset)
+        }
+    }
+
     @Test func `a commit leaves no aborted transaction, and a marker without transaction neither`() throws {
         let log = try open(MemoryStorageBackend())
         try log.append(idempotent(0, transactional: true))

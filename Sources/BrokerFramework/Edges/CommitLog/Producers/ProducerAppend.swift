@@ -17,13 +17,13 @@ struct ProducerAppend {
     func commit(to table: inout ProducerStateTable) -> [AbortedTransaction] {
         var aborted: [AbortedTransaction] = []
         for change in changes {
+            table.commit(change.producer, raisesEpoch: change.raisesEpoch, ended: change.ended)
             if let ended = change.ended, ended.isAborted {
                 aborted.append(
                     AbortedTransaction(
                         producerID: ended.producerID, firstOffset: ended.firstOffset, lastOffset: ended.lastOffset,
-                        lastStableOffset: table.lastStableOffset(after: ended)))
+                        lastStableOffset: table.firstOpenOffset ?? ended.lastOffset + 1))
             }
-            table.commit(change.producer, raisesEpoch: change.raisesEpoch, ended: change.ended)
         }
         return aborted
     }

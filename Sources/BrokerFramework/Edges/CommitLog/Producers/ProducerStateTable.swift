@@ -1,14 +1,14 @@
 package import BrokerModel
-internal import DequeModule
+internal import HeapModule
 
 /// The idempotent and transactional producers of a partition, and its open transactions. A pure value.
 ///
 /// Source: KIP-98 for sequence numbers and transactions, KIP-360 for what happens to forgotten producers, KIP-890
 /// for verification.
-package struct ProducerStateTable: Hashable, Sendable {
+package struct ProducerStateTable: Sendable {
     package private(set) var producers: [ProducerID: ProducerState] = [:]
-    /// Open transactions, by where they begin.
-    private var openTransactions: Deque<OpenTransaction> = []
+    /// By where they begin. All but the first may have ended: clients choose how many there are, and in which order they end.
+    private var openTransactions: Heap<OpenTransaction> = []
     /// Transactions that have ended, but whose marker may still lie above the high watermark.
     private var endedTransactions: [EndedTransaction] = []
     private var verifications: [ProducerID: Verification] = [:]
@@ -16,9 +16,11 @@ package struct ProducerStateTable: Hashable, Sendable {
     /// Where the last hole ends that the log was copied with, since it was opened.
     var holeEnd: Offset = 0
 
-    private struct OpenTransaction: Hashable, Sendable {
+    private struct OpenTransaction: Comparable, Sendable {
         var producerID: ProducerID
         var firstOffset: Offset
+
+        static func < (left: Self, right: Self) -> Bool { left.firstOffset < right.firstOffset }
     }
 
     package struct EndedTransaction: Hashable, Sendable {
@@ -28,7 +30,7 @@ package struct ProducerStateTable: Hashable, Sendable {
         package var isAborted: Bool
     }
 
-    private struct Verification: Hashable, Sendable {
+    private struct Verification: Sendable {
         var token: UInt64
         var epoch: ProducerEpoch
         /// Whether each of the producer's transactions has an epoch of its own.
@@ -45,16 +47,13 @@ package struct ProducerStateTable: Hashable, Sendable {
     /// Below which offset everything is decided, given the high watermark.
     package mutating func lastStableOffset(highWatermark: Offset) -> Offset {
         if !endedTransactions.isEmpty { endedTransactions.removeAll { $0.lastOffset < highWatermark } }
-        var stable = highWatermark
-        if let open = openTransactions.first { stable = min(stable, open.firstOffset) }
+        var stable = min(highWatermark, firstOpenOffset ?? .max)
         for ended in endedTransactions { stable = min(stable, ended.firstOffset) }
         return stable
     }
 
-    /// Below which offset everything will be decided once `ended` is.
-    func lastStableOffset(after ended: EndedTransaction) -> Offset {
-        openTransactions.first { $0.producerID != ended.producerID }?.firstOffset ?? ended.lastOffset + 1
-    }
+    /// Where the oldest transaction begins that has no marker yet.
+    var firstOpenOffset: Offset? { openTransactions.min?.firstOffset }
 
     /// Takes over what an append made of a producer; `ended` if the append ended its transaction.
     mutating func commit(_ producer: ProducerState, raisesEpoch: Bool, ended: EndedTransaction?) {
@@ -63,14 +62,14 @@ package struct ProducerStateTable: Hashable, Sendable {
             forgetIdle(keeping: Self.maximumCount / 2)
         }
         if let ended {
-            let from = openTransactions.partitioningIndex { $0.firstOffset >= ended.firstOffset }
-            if let index = openTransactions[from...].firstIndex(where: { $0.producerID == ended.producerID }) {
-                openTransactions.remove(at: index)
+            let isOver = { [producers] (open: OpenTransaction) in
+                producers[open.producerID]?.transactionStart != open.firstOffset
             }
+            if openTransactions.count > 2 * producers.count { openTransactions.removeAll(where: isOver) }
+            while openTransactions.min.map(isOver) == true { openTransactions.removeMin() }
             endedTransactions.append(ended)
-        }
-        if let start = producer.transactionStart, before?.transactionStart != start || ended != nil {
-            openTransactions.append(OpenTransaction(producerID: producer.producerID, firstOffset: start))
+        } else if let start = producer.transactionStart, before?.transactionStart != start {
+            openTransactions.insert(OpenTransaction(producerID: producer.producerID, firstOffset: start))
         }
         guard !verifications.isEmpty, let verification = verifications[producer.producerID] else { return }
         // Such a marker has the epoch of the next transaction, which the producer may have begun before the marker came here. Any other
@@ -105,8 +104,7 @@ package struct ProducerStateTable: Hashable, Sendable {
     mutating func restore(_ producer: ProducerState) {
         producers[producer.producerID] = producer
         if let start = producer.transactionStart {
-            let place = openTransactions.partitioningIndex { $0.firstOffset > start }
-            openTransactions.insert(OpenTransaction(producerID: producer.producerID, firstOffset: start), at: place)
+            openTransactions.insert(OpenTransaction(producerID: producer.producerID, firstOffset: start))
         }
     }
 
