@@ -64,6 +64,8 @@ struct AlterConfigsTests {
             resources: names.map { resource(.topic, $0, (.set, "segment.ms", "7")) } + [resource(.topic, "t")])
         let codes = cluster.controller.alterConfigs(request, for: .broker).reply.responses.map(\.errorCode)
         #expect(codes.first == ErrorCode.none && codes.last == .policyViolation)
+        let emptying = AlterConfigsRequest(resources: (names + ["t"]).map { .init(resourceType: 2, resourceName: $0) })
+        #expect(cluster.controller.alterConfigs(emptying, for: .broker).reply.responses.map(\.errorCode) == codes)
     }
 
     @Test func `short configs count, too`() {

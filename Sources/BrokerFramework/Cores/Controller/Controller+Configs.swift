@@ -12,7 +12,7 @@ extension Controller {
         let alterations = request.alterations
         let repeated = alterations.map(\.resource).repeated
         var records: [MetadataRecord] = []
-        // All that a resource sets is judged anew, however little of it changes.
+        // All that a resource sets is judged anew, however little of it changes, or taken away.
         var room = 1 << 20
         // Kafka counts none of this, but every node makes the plug-ins of each topic anew while the quorum waits.
         var free = 100
@@ -33,7 +33,7 @@ extension Controller {
                         .policyViolation,
                         "These have very long configs or names, or very many: change fewer of them at a time.")
                 }
-                room -= base.values.reduce(0) { $0 + max(0, $1.utf8.count - 32) }
+                room -= image.config(of: resource).values.reduce(0) { $0 + max(0, $1.utf8.count - 32) }
                 let next = try next(of: resource, from: base, changes)
                 let change = try change(resource, to: next)
                 // Each record repeats the name, and followers have to get all of them within a fetch's time.

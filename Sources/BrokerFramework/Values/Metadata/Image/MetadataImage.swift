@@ -26,6 +26,8 @@ public struct MetadataImage: Sendable {
     /// About what they take in a snapshot, where each repeats the name of its resource, and in plug-ins, which keep each item of a list.
     /// The first KiB of a topic or a broker does not count: nobody can use up the room for ordinary ones.
     package private(set) var configByteCount = 0
+    /// What each resource's take, its first KiB included: a record must cost no more than its own value, and the one it replaces.
+    private var configSizes: TreeDictionary<ConfigResource, Int> = [:]
     public private(set) var quotas = ClientQuotasImage()
     public private(set) var acls = AclsImage()
     public private(set) var scram = ScramImage()
@@ -87,7 +89,7 @@ public struct MetadataImage: Sendable {
             for id in topics.clearEligibleLeaders(of: record.topicName) { delta.changed(id) }
         case .removeTopic(let record):
             guard let topic = topics.remove(record.topicID) else { throw .unknownTopic(record.topicID) }
-            set([:], of: .topic(topic.name))
+            set([:], of: .topic(topic.name), size: 0)
             delta.removed(topic)
         case .config(let record): apply(record, to: &delta)
         case .registerBroker(let record):
@@ -134,25 +136,25 @@ public struct MetadataImage: Sendable {
     private mutating func apply(_ record: ConfigRecord, to delta: inout MetadataDelta) {
         let resource = ConfigResource(
             ConfigResource.Kind(rawValue: record.resourceType) ?? .unknown, record.resourceName)
-        var values = configs[resource] ?? [:]
-        values[record.name] = record.value
-        set(values, of: resource)
+        func size(of value: String?) -> Int {
+            guard let value else { return 0 }
+            let items = value.utf8.count { $0 == UInt8(ascii: ",") }
+            // One accent has all of it normalized whenever it is hashed.
+            let text = value.utf8.count * (value.isASCII ? 1 : 32)
+            return resource.name.utf8.count + record.name.utf8.count + text + 128 * items
+        }
+        var values = config(of: resource)
+        let growth = size(of: record.value) - size(of: exchange(&values[record.name], with: record.value))
+        set(values, of: resource, size: configSizes[resource, default: 0] + growth)
         delta.configsChanged.insert(resource)
     }
 
-    private mutating func set(_ values: [String: String], of resource: ConfigResource) {
-        func byteCount(of values: [String: String]) -> Int {
-            let sum = values.reduce(0) { sum, config in
-                let items = config.value.utf8.count { $0 == UInt8(ascii: ",") }
-                // One accent has all of it normalized whenever it is hashed.
-                let value = config.value.utf8.count * (config.value.isASCII ? 1 : 32)
-                return sum + resource.name.utf8.count + config.key.utf8.count + value + 128 * items
-            }
-            // Topics and brokers are bounded in number, the rest only by this.
-            if resource.kind == .topic || resource.kind == .broker { return max(0, sum - 1024) }
-            return values.isEmpty ? 0 : sum + 1024
-        }
-        configByteCount += byteCount(of: values) - byteCount(of: config(of: resource))
+    private mutating func set(_ values: [String: String], of resource: ConfigResource, size: Int) {
+        // Topics and brokers are bounded in number, the rest only by this.
+        let extra = resource.kind == .topic || resource.kind == .broker ? -1024 : 1024
+        let counted = { (size: Int?) in size.map { max(0, $0 + extra) } ?? 0 }
+        let kept = values.isEmpty ? nil : size
+        configByteCount += counted(kept) - counted(exchange(&configSizes[resource], with: kept))
         configs[resource] = values.isEmpty ? nil : values
     }
 
