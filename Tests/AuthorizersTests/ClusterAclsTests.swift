@@ -135,6 +135,34 @@ struct ClusterAclsTests {
         #expect(result("User:\u{e9}") == [.allowed] && result("User:e\u{301}") == [.denied])
     }
 
+    @Test func `a rule that two ACLs spell holds until both are gone`() {
+        let authorizer = ClusterAcls()
+        let both = ["::1", "0::1"].map {
+            AccessControlEntry(.allow, "User:a", host: $0, to: .read, on: .topic, named: "t")
+        }
+        let context = RequestContext(principal: "User:a", host: "::1", listener: "", clientID: nil)
+        authorizer.aclsChanged(adding: both, removing: [])
+        for (entry, result) in zip(both, [AuthorizationResult.allowed, .denied]) {
+            authorizer.aclsChanged(adding: [], removing: [entry])
+            #expect(authorizer.authorize([.topic(.read, "t")], for: context) == [result])
+        }
+    }
+
+    /// It would take many minutes otherwise.
+    @Test(.timeLimit(.minutes(2))) func `neither a question nor a change goes through the rules of other hosts`() {
+        let authorizer = ClusterAcls()
+        let all = (0..<50_000).map {
+            AccessControlEntry(.allow, "User:a", host: "10.0.\($0 >> 8).\($0 & 255)", to: .read, on: .topic, named: "t")
+        }
+        authorizer.aclsChanged(adding: all, removing: [])
+        authorizer.aclsChanged(adding: [], removing: all.suffix(20_000))
+        let allowed = all.count {
+            let context = RequestContext(principal: "User:a", host: $0.host, listener: "", clientID: nil)
+            return authorizer.authorize([.topic(.read, "t")], for: context) == [.allowed]
+        }
+        #expect(allowed == 30_000)
+    }
+
     @Test(arguments: ["0:0:0:0:0:0:0:1", "::1", "0000::0001"])
     func `an address is the same however it is spelled`(host: String) throws {
         let authorizer = ClusterAcls()

@@ -59,8 +59,8 @@ public final class ClusterAcls: AclAuthorizer, Plugin {
 
     public func aclsChanged(adding added: [AccessControlEntry], removing removed: [AccessControlEntry]) {
         var index = snapshot.withLockedValue { $0 }?.index ?? AclIndex(knowsResources: allowsWithoutAcl)
-        for entry in removed { index.remove(entry) }
-        for entry in added { index.insert(entry) }
+        for entry in removed { index.count(entry, -1) }
+        for entry in added { index.count(entry, 1) }
         snapshot.withLockedValue { $0 = Snapshot(index) }
     }
 
