@@ -51,6 +51,24 @@ struct RoomTests {
         }
     }
 
+    @Test mutating func `a list that topics leave to the brokers counts for each of them`() throws {
+        func keys(_ count: Int) -> [MetadataRecord] {
+            [
+                .config(
+                    .setting("partitioner.vip.keys", to: String(repeating: "a,", count: count), of: .init(.broker, "")))
+            ]
+        }
+        func creation(_ name: String) -> [MetadataRecord] {
+            let request = CreateTopicsRequest(topics: [.automatic(name, partitions: 1)])
+            return cluster.controller.createTopics(request, for: .asker(), generator: &cluster.generator).records
+        }
+        #expect(try fits(keys(1000)))
+        for number in 0...8 { #expect(try fits(creation("t\(number)")) == (number < 8)) }
+        #expect(try !fits(keys(2000)))
+        #expect(try fits(keys(500)))
+        #expect(try fits(creation("t8")))
+    }
+
     /// A record with a long name in it, and the one that takes it away.
     private static func records(of kind: String, _ number: UInt64) -> (add: MetadataRecord, remove: MetadataRecord) {
         let name = String(repeating: "n", count: 32_000) + "\(number)"

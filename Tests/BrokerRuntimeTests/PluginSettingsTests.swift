@@ -6,6 +6,7 @@ import BrokerPrimitives
 import BrokerRuntime
 import BrokerWire
 import DefaultPlugins
+import NIOConcurrencyHelpers
 import NIOCore
 import Testing
 
@@ -99,6 +100,27 @@ struct PluginSettingsTests {
         #expect(try await client.alter(.broker, "1", [("retention.ms", "x")]).code == .invalidRequest)
         #expect(try await client.alter(.broker, "1", [("log.retention.ms", "5")]).code == .none)
         await broker.stop()
+    }
+
+    @Test func `a change of defaults is tried with a bounded number of topics, and always with those that set nothing`()
+        throws
+    {
+        let made = NIOLockedValueBox(0)
+        let counting = PluginRegistration(.partitioner, name: "counting", summary: "Counts.", typeName: "Counting") {
+            lookup throws(PluginError) in
+            made.withLockedValue { $0 += 1 }
+            if lookup("retention.ms") == "99999" { throw .reject("Not that.") }
+            return 0
+        }
+        let config = try BrokerConfig(
+            layers: [["partitioner": "counting"]], plugins: PluginSet(edits: [.add(counting)]))
+        var (image, delta) = (MetadataImage(), MetadataDelta())
+        for number in 1...10_000 {
+            try image.apply(.config(.setting("retention.ms", to: "\(number)", of: .topic("t\(number)"))), to: &delta)
+        }
+        let conflict = config.conflict(setting: ["log.retention.ms": "99999"], of: ConfigResource(.broker, ""), image)
+        #expect(conflict?.contains("topics that set nothing themselves") == true)
+        #expect((4000..<6000).contains(made.withLockedValue { $0 }))
     }
 
     @Test func `a topic keeps the plug-in it had when its options come to make no sense, and health tells it`()

@@ -45,5 +45,7 @@ extension Controller {
         let isToken = records.contains { if case .delegationToken = $0 { true } else { false } }
         try check("All configs", \.configByteCount, half: isOfGroup)
         try check("ACLs, quotas, users and tokens", \.securityByteCount, half: isToken)
+        guard !makesCoordinator else { return }
+        try check("Topics' copies of the brokers' options of plug-ins", settings.config.inheritedByteCount, half: false)
     }
 }

@@ -3,10 +3,18 @@ package import BrokerModel
 internal import BrokerPluginAPI
 
 extension BrokerConfig {
+    /// About what topics can take for options that they leave to a broker, beyond a KiB each: all have plug-ins of their own.
+    package func inheritedByteCount(in image: MetadataImage) -> Int {
+        let layers = [values, image.config(of: .allBrokers)] + image.brokers.keys.map { image.config(of: .broker($0)) }
+        let options = layers.map { $0.filter { ConfigLayers.isAboutPlugin($0.key) }.values }
+        return image.topics.count * options.reduce(0) { max($0, $1.map(MetadataImage.byteCount).reduce(-1024, +)) }
+    }
+
     /// Which topic's plug-in a change of brokers' configs would take away, as a sentence for who would change them; nil if
     /// none.
     ///
-    /// Topics that set the same are judged once. Where a plug-in cannot be made as it is, the change is not to blame.
+    /// Topics that set the same are judged once, and only as many as take half a second: the quorum may be waiting. Where a
+    /// plug-in cannot be made as it is, the change is not to blame.
     ///
     /// - Parameters:
     ///   - resource: a broker, or all of them.
@@ -20,9 +28,11 @@ extension BrokerConfig {
             return nil
         }
         let views = views(of: resource, from: current, to: next, image)
-        var seen: Set<[String: String]> = []
-        let topics = image.configured(.topic).map { ($0, image.config(of: .topic($0))) }
-        for (topic, set) in topics + [(nil, [:])] as [(String?, [String: String])] where seen.insert(set).inserted {
+        var (seen, room) = (Set<[String: String]>(), 1 << 20)
+        for topic in image.configured(.topic) + [nil] as [String?] where room > 0 || topic == nil {
+            let set = topic.map { image.config(of: .topic($0)) } ?? [:]
+            guard seen.insert(set).inserted else { continue }
+            room -= views.count * [set, next].lazy.flatMap(\.values).reduce(200) { $0 + $1.utf8.count }
             for (before, after) in views {
                 let problems = schemas.problems(topicLookup(set, after))
                 guard !problems.isEmpty else { continue }

@@ -54,7 +54,7 @@ struct ConfigLayers {
 
     /// Whether a key chooses or configures what decides over a topic's records. It counts though this broker lacks the plug-in or
     /// refuses the option, as a topic's own does: a default in its place could delete what was to be kept.
-    private static func isAboutPlugin(_ name: String) -> Bool {
+    static func isAboutPlugin(_ name: String) -> Bool {
         let kinds: [PluginKind] = [.cleanupPolicy, .recordInterceptor, .partitioner]
         return name == "log.cleanup.policy" || kinds.contains { name.hasPrefix($0.prefix) }
     }

@@ -137,16 +137,17 @@ public struct MetadataImage: Sendable {
         let resource = ConfigResource(
             ConfigResource.Kind(rawValue: record.resourceType) ?? .unknown, record.resourceName)
         func size(of value: String?) -> Int {
-            guard let value else { return 0 }
-            let items = value.utf8.count { $0 == UInt8(ascii: ",") }
-            // One accent has all of it normalized whenever it is hashed.
-            let text = value.utf8.count * (value.isASCII ? 1 : 32)
-            return resource.name.utf8.count + record.name.utf8.count + text + 128 * items
+            value.map { resource.name.utf8.count + record.name.utf8.count + Self.byteCount(ofConfig: $0) } ?? 0
         }
         var values = config(of: resource)
         let growth = size(of: record.value) - size(of: exchange(&values[record.name], with: record.value))
         set(values, of: resource, size: configSizes[resource, default: 0] + growth)
         delta.configsChanged.insert(resource)
+    }
+
+    /// About what a value takes. One accent has all of it normalized whenever it is hashed.
+    static func byteCount(ofConfig value: String) -> Int {
+        value.utf8.count * (value.isASCII ? 1 : 32) + 128 * value.utf8.count { $0 == UInt8(ascii: ",") }
     }
 
     private mutating func set(_ values: [String: String], of resource: ConfigResource, size: Int) {
