@@ -177,3 +177,11 @@ extension FetchResponse.PartitionData {
         }
     }
 }
+
+extension BrokerPolicies {
+    init(topicPolicies: [(name: String, policy: any TopicPolicy)] = [], principalBuilder: (any PrincipalBuilder)? = nil)
+    {
+        self.init()
+        (self.topicPolicies, self.principalBuilder) = (topicPolicies, principalBuilder)
+    }
+}

@@ -7,7 +7,7 @@ public struct BrokerPolicies: Sendable {
     /// Share out the partitions of groups, each under the name that clients ask for, the usual one first; none shares them out evenly.
     public var groupAssignors: [(name: String, assignor: any GroupAssignor)] = []
     /// Judge changes of topics, in this order; none lets everything pass.
-    public var topicPolicies: [(name: String, policy: any TopicPolicy)]
+    public var topicPolicies: [(name: String, policy: any TopicPolicy)] = []
     /// Chooses the brokers of new partitions; nil stripes them over the racks.
     public var replicaPlacer: (any ReplicaPlacer)?
     /// Chooses the replicas that consumers read from; nil for the leaders.
@@ -19,12 +19,7 @@ public struct BrokerPolicies: Sendable {
     /// The same, for listeners whose certificates are named by rules of their own.
     private(set) var listenerPrincipalBuilders: [String: any PrincipalBuilder] = [:]
 
-    public init(
-        topicPolicies: [(name: String, policy: any TopicPolicy)] = [], principalBuilder: (any PrincipalBuilder)? = nil
-    ) {
-        self.topicPolicies = topicPolicies
-        self.principalBuilder = principalBuilder
-    }
+    public init() {}
 
     /// All of them.
     var all: [any Sendable] {
@@ -38,7 +33,6 @@ public struct BrokerPolicies: Sendable {
     /// - Parameter context: what surrounds the one of a kind and a name.
     /// - Throws: what cannot be made.
     init(_ config: BrokerConfig, context: (PluginKind, String) -> PluginContext) throws(PluginError) {
-        self.init()
         for name in config.list(PluginKind.topicPolicy.prefix) {
             guard let chosen = config.schemas.plugins[.topicPolicy, name] else { continue }
             topicPolicies.append((name, try chosen.instance(in: context(.topicPolicy, name)) { config.text($0) }))
