@@ -8,6 +8,8 @@ public struct ClientQuotasImage: Sendable {
     public private(set) var all: TreeDictionary<ClientQuotaEntity, [String: Double]> = [:]
     /// How many entities there are of each shape, so that a look-up asks only for those that there are.
     private var shapes: [Shape: Int] = [:]
+    /// And how many have each key.
+    private var keys: [String: Int] = [:]
     private(set) var byteCount = 0
 
     public init() {}
@@ -16,9 +18,7 @@ public struct ClientQuotasImage: Sendable {
     public func quotas(of entity: ClientQuotaEntity) -> [String: Double] { all[entity] ?? [:] }
 
     /// The kinds of quota that are set for anyone.
-    public var kinds: Set<ClientQuotaKind> {
-        Set(all.values.flatMap { $0.keys.compactMap(ClientQuotaKind.init(name:)) })
-    }
+    public var kinds: Set<ClientQuotaKind> { Set(keys.compactMap { $1 > 0 ? ClientQuotaKind(name: $0) : nil }) }
 
     /// Notes what a record says.
     package mutating func apply(_ record: ClientQuotaRecord, to entity: ClientQuotaEntity) {
@@ -28,7 +28,9 @@ public struct ClientQuotasImage: Sendable {
         // As it was first spelled; each record repeats the names.
         let known = all.index(forKey: entity).map { all[$0].key } ?? entity
         let size = [known.user, known.clientID].reduce(256) { $0 + ($1?.text?.utf8.count ?? 0) }
-        byteCount += size * (quotas.count - (old?.count ?? 0))
+        let growth = quotas.count - (old?.count ?? 0)
+        byteCount += size * growth
+        keys[record.key, default: 0] += growth
         all[entity] = quotas.isEmpty ? nil : quotas
         let change = (quotas.isEmpty ? 0 : 1) - (old == nil ? 0 : 1)
         if change != 0 { shapes[Shape.of(entity), default: 0] += change }
