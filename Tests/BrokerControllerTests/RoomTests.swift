@@ -69,6 +69,20 @@ struct RoomTests {
         #expect(try fits(creation("t8")))
     }
 
+    @Test mutating func `one request has plug-ins made of a long default only so often`() throws {
+        let names = (0..<20).map { "t\($0)" }
+        for name in names { _ = try cluster.create(.automatic(name, partitions: 1)) }
+        let keys = String(repeating: "a,", count: 16_000)
+        try cluster.commit([.config(.setting("partitioner.vip.keys", to: keys, of: .init(.broker, "")))])
+        let creation = CreateTopicsRequest(topics: names.map { .automatic("new-\($0)", partitions: 1) })
+        let created = cluster.controller.createTopics(creation, for: .asker(), generator: &cluster.generator).reply
+        let change = AlterConfigsRequest(resources: names.map { .init(resourceType: 2, resourceName: $0, configs: []) })
+        let changed = cluster.controller.alterConfigs(change, for: .broker).reply
+        let expected: [ErrorCode] = names.indices.map { $0 < 9 ? .none : .policyViolation }
+        #expect(created.topics.map(\.errorCode) == expected)
+        #expect(changed.responses.map(\.errorCode) == expected)
+    }
+
     /// A record with a long name in it, and the one that takes it away.
     private static func records(of kind: String, _ number: UInt64) -> (add: MetadataRecord, remove: MetadataRecord) {
         let name = String(repeating: "n", count: 32_000) + "\(number)"

@@ -14,6 +14,7 @@ extension Controller {
         var records: [MetadataRecord] = []
         // All that a resource sets is judged anew, however little of it changes, or taken away.
         var room = 1 << 20
+        let inherited = settings.config.inheritedByteCount(in: image)
         // Kafka counts none of this, but every node makes the plug-ins of each topic anew while the quorum waits.
         var free = 100
         let errors = alterations.map { alteration -> KafkaError? in
@@ -28,12 +29,8 @@ extension Controller {
                 if let refusal = resource.refusal(of: .alterConfigs, by: context.rights) { throw refusal }
                 try check(resource)
                 let base = Request.replacesAll ? fixed(of: resource) : image.config(of: resource)
-                guard room > 0 else {
-                    throw KafkaError(
-                        .policyViolation,
-                        "These have very long configs or names, or very many: change fewer of them at a time.")
-                }
-                room -= image.config(of: resource).values.reduce(0) { $0 + max(0, $1.utf8.count - 32) }
+                guard room > 0 else { throw Self.tooLong }
+                room -= image.config(of: resource).values.reduce(inherited / 16) { $0 + max(0, $1.utf8.count - 32) }
                 let next = try next(of: resource, from: base, changes)
                 let change = try change(resource, to: next)
                 // Each record repeats the name, and followers have to get all of them within a fetch's time.
@@ -55,6 +52,9 @@ extension Controller {
         }
         return Decision(records: records + consequences(of: records), reply: request.response(errors))
     }
+
+    static let tooLong = KafkaError(
+        .policyViolation, "These have very long configs, defaults or names, or very many: name fewer at a time.")
 
     /// What makes no sense whatever the resource is.
     private func checkForm(of alteration: ResourceAlteration) throws(KafkaError) {

@@ -16,6 +16,7 @@ extension Controller {
         // A topic that asks for nothing is work, too.
         let count = request.topics.reduce(0) { $0 + max(1, partitionCount(of: $1)) }
         let isExcessive = count > Self.maximumPartitionsPerRequest
+        let inherited = settings.config.inheritedByteCount(in: image)
         var seen: Set<String> = []
         var namesInMetrics: [String: String] = [:]
         let definitions = settings.config.schemas.topic.definitions
@@ -28,6 +29,7 @@ extension Controller {
                     throw KafkaError(.invalidRequest, "Duplicate topic name.")
                 }
                 if isExcessive { throw Self.excessive }
+                if (seen.count - 1) * inherited > 16 << 20 { throw Self.tooLong }
                 topic.configs = try normalized(topic.configs, \.name, \.value, of: .topic, refusal: .invalidConfig)
                 let created = try create(topic, placement: &placement, generator: &generator)
                 let metricForm = TopicName.metricForm(of: topic.name)

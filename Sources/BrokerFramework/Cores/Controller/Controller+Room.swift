@@ -45,7 +45,7 @@ extension Controller {
         let isToken = records.contains { if case .delegationToken = $0 { true } else { false } }
         try check("All configs", \.configByteCount, half: isOfGroup)
         try check("ACLs, quotas, users and tokens", \.securityByteCount, half: isToken)
-        guard !makesCoordinator else { return }
-        try check("Topics' copies of the brokers' options of plug-ins", settings.config.inheritedByteCount, half: false)
+        let copies = { makesCoordinator ? 0 : settings.config.inheritedByteCount(in: $0) * $0.topics.count }
+        try check("Topics' copies of the brokers' options of plug-ins", copies, half: false)
     }
 }

@@ -35,15 +35,10 @@ public final class ClusterAcls: AclAuthorizer, Plugin {
 
     public var ignoresAddresses: Bool { true }
 
-    private final class Snapshot: Sendable {
-        let index: AclIndex
-        init(_ index: AclIndex) { self.index = index }
-    }
-
     private let superUsers: Set<ExactText>
     private let allowsWithoutAcl: Bool
     /// Nil until the ACLs are known: only super users may do anything then.
-    private let snapshot = NIOLockedValueBox<Snapshot?>(nil)
+    private let snapshot = NIOLockedValueBox<AclIndex?>(nil)
 
     public init(_ configuration: Configuration = Configuration()) {
         superUsers = Set(Self.superUsers(configuration.superUsers).map { ExactText($0) })
@@ -58,17 +53,17 @@ public final class ClusterAcls: AclAuthorizer, Plugin {
     }
 
     public func aclsChanged(adding added: [AccessControlEntry], removing removed: [AccessControlEntry]) {
-        var index = snapshot.withLockedValue { $0 }?.index ?? AclIndex(knowsResources: allowsWithoutAcl)
+        var index = snapshot.withLockedValue { $0 } ?? AclIndex(knowsResources: allowsWithoutAcl)
         for entry in removed { index.count(entry, -1) }
         for entry in added { index.count(entry, 1) }
-        snapshot.withLockedValue { $0 = Snapshot(index) }
+        snapshot.withLockedValue { $0 = index }
     }
 
     public func authorize(
         _ actions: [AuthorizableAction], for context: RequestContext
     ) -> [AuthorizationResult] {
         if superUsers.contains(ExactText(context.principal)) { return actions.map { _ in .allowed } }
-        guard let index = snapshot.withLockedValue({ $0 })?.index else { return actions.map { _ in .denied } }
+        guard let index = snapshot.withLockedValue({ $0 }) else { return actions.map { _ in .denied } }
         return actions.map { allows($0, context, index) ? .allowed : .denied }
     }
 
@@ -84,7 +79,7 @@ public final class ClusterAcls: AclAuthorizer, Plugin {
         _ operation: AclOperation, onSome resource: ResourceType, for context: RequestContext
     ) -> AuthorizationResult {
         if superUsers.contains(ExactText(context.principal)) { return .allowed }
-        guard let index = snapshot.withLockedValue({ $0 })?.index else { return .denied }
+        guard let index = snapshot.withLockedValue({ $0 }) else { return .denied }
         // No resource has this name, so only what holds for all of them does for it.
         let any = AuthorizableAction(operation, on: resource, named: "\0")
         if allows(any, context, index) { return .allowed }

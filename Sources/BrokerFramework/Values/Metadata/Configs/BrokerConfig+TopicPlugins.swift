@@ -3,11 +3,11 @@ package import BrokerModel
 internal import BrokerPluginAPI
 
 extension BrokerConfig {
-    /// About what topics can take for options that they leave to a broker, beyond a KiB each: all have plug-ins of their own.
+    /// About what a topic can take for options that it leaves to a broker, beyond a KiB: each has plug-ins of its own.
     package func inheritedByteCount(in image: MetadataImage) -> Int {
         let layers = [values, image.config(of: .allBrokers)] + image.brokers.keys.map { image.config(of: .broker($0)) }
         let options = layers.map { $0.filter { ConfigLayers.isAboutPlugin($0.key) }.values }
-        return image.topics.count * options.reduce(0) { max($0, $1.map(MetadataImage.byteCount).reduce(-1024, +)) }
+        return options.reduce(0) { max($0, $1.map(MetadataImage.byteCount).reduce(-1024, +)) }
     }
 
     /// Which topic's plug-in a change of brokers' configs would take away, as a sentence for who would change them; nil if
