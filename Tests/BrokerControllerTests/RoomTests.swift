@@ -35,10 +35,15 @@ struct RoomTests {
         }
     }
 
-    @Test(arguments: [(83, true), (84, false)])
-    mutating func `routed topics fit into a sixth of the memory`(width: Int32, fits: Bool) throws {
-        #expect(try cluster.create(.automatic("t", partitions: width)).map(\.errorCode) == [.none])
-        let change = [MetadataRecord.config(.setting("partitioner.mode", to: "route", of: ConfigResource(.topic, "t")))]
+    @Test(arguments: [(1, 82, true), (1, 83, false), (42, 1, true), (43, 1, false)])
+    mutating func `routed topics fit into a sixth of the memory`(count: Int, width: Int32, fits: Bool) throws {
+        let names = (0..<count).map { "t\($0)" }
+        for name in names {
+            #expect(try cluster.create(.automatic(name, partitions: width)).map(\.errorCode) == [.none])
+        }
+        let change = names.map {
+            MetadataRecord.config(.setting("partitioner.mode", to: "route", of: .init(.topic, $0)))
+        }
         try cluster.commit(change)
         #expect(((try? cluster.controller.intakes(after: change, using: &cluster.generator)) != nil) == fits)
     }

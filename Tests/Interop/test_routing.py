@@ -338,7 +338,7 @@ def test_a_router_of_a_former_epoch_brings_nothing(start_broker):
 
 
 def test_routed_partitions_are_refused_before_their_memory_of_each_other_outgrows_its_bound(start_broker):
-    broker = start_broker({"routing.memory.max.bytes": 400 * (3 * 3 + 4 * 4)})
+    broker = start_broker({"routing.memory.max.bytes": 400 * (3 * 3 + 4 * 4) + 3 * (64 << 10)})
     for count in (3, 4):
         create_topic(broker, partitions=count, **ROUTED)
     told = CommandLine(broker.executable, broker).fails("configs", "set", "--topic", create_topic(broker), "partitioner.mode=route")

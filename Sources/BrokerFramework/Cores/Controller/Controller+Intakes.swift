@@ -63,19 +63,20 @@ extension Controller {
         return records
     }
 
-    /// A partition remembers for good how far each other one of its topic has brought it records.
+    /// A partition remembers for good how far each other one of its topic has brought it records. And a topic has a second
+    /// log and a router, and is work for the quorum's thread, here and at every failover.
     private func checkMemory(routing new: Set<TopicID>) throws(KafkaError) {
         let routed = new.union(image.topics.all.compactMap { TopicName.owner(ofIntake: $0.name) })
         var pairs: [NodeID: Int] = [:]
         for all in routed.compactMap({ image.topics[$0]?.partitions }) {
             for broker in all.flatMap(\.replicas) { pairs[broker, default: 0] += all.count }
         }
-        let byteCount = producerStateByteCount * (pairs.values.max() ?? 0)
+        let byteCount = producerStateByteCount * (pairs.values.max() ?? 0) + routed.count * (64 << 10)
         let most = settings.config.int("routing.memory.max.bytes", byDefaultAtMost: settings.memoryByteCount / 6)
         guard byteCount > most else { return }
         throw KafkaError(
             .policyViolation,
-            "Routed topics could take \(byteCount) bytes on one broker: use fewer partitions, or raise routing.memory.max.bytes."
+            "Routed topics could take \(byteCount) bytes on one broker: use fewer topics or partitions, or raise routing.memory.max.bytes."
         )
     }
 

@@ -66,7 +66,7 @@ extension ReplicaManager {
     private func resumeRouting(_ changed: TopicImage, _ image: MetadataImage) {
         let owner = TopicName.owner(ofIntake: changed.name).map { image.topics[$0] } ?? changed
         guard isRouting.load(ordering: .acquiring), let topic = owner,
-            let intake = image.topics.intake(of: topic.id)
+            let intake = image.topics.intake(of: topic.id), topic.partitions.contains(where: { $0.leader == nodeID })
         else { return }
         updateSettings(of: [topic.id, intake.id])
         let logs = try? storages.logs(in: settings(of: topic).config.storage)

@@ -62,7 +62,8 @@ extension BrokerKeys {
         key(
             "routing.memory.max.bytes", .long, "1073741824",
             "How much memory routed topics may come to take on a broker: each replica keeps 400 bytes for each partition "
-                + "of its topic. Not set, a sixth of the active controller's memory at most. Not Kafka's.", .positive),
+                + "of its topic, and each topic counts 64 KiB. Not set, a sixth of the active controller's memory at most. Not Kafka's.",
+            .positive),
         key(
             "queued.max.request.bytes", .long, "-1",
             "How many bytes of requests may be in hand before connections are no longer read; -1 for a twelfth of the "
