@@ -95,6 +95,20 @@ def test_a_damaged_checkpoint_loses_no_records(logged, file, damage):
     check(broker, name, identity)
 
 
+def test_a_segment_that_has_lost_its_last_batches_before_a_whole_one_is_told_of(logged):
+    broker, name, _ = logged
+    broker.kill()
+    for path in broker.data.rglob("recovery-point-offset-checkpoint"):
+        path.unlink()
+    first = min(partition_directory(broker, name).glob("*.log"))
+    content = first.read_bytes()
+    first.write_bytes(content[:12 + struct.unpack_from(">i", content, 8)[0]])
+    broker.start()
+    with broker.connect() as wire:
+        assert end_offset(wire, name) == 60
+    assert "mayLackFrom=1 " in broker.log()
+
+
 def torn(kind):
     whole = bytearray(batch([Record(b"torn " * 1000)], base_offset=60))
     return {

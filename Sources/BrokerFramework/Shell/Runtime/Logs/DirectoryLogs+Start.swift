@@ -243,12 +243,13 @@ extension DirectoryLogs {
     }
 
     private func report(_ log: PartitionLog) {
-        guard log.recovery.bytesCut > 0 || !log.recovery.damage.isEmpty else { return }
+        guard log.recovery.bytesCut > 0 || log.recovery.firstGap != nil else { return }
         logger.warning(
             "a log was repaired",
             metadata: [
                 "partition": "\(log.partition)", "bytesCut": "\(log.recovery.bytesCut)",
                 "damage": "\(log.recovery.damage.map(\.reason))", "end": "\(log.logEndOffset)",
+                "mayLackFrom": "\(log.recovery.firstGap ?? log.logEndOffset)",
             ])
     }
 
