@@ -111,10 +111,9 @@ extension ReplicaManager {
     }
 
     /// Those in use that route from now on, though their configs may say what they said before.
-    func topicsWithNewIntakes(_ delta: MetadataDelta, _ image: MetadataImage) -> [ConfigResource] {
-        delta.changedTopics.compactMap { image.topics[$0].flatMap { TopicName.owner(ofIntake: $0.name) } }
-            .filter { owner in state.withLock { $0.settings[owner]?.hasIntake == false } }
-            .compactMap { image.topics[$0].map { ConfigResource.topic($0.name) } }
+    func topicsWithNewIntakes(_ changed: [TopicImage], _ image: MetadataImage) -> [ConfigResource] {
+        changed.compactMap { image.topics.owner(ofIntake: $0.name) }
+            .filter { owner in state.withLock { $0.settings[owner.id]?.hasIntake == false } }.map { .topic($0.name) }
     }
 
     /// Hands changed configs to the topics that they concern. Thousands take seconds, for which the quorum would depose this

@@ -355,13 +355,14 @@ package final class ReplicaManager: Sendable {
     package func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         channels.metadataChanged(delta, image)
         if !delta.removedTopics.isEmpty { storages.delete(delta.removedTopics) }
-        configsChanged(of: delta.configsChanged.union(topicsWithNewIntakes(delta, image)), image)
+        let changed = delta.changedTopics.compactMap { image.topics[$0] }
+        configsChanged(of: delta.configsChanged.union(topicsWithNewIntakes(changed, image)), image)
         // Freed outside the lock.
         _ = state.withLock { exchange(&$0.image, with: image) }
         // By then they know how many replicas must have a record, which those who elect leaders go by.
         updateSettings(of: delta.changedTopics.filter(hasSettings))
-        for id in delta.changedTopics { topicChanged(id, image) }
-        resumeRouting(after: delta, image)
+        for topic in changed { topicChanged(topic) }
+        resumeRouting(after: changed, image)
         if delta.brokersChanged { forgetLostFollowers(image) }
     }
 
@@ -387,8 +388,8 @@ package final class ReplicaManager: Sendable {
         containment.metrics.forget(topic: topic.name)
     }
 
-    private func topicChanged(_ id: TopicID, _ image: MetadataImage) {
-        guard let topic = image.topics[id] else { return }
+    private func topicChanged(_ topic: TopicImage) {
+        let id = topic.id
         let known = state.withLock { state in
             topic.partitions.indices.compactMap { state.partitions[Key(topic: id, partition: PartitionIndex($0))] }
         }

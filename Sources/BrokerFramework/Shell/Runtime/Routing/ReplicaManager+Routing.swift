@@ -45,11 +45,9 @@ extension ReplicaManager {
     }
 
     /// Takes over where this broker leads a partition and its intake now.
-    func resumeRouting(after delta: MetadataDelta, _ image: MetadataImage) {
-        let changed = delta.changedTopics.compactMap { image.topics[$0] }.filter { topic in
-            TopicName.isIntake(topic.name) || image.topics.intake(of: topic.id) != nil
-        }
-        let new = state.withLock { state in changed.map(\.id).filter { state.awaitingRouting.insert($0).inserted } }
+    func resumeRouting(after changed: [TopicImage], _ image: MetadataImage) {
+        let routed = changed.filter { TopicName.isIntake($0.name) || image.topics.intake(of: $0.id) != nil }
+        let new = state.withLock { state in routed.map(\.id).filter { state.awaitingRouting.insert($0).inserted } }
         guard !new.isEmpty else { return }
         workers.run { [self] in
             for id in new {
