@@ -150,6 +150,22 @@ struct BatchAdmissionTests {
         #expect(refusal(bytes, ["segment.bytes": "\(size - 1)"])?.code == .recordListTooLarge)
     }
 
+    @Test(arguments: 0..<20) mutating func `a batch that is taken for routing fits a request when it is written anew`(
+        size: Int
+    ) {
+        admission = BatchAdmission(codecs: TopicCodecs(CodecRegistry(BuiltInCodecs.all)), largestRequest: 20_000)
+        var (sent, rewritten) = (RecordBatchBuilder(), RecordBatchBuilder())
+        // Only the first record is far from the sender's base timestamp; to a router it is the base.
+        sent.deleteHorizon = 1000
+        for timestamp in [Timestamp(-1 << 62)] + repeatElement(1000, count: 999) {
+            sent.append(timestamp: timestamp, key: nil, value: ByteBuffer(repeating: 0, count: size))
+            rewritten.append(timestamp: timestamp, key: nil, value: ByteBuffer(repeating: 0, count: size))
+        }
+        let refused = refusal(sent.build(), ["partitioner.mode": "route"])?.code
+        if rewritten.byteCount > 20_000 { #expect(refused == .messageTooLarge) }
+        if size == 0 { #expect(refused == nil) }
+    }
+
     @Test func `headers that contradict themselves are refused`() throws {
         let wrong: [(ErrorCode, (inout RecordBatchHeader) -> Void)] = [
             (.invalidRecord, { $0.baseOffset = 1 }), (.invalidRecord, { $0.recordCount = 0 }),

@@ -73,7 +73,7 @@ package struct BatchAdmission: Sendable {
             (compression, payload) = (.none, batch.payload)
             summary = try summarize(batch, payload)
         }
-        if config.partitionerMode == .route { try checkRoutable(payload, config) }
+        if config.partitionerMode == .route { try checkRoutable(payload, batch.header.recordCount, config) }
         if requiresKeys, summary.firstRecordWithoutKey != nil {
             throw PartitionError(
                 .invalidRecord, "The topic is compacted, so every record must have a key.",
@@ -161,13 +161,14 @@ package struct BatchAdmission: Sendable {
     }
 
     /// A router compresses the parts of a batch anew, perhaps much worse: brokers and consumers must be able to take them.
-    private func checkRoutable(_ payload: ByteBuffer, _ config: TopicConfig) throws(PartitionError) {
-        let limit = min(max(config.maxMessageBytes, 24 << 20), min(largestRequest, 100 << 20) / 10 * 9)
+    /// Their timestamps get a new base, which can make each record but the first ten bytes longer.
+    private func checkRoutable(_ payload: ByteBuffer, _ count: Int32, _ config: TopicConfig) throws(PartitionError) {
+        let room = min(largestRequest, 100 << 20) / 10 * 9 - 10 * (Int(count) - 1)
+        let limit = min(max(config.maxMessageBytes, 24 << 20), max(room, 0))
         guard payload.readableBytes > limit else { return }
         throw PartitionError(
             .messageTooLarge,
-            "the batch decompresses to \(payload.readableBytes) bytes; with partitioner.mode=route it may have \(limit)"
-        )
+            "\(count) records decompress to \(payload.readableBytes) bytes; partitioner.mode=route allows \(limit)")
     }
 
     private func checkSize(_ header: RecordBatchHeader, _ config: TopicConfig, isIntercepted: Bool)
