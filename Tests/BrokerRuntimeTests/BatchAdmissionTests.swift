@@ -1,5 +1,6 @@
 import BrokerMetadata
 import BrokerModel
+import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerRuntime
 import Codecs
@@ -164,6 +165,21 @@ struct BatchAdmissionTests {
         let refused = refusal(sent.build(), ["partitioner.mode": "route"])?.code
         if rewritten.byteCount > 20_000 { #expect(refused == .messageTooLarge) }
         if size == 0 { #expect(refused == nil) }
+    }
+
+    @Test mutating func `a batch that is taken for routing fits a request as it is stored`() throws {
+        admission = BatchAdmission(codecs: TopicCodecs(CodecRegistry(BuiltInCodecs.all)), largestRequest: 20_000)
+        let builder = producerBatch(1)
+        func padded(by count: Int) throws -> ByteBuffer {
+            var payload = ByteBuffer()
+            try #require(CodecRegistry(BuiltInCodecs.all)[.zstd]).compress(builder.payload, level: nil, into: &payload)
+            // A skippable frame, RFC 8878.
+            payload.writeMultipleIntegers(UInt32(0x184D_2A50), UInt32(count), endianness: .little)
+            payload.writeRepeatingByte(0, count: count)
+            return builder.build(payload: payload, compression: .zstd)
+        }
+        #expect(refusal(try padded(by: 17_000), ["partitioner.mode": "route"]) == nil)
+        #expect(refusal(try padded(by: 19_900), ["partitioner.mode": "route"])?.code == .messageTooLarge)
     }
 
     @Test func `headers that contradict themselves are refused`() throws {

@@ -73,7 +73,6 @@ package struct BatchAdmission: Sendable {
             (compression, payload) = (.none, batch.payload)
             summary = try summarize(batch, payload)
         }
-        if config.partitionerMode == .route { try checkRoutable(payload, batch.header.recordCount, config) }
         if requiresKeys, summary.firstRecordWithoutKey != nil {
             throw PartitionError(
                 .invalidRecord, "The topic is compacted, so every record must have a key.",
@@ -86,6 +85,7 @@ package struct BatchAdmission: Sendable {
             batch, payload: payload, compression: compression, target: target, summary: summary, config: config)
         // Interceptors and another codec may have added to it; Kafka looks again, too.
         try checkSize(admitted.header, config, isIntercepted: intercept != nil)
+        if config.partitionerMode == .route { try checkRoutable(admitted.header, payload, config) }
         return admitted
     }
 
@@ -160,15 +160,16 @@ package struct BatchAdmission: Sendable {
         }
     }
 
-    /// A router compresses the parts of a batch anew, perhaps much worse: brokers and consumers must be able to take them.
-    /// Their timestamps get a new base, which can make each record but the first ten bytes longer.
-    private func checkRoutable(_ payload: ByteBuffer, _ count: Int32, _ config: TopicConfig) throws(PartitionError) {
-        let room = min(largestRequest, 100 << 20) / 10 * 9 - 10 * (Int(count) - 1)
+    /// A router sends a batch as it is stored, or compresses its parts anew, perhaps much worse: brokers and consumers must be
+    /// able to take them. Their timestamps get a new base, which can make each record but the first ten bytes longer.
+    private func checkRoutable(_ header: RecordBatchHeader, _ payload: ByteBuffer, _ config: TopicConfig)
+        throws(PartitionError)
+    {
+        let room = min(largestRequest, 100 << 20) / 10 * 9 - 10 * (Int(header.recordCount) - 1)
         let limit = min(max(config.maxMessageBytes, 24 << 20), max(room, 0))
-        guard payload.readableBytes > limit else { return }
-        throw PartitionError(
-            .messageTooLarge,
-            "\(count) records decompress to \(payload.readableBytes) bytes; partitioner.mode=route allows \(limit)")
+        let size = max(payload.readableBytes, header.totalByteCount - RecordBatchHeader.byteCount)
+        guard size > limit else { return }
+        throw PartitionError(.messageTooLarge, "the records take \(size) bytes; partitioner.mode=route allows \(limit)")
     }
 
     private func checkSize(_ header: RecordBatchHeader, _ config: TopicConfig, isIntercepted: Bool)
