@@ -447,6 +447,12 @@ def test_a_client_is_told_a_controller_that_it_can_reach(cluster):
             until(lambda: wire.call(METADATA, 9, topics=[]).controller_id == id, what="the one that answers")
 
 
+def test_who_is_elected_as_controller_says_so_in_its_log(cluster):
+    with cluster[1].connect() as wire:
+        quorum = wire.call(DESCRIBE_QUORUM, 0, topics=[{"name": "__cluster_metadata", "partitions": [{"index": 0}]}])
+    assert "elected as active controller" in cluster[quorum.topics[0].partitions[0].leader].log(1000)
+
+
 def test_first_batches_do_not_each_wait_for_a_coordinator_that_stands_still(cluster):
     with cluster[1].connect(timeout=30) as wire:
         wire.call(CREATE_TOPICS, 5, topics=[{"name": "t", "partitions": 3, "replication": 3}])

@@ -318,6 +318,7 @@ final class QuorumController {
             self.active?.appended(to: try quorum.change(to: quorum.voters))
         }
         status.set(.active)
+        if !isAlone { logger.notice("elected as active controller", metadata: ["epoch": "\(quorum.leaderEpoch ?? 0)"]) }
         eventLoop.assumeIsolated().execute { [self] in fence(watch?.gone ?? []) }
     }
 

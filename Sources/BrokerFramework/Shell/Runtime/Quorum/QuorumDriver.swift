@@ -45,7 +45,7 @@ package final class QuorumDriver {
     private var fault: (any Error)?
     private var unflushed: FlushToken?
     /// Set while this node leads and may decide.
-    private var leaderEpoch: LeaderEpoch?
+    private(set) var leaderEpoch: LeaderEpoch?
     private var askers: [RequestToken: (QuorumReply) -> Void] = [:]
     /// Whom the requests under way were sent to, and who has answered last that it is of another cluster.
     private var asked: [CorrelationID: Int32] = [:]
