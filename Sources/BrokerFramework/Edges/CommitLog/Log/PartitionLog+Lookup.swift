@@ -40,24 +40,23 @@ extension PartitionLog {
         var found: [AbortedTransaction] = []
         var (offset, loadCount) = (range.lowerBound, 0)
         while true {
-            let (segment, isLast) = try state.withLock { state throws(LogError) in
+            // In one turn at the lock: clients choose how many segments there are, and each turn may wait for another's.
+            let unloaded = try state.withLock { state throws(LogError) -> Offset? in
                 try state.checkUsable()
-                let index = state.segmentIndex(for: offset)
-                return (state.segment(at: index).withoutIndexes, index == state.sealed.count)
+                for index in state.segmentIndex(for: offset)...state.sealed.count {
+                    guard let all = state.segment(at: index).aborted else { return state.segment(at: index).baseOffset }
+                    for transaction in all[all.partitioningIndex(where: { $0.lastOffset >= range.lowerBound })...] {
+                        if transaction.firstOffset < range.upperBound { found.append(transaction) }
+                        // Whatever is aborted later begins above the range.
+                        if transaction.lastStableOffset >= range.upperBound { return nil }
+                    }
+                }
+                return nil
             }
-            guard let aborted = segment.aborted else {
-                guard loadCount < loading else { return nil }
-                loadCount += 1
-                try loadIndexes(of: segment.baseOffset)
-                continue
-            }
-            for transaction in aborted[aborted.partitioningIndex(where: { $0.lastOffset >= range.lowerBound })...] {
-                if transaction.firstOffset < range.upperBound { found.append(transaction) }
-                // Whatever is aborted later begins above the range.
-                if transaction.lastStableOffset >= range.upperBound { return found }
-            }
-            if isLast { return found }
-            offset = segment.nextOffset
+            guard let unloaded else { return found }
+            guard loadCount < loading else { return nil }
+            (offset, loadCount) = (unloaded, loadCount + 1)
+            try loadIndexes(of: unloaded)
         }
     }
 
