@@ -128,6 +128,33 @@ struct SlowDiskTests {
         await broker.stop()
     }
 
+    @Test(.timeLimit(.minutes(2))) func `a marker that waits for its partition holds up no other transaction`()
+        async throws
+    {
+        let storage = HeldStorage()
+        let broker = try await TestBroker(storage: storage).start(["transaction.state.log.num.partitions": "1"])
+        let client = try await TestClient(broker)
+        try await client.create("t")
+        _ = try await client.produce(producerBatch(1).build(), to: "t")
+        _ = try await client.call(FindCoordinatorRequest(key: "x", keyType: 1), version: 3)
+        await broker.settle()
+        func begin(_ id: String) async throws -> InitProducerIdResponse {
+            try await client.call(InitProducerIdRequest(transactionalID: id, transactionTimeoutMs: 60_000), version: 4)
+        }
+        let id = try await begin("x").producerID
+        let addition = AddPartitionsToTxnRequest(
+            v3AndBelowTransactionalID: "x", v3AndBelowProducerID: id,
+            v3AndBelowTopics: [.init(name: "t", partitions: [0])])
+        _ = try await client.call(addition, version: 3)
+        storage.hold("t-0/000", [.write])
+        let end = try await client.call(EndTxnRequest(transactionalID: "x", producerID: id), version: 3)
+        try #require(end.errorCode == .none)
+        while storage.heldCount == 0, !Task.isCancelled { await Task.yield() }
+        #expect(try await begin("y").errorCode == .none)
+        storage.release()
+        await broker.stop()
+    }
+
     @Test(.timeLimit(.minutes(2)), arguments: [nil, 1] as [LeaderEpoch?])
     func `megabytes do not count, and leave nothing behind, if the lead changes while they are written`(
         next: LeaderEpoch?

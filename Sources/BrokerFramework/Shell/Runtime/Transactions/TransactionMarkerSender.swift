@@ -97,23 +97,23 @@ package final class TransactionMarkerSender: Sendable {
         }
     }
 
-    /// Each may need a directory, on followers too: so the next ones wait until those have these, and for other owners' turns.
+    /// In its owner's turn, and never in the shard's step, which may have decided thousands: a partition's users choose how long
+    /// an append to it waits. Each may need a directory, on followers too: so the next ones wait until those have these.
     private func write(
         _ errand: Errand, _ all: ArraySlice<TopicPartition>,
         _ settle: @escaping @Sendable (TopicPartition, ErrorCode) -> Void
     ) {
         let (markers, later) = (errand.wanted, all.dropFirst(Self.mostNarrow))
-        let end = TransactionEnd(
-            producerID: markers.producerID, epoch: markers.epoch, commits: markers.commits,
-            coordinatorEpoch: errand.epoch, version: markers.version)
         let written = later.isEmpty ? nil : Gathering((), left: Self.mostNarrow)
-        for partition in all.prefix(Self.mostNarrow) {
-            ends.write(end, to: partition) { [self] code in
-                settle(partition, code)
-                guard written?.settle({ _ in }) != nil else { return }
-                threads.run(for: markers.owner) { [self] in
-                    if let renewed = errand.renewed { return write(renewed, later, settle) }
-                    for partition in later { settle(partition, .notCoordinator) }
+        threads.run(for: markers.owner) { [self] in
+            guard let epoch = errand.renewed?.epoch else { return all.forEach { settle($0, .notCoordinator) } }
+            let end = TransactionEnd(
+                producerID: markers.producerID, epoch: markers.epoch, commits: markers.commits,
+                coordinatorEpoch: epoch, version: markers.version)
+            for partition in all.prefix(Self.mostNarrow) {
+                ends.write(end, to: partition) { [self] code in
+                    settle(partition, code)
+                    if written?.settle({ _ in }) != nil { write(errand, later, settle) }
                 }
             }
         }
