@@ -210,6 +210,17 @@ struct MembershipTests {
         }
     }
 
+    @Test func `a pattern that finds more topics than a member could hold is refused, and nothing is written`() {
+        let bench = GroupBench()
+        let many = BenchTopics(Dictionary(uniqueKeysWithValues: (0..<105_000).map { ("t\($0)", 1) }))
+        var consumer = BenchConsumer(id: "a", topics: nil, pattern: "t.*")
+        bench.heartbeat(&consumer, many)
+        #expect(consumer.refusal == .invalidRequest && bench.log.isEmpty)
+        consumer.pattern = "t1.?"
+        bench.heartbeat(&consumer, many)
+        #expect(consumer.refusal == nil && consumer.owned.count == 11)
+    }
+
     @Test func `a static member does not inherit the pattern of the one before it`() {
         let (bench, topics) = (GroupBench(), BenchTopics(["t": 1, "u": 1]))
         var consumers = [BenchConsumer(id: "a", instance: "i", topics: nil, pattern: "t|u")]

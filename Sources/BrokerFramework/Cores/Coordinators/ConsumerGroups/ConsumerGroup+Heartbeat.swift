@@ -127,8 +127,9 @@ extension ConsumerGroup {
                     + "Let all of them subscribe by one pattern, or split the group.")
         }
         // No record would hold it, which would only show after seconds of work.
-        guard request.nameByteCount <= 8 << 20 else {
-            throw KafkaError(.invalidRequest, "The member names too many topics. Let it subscribe by a pattern.")
+        let matching = request.subscribedTopicRegex.flatMap { patterns[$0]?.names.count } ?? 0
+        guard request.nameByteCount + 80 * matching <= 8 << 20 else {
+            throw KafkaError(.invalidRequest, "The member subscribes to too many topics. Split the group.")
         }
     }
 
