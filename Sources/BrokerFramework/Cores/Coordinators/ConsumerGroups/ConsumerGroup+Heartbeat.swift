@@ -126,10 +126,10 @@ extension ConsumerGroup {
                 "Together the members would subscribe to more than \(Self.maximumNameCount) topics. "
                     + "Let all of them subscribe by one pattern, or split the group.")
         }
-        // No record would hold it, which would only show after seconds of work.
+        // No record would hold it, which would only show after seconds of work. A topic that is found counts as a usual name does.
         let matching = request.subscribedTopicRegex.flatMap { patterns[$0]?.names.count } ?? 0
         guard request.nameByteCount + 80 * matching <= 8 << 20 else {
-            throw KafkaError(.invalidRequest, "The member subscribes to too many topics. Split the group.")
+            throw KafkaError(.invalidRequest, "The member asks for too many topics. Share them among several groups.")
         }
     }
 

@@ -45,7 +45,7 @@ package final class TransactionMarkerSender: Sendable {
         }
         // An owner's transactions that can end do not wait for those that cannot.
         (pause == 0 ? turns : retryTurns).wait(for: errand.wanted.owner) { [self] turn in
-            // Not on an event loop: each may have to be opened, or to get its directory.
+            // Not where the turn before it ends, which may be an event loop: the partitions may be many.
             (isWide ? threads.runLong : threads.run) { [self] in
                 guard let renewed = errand.renewed else { return }
                 begin(renewed, partitions, turn, after: pause)
