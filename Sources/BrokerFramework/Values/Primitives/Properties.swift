@@ -64,7 +64,7 @@ package enum Properties {
             case "r": result.append(0x0D)
             case "f": result.append(0x0C)
             case "u":
-                let digits = rest.prefix(4).compactMap(hexDigit)
+                let digits = rest.prefix(4).compactMap { UInt16(String($0), radix: 16) }
                 guard digits.count == 4 else { continue }
                 result.append(digits.reduce(0) { $0 << 4 | $1 })
                 rest = rest.dropFirst(4)
@@ -72,9 +72,5 @@ package enum Properties {
             }
         }
         return String(decoding: result, as: UTF16.self)
-    }
-
-    private static func hexDigit(_ scalar: Unicode.Scalar) -> UInt16? {
-        scalar.isASCII ? Character(scalar).hexDigitValue.map { UInt16($0) } : nil
     }
 }

@@ -29,9 +29,7 @@ extension MemoryNode.Content {
         while position < end {
             let start = position % MemoryNode.chunkSize
             let length = min(end - position, MemoryNode.chunkSize - start)
-            chunks[position / MemoryNode.chunkSize].withUnsafeReadableBytes { raw in
-                _ = result.writeBytes(UnsafeRawBufferPointer(rebasing: raw[start..<start + length]))
-            }
+            result.writeBytes(chunks[position / MemoryNode.chunkSize].readableBytesView[start..<start + length])
             position += length
         }
         return result
@@ -46,10 +44,8 @@ extension MemoryNode.Content {
             let start = position % MemoryNode.chunkSize
             let length = min(bytes.readableBytes, MemoryNode.chunkSize - start)
             if index == chunks.count { chunks.append(ByteBuffer()) }
-            bytes.readWithUnsafeReadableBytes { raw in
-                chunks[index].setBytes(UnsafeRawBufferPointer(rebasing: raw[..<length]), at: start)
-                return length
-            }
+            chunks[index].setBytes(bytes.readableBytesView.prefix(length), at: start)
+            bytes.moveReaderIndex(forwardBy: length)
             let end = start + length
             if chunks[index].writerIndex < end { chunks[index].moveWriterIndex(to: end) }
             position += length

@@ -3,8 +3,10 @@ import BrokerClient
 import BrokerPluginAPI
 import NIOCore
 
-/// What users may do, or may not, in the words of the command line.
+/// What a user may do, or may not, in the words of the command line.
 struct AclOptions: ParsableArguments {
+    @Argument(help: "The user's name, or a whole principal such as User:alice; '*' for everybody.")
+    var user: String
     @Option(
         help: ArgumentHelp("Read from a topic; 'orders*' are all whose names begin so.", valueName: "topic"),
         completion: .custom(Candidates.topics))
@@ -47,10 +49,8 @@ struct AclOptions: ParsableArguments {
 
     var isEmpty: Bool { host == nil && [read, write, group, transaction, operation].allSatisfy(\.isEmpty) }
 
-    /// The rules that say that of a user.
-    func entries(_ permission: AccessControlEntry.Permission, _ user: String) throws(CommandFailure)
-        -> [AccessControlEntry]
-    {
+    /// The rules that say that.
+    func entries(_ permission: AccessControlEntry.Permission) throws(CommandFailure) -> [AccessControlEntry] {
         var subjects: [Subject] = []
         for name in read { subjects.append((.read, .topic, name)) }
         for name in write { subjects.append((.write, .topic, name)) }
@@ -88,10 +88,8 @@ struct AclOptions: ParsableArguments {
     }
 
     /// Makes the rules, and says them.
-    func create(
-        _ permission: AccessControlEntry.Permission, _ user: String, _ connection: ConnectionOptions
-    ) async throws {
-        let entries = try entries(permission, user)
+    func create(_ permission: AccessControlEntry.Permission, _ connection: ConnectionOptions) async throws {
+        let entries = try entries(permission)
         try checkHost()
         for entry in entries where entry.resource == .topic && entry.name != "*" {
             guard entry.name.contains(where: "*?, ".contains) else { continue }

@@ -50,12 +50,10 @@ struct AllowCommand: ClientCommand {
               broker acls allow admin --operation all:cluster --operation 'all:topic:*' --operation 'all:group:*'
             """)
 
-    @Argument(help: "The user's name, or a whole principal such as User:alice; '*' for everybody.")
-    var user: String
     @OptionGroup var acls: AclOptions
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws { try await acls.create(.allow, user, connection) }
+    func run() async throws { try await acls.create(.allow, connection) }
 }
 
 /// `acls deny`.
@@ -63,12 +61,10 @@ struct DenyCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "deny", abstract: "Deny a user something, whatever else allows it.")
 
-    @Argument(help: "The user's name, or a whole principal such as User:alice; '*' for everybody.")
-    var user: String
     @OptionGroup var acls: AclOptions
     @OptionGroup var connection: ConnectionOptions
 
-    func run() async throws { try await acls.create(.deny, user, connection) }
+    func run() async throws { try await acls.create(.deny, connection) }
 }
 
 /// `acls remove`.
@@ -82,8 +78,6 @@ struct RemoveAclsCommand: ClientCommand {
               broker acls remove alice --all
             """, aliases: ["rm"])
 
-    @Argument(help: "The user's name, or a whole principal such as User:alice; '*' for everybody.")
-    var user: String
     @Flag(help: "What the user was denied, not what was allowed.")
     var denied = false
     @Flag(help: "Everything that is said of the user.")
@@ -97,16 +91,16 @@ struct RemoveAclsCommand: ClientCommand {
     }
 
     func run() async throws {
-        let named = all ? [] : try acls.entries(denied ? .deny : .allow, user)
+        let named = all ? [] : try acls.entries(denied ? .deny : .allow)
         try await connection.withAdmin { admin in
-            AclOptions.noteMeaning(of: user)
-            let entries = all ? try await admin.acls(of: AclOptions.principal(user)) : named
+            AclOptions.noteMeaning(of: acls.user)
+            let entries = all ? try await admin.acls(of: AclOptions.principal(acls.user)) : named
             let removed = entries.isEmpty ? [] : try await admin.deleteAcls(entries)
             for entry in removed { Output.note("No more: " + AclReport.sentence(entry)) }
             guard Set(removed).count >= max(1, Set(named).count) else {
                 throw CommandFailure(
                     removed.isEmpty ? "There is no such ACL." : "Some of these ACLs were not there.", kind: .notFound,
-                    advice: "See what there is with 'broker acls list --user \(user)'.")
+                    advice: "See what there is with 'broker acls list --user \(acls.user)'.")
             }
         }
     }

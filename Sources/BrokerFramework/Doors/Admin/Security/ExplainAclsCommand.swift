@@ -14,14 +14,12 @@ struct ExplainAclsCommand: ClientCommand {
               broker acls explain alice --operation delete:topic:orders --from 10.0.0.17
             """)
 
-    @Argument(help: "The user's name, or a whole principal such as User:alice.")
-    var user: String
     @OptionGroup var acls: AclOptions
     @OptionGroup var connection: ConnectionOptions
 
     func run() async throws {
-        AclOptions.noteMeaning(of: user)
-        let subjects = try acls.entries(.allow, user)
+        AclOptions.noteMeaning(of: acls.user)
+        let subjects = try acls.entries(.allow)
         try acls.checkHost()
         try await connection.withAdmin { admin in
             let entries = try await admin.acls()
@@ -29,7 +27,7 @@ struct ExplainAclsCommand: ClientCommand {
             let explanation = AclExplanation(
                 entries: entries, settings: settings,
                 client: RequestContext(
-                    principal: AclOptions.principal(user), host: acls.address ?? "an address", listener: "",
+                    principal: AclOptions.principal(acls.user), host: acls.address ?? "an address", listener: "",
                     clientID: nil)
             )
             if acls.host == nil, entries.contains(where: { $0.host != "*" }) {
@@ -47,7 +45,7 @@ struct ExplainAclsCommand: ClientCommand {
                     let name =
                         subject.resource == .cluster ? "the cluster" : "\(subject.resource.words) \(subject.name)"
                     out.line(
-                        "\(AclOptions.principal(user)): \(operation.words) on \(name): \(answer.isAllowed ? "yes" : "no"), \(answer.reason)"
+                        "\(AclOptions.principal(acls.user)): \(operation.words) on \(name): \(answer.isAllowed ? "yes" : "no"), \(answer.reason)"
                     )
                     for entry in answer.entries { out.line("  " + AclReport.sentence(entry)) }
                 case .json:

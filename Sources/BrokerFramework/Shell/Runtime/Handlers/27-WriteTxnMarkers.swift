@@ -4,7 +4,6 @@ import BrokerModel
 import BrokerPluginAPI
 package import BrokerPrimitives
 package import BrokerWire
-import BrokerWorld
 import Synchronization
 
 /// Writes the ends of transactions whose coordinator is another broker.

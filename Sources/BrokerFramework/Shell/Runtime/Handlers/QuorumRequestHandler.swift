@@ -1,5 +1,4 @@
 import BrokerConsensus
-import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWire
 

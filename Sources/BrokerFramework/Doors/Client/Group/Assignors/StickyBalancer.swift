@@ -105,10 +105,6 @@ struct StickyBalancer {
         }
     }
 
-    private func isOwned(_ topic: String, _ partition: PartitionIndex, by member: Int) -> Bool {
-        owner[TopicPartition(topic: topic, partition: partition)] == member
-    }
-
     /// The shortest chain from a member to one that has at least two partitions fewer, if there is one; the lightest
     /// such member at that distance.
     private func relief(of heavy: Int, movingOwned: Bool) -> (chain: [Step], light: Int)? {
@@ -120,9 +116,8 @@ struct StickyBalancer {
             for member in frontier {
                 for topic in held[member].keys.sorted() where !seenTopics.contains(topic) {
                     let partitions = held[member][topic] ?? []
-                    guard movingOwned || partitions.contains(where: { !isOwned(topic, $0, by: member) }) else {
-                        continue
-                    }
+                    let isOwned = { owner[TopicPartition(topic: topic, partition: $0)] == member }
+                    guard movingOwned || !partitions.allSatisfy(isOwned) else { continue }
                     seenTopics.insert(topic)
                     for taker in subscribers[topic] ?? [] where taker != heavy && arrivals[taker] == nil {
                         arrivals[taker] = Step(member: member, topic: topic)
