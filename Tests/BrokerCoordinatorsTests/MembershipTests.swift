@@ -221,6 +221,17 @@ struct MembershipTests {
         #expect(consumer.refusal == nil && consumer.owned.count == 11)
     }
 
+    @Test func `a pattern that comes to find more topics than its members could hold is refused, too`() {
+        let bench = GroupBench()
+        var consumer = BenchConsumer(id: "a", topics: nil, pattern: "t.*")
+        let topics = BenchTopics(["t": 1])
+        bench.heartbeat(&consumer, topics)
+        let count = bench.log.count
+        for number in 0..<105_000 { topics["t\(number)"] = 1 }
+        bench.heartbeat(&consumer, topics)
+        #expect(consumer.refusal == .invalidRequest && bench.log.count == count)
+    }
+
     @Test func `a static member does not inherit the pattern of the one before it`() {
         let (bench, topics) = (GroupBench(), BenchTopics(["t": 1, "u": 1]))
         var consumers = [BenchConsumer(id: "a", instance: "i", topics: nil, pattern: "t|u")]

@@ -103,9 +103,17 @@ struct CoordinatorDriverTests {
         await broker.stop()
     }
 
-    @Test func `the step of a client that has left is not taken`() async throws {
+    @Test func `the step of a client that has left is not taken, unless it is kept: then as its owner's`() async throws
+    {
         let broker = try await start()
         let coordinator = load(broker)
+        let owner = Mutex("")
+        coordinator.submit("x", for: Gone(), isKept: true) { shard, _, _ in
+            owner.withLock { [name = shard.memory.owner] in $0 = name }
+        } answer: { _ in
+        } refusal: { _ in
+        }
+        #expect(owner.withLock { $0 } == "gone")
         await confirmation { refused in
             coordinator.submit("x", for: Gone()) { _, _, _ in
                 Issue.record("it is taken")
@@ -114,6 +122,53 @@ struct CoordinatorDriverTests {
                 refused()
             }
         }
+        coordinator.stop()
+        await broker.stop()
+    }
+
+    /// Does the work at once, on a clock that the work moves.
+    private final class SlowThreads: WorkThreads {
+        let nanoseconds = Atomic<Int64>(0)
+        let begunCount = 0
+
+        func run(_ work: @escaping @Sendable () -> Void) { work() }
+        @Sendable func now() -> Int64 { nanoseconds.load(ordering: .relaxed) }
+        func idle() {}
+        func stop() {}
+    }
+
+    private struct Owner: Payer {
+        let owner: String
+        let isAbandoned = false
+        func pay(for work: () -> Void) { work() }
+    }
+
+    @Test func `owners of long steps rest together, while others take as many steps as they like`() async throws {
+        let (broker, threads) = (try await start(), SlowThreads())
+        let due = Mutex<[@Sendable () -> Void]>([])
+        let order = Mutex("")
+        let timers = Timers(now: threads.now) { _, work in
+            due.withLock { $0.append(work) }
+            return Timers.Timer {}
+        }
+        let coordinator = load(broker, timers: timers, threads: threads)
+        func step(_ name: String, milliseconds: Int64 = 0) {
+            coordinator.inTurn(of: "x", for: Owner(owner: String(name.prefix(1)))) {
+                threads.nanoseconds.add(milliseconds * 1_000_000, ordering: .relaxed)
+                order.withLock { $0 += name + " " }
+            }
+        }
+        step("a1", milliseconds: 2_000)
+        step("b1", milliseconds: 2_000)
+        for name in ["a2", "a3", "b2", "c1", "c2"] { step(name) }
+        step("c3", milliseconds: 500)
+        #expect(order.withLock { $0 } == "a1 b1 c1 c2 c3 ")
+        for work in due.withLock({ exchange(&$0, with: []) }) { work() }
+        #expect(order.withLock { $0 } == "a1 b1 c1 c2 c3 a2 a3 b2 ")
+        // A minute later they are like anybody.
+        step("c4", milliseconds: 60_000)
+        step("a4")
+        #expect(order.withLock { $0.hasSuffix("c4 a4 ") })
         coordinator.stop()
         await broker.stop()
     }

@@ -127,7 +127,8 @@ extension ConsumerGroup {
                     + "Let all of them subscribe by one pattern, or split the group.")
         }
         // No record would hold it, which would only show after seconds of work. A topic that is found counts as a usual name does.
-        let matching = request.subscribedTopicRegex.flatMap { patterns[$0]?.names.count } ?? 0
+        let pattern = request.subscribedTopicRegex ?? member.pattern ?? ""
+        let matching = (patterns[pattern]?.names.count ?? 0) / (subscriberCounts[pattern] ?? 1)
         guard request.nameByteCount + 80 * matching <= 8 << 20 else {
             throw KafkaError(.invalidRequest, "The member asks for too many topics. Share them among several groups.")
         }

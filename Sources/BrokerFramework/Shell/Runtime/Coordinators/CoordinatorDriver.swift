@@ -72,12 +72,12 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     // MARK: Asking
 
     /// Lets the shard of `key` decide something, behind all that the payer's owner has handed in before. Either `answer` gets its reply, or `refusal`
-    /// hears why there is no such shard: once, on any thread.
+    /// hears why there is no such shard: once, on any thread. Unless it `isKept`, it is refused if the client has left by then.
     package func submit(
-        _ key: String, for payer: (any Payer)?, request: @escaping Request, answer: @escaping Answer,
-        refusal: @escaping Refusal
+        _ key: String, for payer: (any Payer)?, isKept: Bool = false, request: @escaping Request,
+        answer: @escaping Answer, refusal: @escaping Refusal
     ) {
-        do throws(KafkaError) { submit(try slot(of: key), key, payer, request, answer, refusal) } catch {
+        do throws(KafkaError) { submit(try slot(of: key), key, payer, isKept, request, answer, refusal) } catch {
             refusal(error)
         }
     }
@@ -89,7 +89,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         guard let slot = state.withLock({ $0.slots[partition] }) else {
             return refusal(KafkaError(.notLeaderOrFollower))
         }
-        submit(slot, "", nil, request, answer, refusal)
+        submit(slot, "", nil, true, request, answer, refusal)
     }
 
     /// Runs `work` where it may `ask` the shard of `key`, in the same order.
@@ -107,7 +107,24 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
         guard let payer else { return slot.lane.inTurn(work) }
         let step = slot.expect(work, about: key, for: payer, at: world.monotonicMilliseconds)
         slot.turns.hand(step, of: payer.owner, now: world.monotonicNanoseconds) { [self] in
-            inTurn(of: slot, owner: payer.owner, $0)
+            afterRest(of: slot, owner: payer.owner, $0)
+        }
+    }
+
+    /// After a step of over a second, all owners who have had such in the last minute leave the shard to the others for half a
+    /// second. A commit or a join takes several steps, and would wait for a long one before each.
+    private func afterRest(of slot: Slot, owner: String, _ work: @escaping @Sendable () -> Void) {
+        inTurn(of: slot, owner: owner) { [self] in
+            let (begun, stopwatch) = (timers.now(), threads.now())
+            if let end = slot.rests.withLock({ $0[owner] == nil ? nil : $0.values.max() }), begun < end {
+                _ = timers.schedule(at: end) { self.afterRest(of: slot, owner: owner, work) }
+                return
+            }
+            work()
+            // By both clocks: a virtual one leaps, or would never end the rest.
+            guard min(timers.now() - begun, threads.now() - stopwatch) > 1_000_000_000 else { return }
+            let end = timers.deadline(afterMilliseconds: 500)
+            slot.rests.withLock { $0 = $0.filter { $0.value > end - 60_000_000_000 }.merging([owner: end]) { $1 } }
         }
     }
 
@@ -238,11 +255,11 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     }
 
     private func submit(
-        _ slot: Slot, _ key: String, _ payer: (any Payer)?, _ request: @escaping Request, _ answer: @escaping Answer,
-        _ refusal: @escaping Refusal
+        _ slot: Slot, _ key: String, _ payer: (any Payer)?, _ isKept: Bool, _ request: @escaping Request,
+        _ answer: @escaping Answer, _ refusal: @escaping Refusal
     ) {
         inTurn(of: slot, key, for: payer) { [self] in
-            if payer?.isAbandoned == true { return refusal(KafkaError(.coordinatorNotAvailable)) }
+            if !isKept, payer?.isAbandoned == true { return refusal(KafkaError(.coordinatorNotAvailable)) }
             do throws(KafkaError) {
                 carryOut(try slot.submit(about: key, at: now, answer: answer, request), slot)
             } catch {
@@ -274,7 +291,11 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
             }
             if let errand { perform(errand) }
         }
-        for owner in followUp.paused { step(slot, for: owner) { try slot.resume(for: owner, at: $0) } }
+        for owner in followUp.paused {
+            afterRest(of: slot, owner: owner) { [self] in
+                if let followUp = try? slot.resume(for: owner, at: now) { carryOut(followUp, slot, for: owner) }
+            }
+        }
         if let (end, owner) = followUp.awaited {
             // Without an end: what the shard were told had failed would count for whoever loads the log.
             slot.log.partition.whenAcknowledged(below: end, by: .all, within: .max) { [self] error in

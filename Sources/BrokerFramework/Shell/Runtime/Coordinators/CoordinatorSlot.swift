@@ -57,6 +57,8 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     /// How many of them are on their way there, or in it; and when they came, by key, in monotonic milliseconds.
     private let handedCount = Atomic(0)
     private let arrivals = UnfairMutex<[[UInt8]: Deque<Int64>]>([:])
+    /// By owner, when the rest after its last long step ends, in the timers' nanoseconds.
+    let rests = UnfairMutex<[String: Int64]>([:])
     /// Deleted topics that the shard has yet to hear of. One step takes them all: each may go through all that it has.
     let removedTopics = Mutex<[String]>([])
     /// A shard that knows nothing: what is here before loading and after the end.

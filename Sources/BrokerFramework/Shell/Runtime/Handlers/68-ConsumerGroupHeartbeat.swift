@@ -163,7 +163,7 @@ struct ConsumerGroupHeartbeatHandler: APIHandler {
         _ heartbeat: ConsumerHeartbeat, _ call: Call<ConsumerGroupHeartbeatRequest>, isKept: Bool = false,
         whenAnswered: @escaping @Sendable () -> Void = {}
     ) {
-        groups.submit(heartbeat.request.groupID, for: isKept && call.isAbandoned ? nil : call) { shard, token, now in
+        groups.submit(heartbeat.request.groupID, for: call, isKept: isKept) { shard, token, now in
             var heartbeat = heartbeat
             heartbeat.topics = SubscribableTopics(metadata.image)
             shard.heartbeat(heartbeat, token, at: now)
