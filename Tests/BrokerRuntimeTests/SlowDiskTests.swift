@@ -74,6 +74,46 @@ struct SlowDiskTests {
         await broker.stop()
     }
 
+    @Test(.timeLimit(.minutes(2))) func `offsets are flushed while all workers have clients' work`() async throws {
+        let broker = try await TestBroker().start(["background.threads": "1", "log.flush.interval.messages": "1"])
+        let (client, hold) = (try await TestClient(broker), DispatchSemaphore(value: 0))
+        try await client.create("t")
+        _ = try await client.call(FindCoordinatorRequest(key: "g"), version: 3)
+        await broker.settle()
+        broker.parts.threads.workers.run { hold.wait() }
+        let commit = OffsetCommitRequest(groupID: "g", topics: [.init(name: "t", partitions: [.init()])])
+        #expect(try await client.call(commit, version: 8).topics[0].partitions[0].errorCode == .none)
+        hold.signal()
+        await broker.stop()
+    }
+
+    @Test(.timeLimit(.minutes(2))) func `a flush that waits for its turn hangs only while no other gets one`()
+        async throws
+    {
+        let (storage, clock) = (HeldStorage(), TestWorld())
+        let broker = try await TestBroker(storage: storage).start(["background.threads": "1"], world: clock.world)
+        let client = try await TestClient(broker)
+        var all: [Partition] = []
+        for name in ["a", "b", "c"] {
+            try await client.create(name, configs: [("flush.messages", "1")])
+            all.append(try broker.partitions.leading(name, 0))
+        }
+        let hold = DispatchSemaphore(value: 0)
+        broker.parts.threads.workers.run { hold.wait() }
+        storage.hold("b-0/000")
+        for partition in all { _ = try partition.append(producerBatch(1).build(), from: .client) }
+        func hanging() -> [Bool] { all.map { $0.flusher.hangs($0, for: 15_000) } }
+        clock.advance(16_000)
+        #expect(hanging() == [true, true, true])
+        hold.signal()
+        while storage.heldCount == 0, !Task.isCancelled { await Task.yield() }
+        #expect(hanging() == [false, false, false])
+        clock.advance(16_000)
+        #expect(hanging() == [false, true, true])
+        storage.release()
+        await broker.stop()
+    }
+
     /// Begins an append of so many bytes on a thread of its own, and returns when the storage holds it.
     private func hold(
         _ byteCount: Int, in log: PartitionLog, _ storage: HeldStorage,

@@ -11,7 +11,7 @@ public enum TopicName {
     /// The topic that holds the transactions.
     public static let transactionState = "__transaction_state"
 
-    private static let kafkasInternalTopics: Set<String> = [
+    package static let kafkasInternalTopics: Set<String> = [
         consumerOffsets, transactionState, "__share_group_state",
     ]
     private static let intakePrefix = "__intake-"

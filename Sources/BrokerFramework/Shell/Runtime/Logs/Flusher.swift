@@ -7,8 +7,10 @@ internal import Synchronization
 /// Flushes partitions' logs to the disk, one flush for all appends that wait for it, and lets the partitions know.
 package final class Flusher: Sendable {
     private let workers: any WorkThreads
-    /// By partition: how far its next flush must go, 0 for no other, and since when one is under way, in milliseconds; `.max` while it waits in a lane.
-    private let pending = UnfairMutex<[ObjectIdentifier: (end: Offset, since: Int64)]>([:])
+    /// By partition: how far its next flush must go, 0 for no other, and since when one is under way, in milliseconds; nil while it waits for its turn.
+    private let pending = UnfairMutex<[ObjectIdentifier: (end: Offset, since: Int64?)]>([:])
+    /// When one of them last got its turn, or the first came.
+    private let movedAt = Atomic<Int64>(0)
     private let turns = TurnsByName()
     /// For flushes that nobody waits for or that take long, and the partitions that stand in them.
     private let lanes: [SideLane]
@@ -28,17 +30,18 @@ package final class Flusher: Sendable {
     package func flush(_ partition: Partition, upTo end: Offset, for owner: String? = nil) {
         let key = ObjectIdentifier(partition)
         let begins = pending.withLock { pending in
-            let begins = pending[key] == nil
-            pending[key] = (max(pending[key]?.end ?? 0, end), pending[key]?.since ?? world.monotonicMilliseconds)
-            return begins
+            if pending.isEmpty { movedAt.store(world.monotonicMilliseconds, ordering: .relaxed) }
+            return pending.updateValue((max(pending[key]?.end ?? 0, end), pending[key]?.since), forKey: key) == nil
         }
         if begins { runInTurn(partition, for: owner) }
     }
 
     /// Topics take turns, and their producers' owners: followers wait for their flushes, and must not wait for thousands of others.
+    /// A follower knows no owners; what all groups and transactions wait for goes first.
     private func runInTurn(_ partition: Partition, for owner: String?) {
         let threads = threads(of: partition)
         turns.hand({ [self] in begin(partition, for: owner) }, of: partition.topic.topic) { work in
+            if TopicName.kafkasInternalTopics.contains(partition.topic.topic) { return threads.runFirst(work) }
             if let owner { threads.run(for: owner, work) } else { threads.run(work) }
         }
     }
@@ -46,7 +49,6 @@ package final class Flusher: Sendable {
     /// Each segment takes several fsyncs, and clients can make many: such flushes leave most workers to others.
     private func begin(_ partition: Partition, for owner: String?) {
         if partition.logs.threads != nil || partition.log.unflushedSegmentCount <= 2 { return run(partition, owner) }
-        pending.withLock { $0[ObjectIdentifier(partition)]?.since = .max }
         lanes.min { $0.load < $1.load }?.inTurn { [self] in run(partition, owner) }
     }
 
@@ -64,19 +66,21 @@ package final class Flusher: Sendable {
     /// Where a partition's disk is waited for.
     func threads(of partition: Partition) -> any WorkThreads { partition.logs.threads ?? workers }
 
-    /// Whether records wait for a flush that has been under way for so many milliseconds.
+    /// Whether records wait for a flush that has been under way for so many milliseconds, or in a queue that stands still.
     func hangs(_ partition: Partition, for milliseconds: Int64) -> Bool {
-        guard let since = pending.withLock({ $0[ObjectIdentifier(partition)]?.since }) else { return false }
+        guard let flush = pending.withLock({ $0[ObjectIdentifier(partition)] }) else { return false }
+        let since = flush.since ?? movedAt.load(ordering: .relaxed)
         return world.monotonicMilliseconds - milliseconds > since && partition.unflushedEnd != nil
     }
 
     private func run(_ partition: Partition, _ owner: String?) {
-        let key = ObjectIdentifier(partition)
-        let end = pending.withLock { exchange(&$0[key], with: (0, world.monotonicMilliseconds))?.end ?? 0 }
+        let (key, now) = (ObjectIdentifier(partition), world.monotonicMilliseconds)
+        movedAt.store(now, ordering: .relaxed)
+        let end = pending.withLock { exchange(&$0[key], with: (0, now))?.end ?? 0 }
         if end > 0 { secure(partition, upTo: end) }
         let isMore = pending.withLock { pending in
             let end = pending[key]?.end ?? 0
-            pending[key] = end > 0 ? (end, world.monotonicMilliseconds) : nil
+            pending[key] = end > 0 ? (end, nil) : nil
             return end > 0
         }
         // Behind others: a partition that is always written would keep its thread for good.

@@ -100,11 +100,6 @@ package final class PluginContainment: Sendable {
         monitor(.storage, name).isWaiting(for: 1_000_000_000, at: world.monotonicNanoseconds())
     }
 
-    /// The same of any storage.
-    var isWaitingForStorage: Bool {
-        state.withLock { Array($0.monitors.values) }.contains { $0.kind == .storage && isWaiting(forStorage: $0.name) }
-    }
-
     // MARK: Watching
 
     /// Looks from now on, four times a second, for calls that do not come back.

@@ -2,6 +2,7 @@ import BrokerCommitLog
 import BrokerController
 import BrokerMetadata
 import BrokerModel
+import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerWorld
 import Logging
@@ -52,8 +53,9 @@ extension ReplicaManager {
     /// Whether others wait for a log here that has failed, has no room or hangs, though they can do without it.
     var holdsUpOthers: Bool {
         let (now, image) = (world.wallTime(), metadata.image)
-        // A flush of thousands of segments takes long on a disk that answers, and any client can bring that about.
-        let isDiskSilent = containment.isWaitingForStorage
+        // A flush of thousands of segments takes long on a disk that answers, and one of a full segment seconds: any client can bring those about.
+        let disks = containment.monitors.filter { $0.kind == .storage }
+        let isDiskSilent = disks.contains { $0.isWaiting(for: 10_000_000_000, at: world.monotonicNanoseconds()) }
         // A log in a storage of the topic's choice is held while it is written to, which may take forever.
         let failed = all.filter {
             $0.logs.threads == nil
