@@ -220,22 +220,21 @@ package final class DirectoryLogs: Sendable {
         var hadLogs = false
         // On a slow volume the broker would be given up meanwhile.
         let end = world.monotonicMilliseconds + 500
-        for topic in topics {
+        let names = topics.flatMap { topic in
             let numbers = partitions ?? topic.partitions.indices.map { PartitionIndex($0) }
-            let names = numbers.map { TopicPartition(topic: topic.name, partition: $0) }
-            // All at once, or the next one's flush would begin while this one's is waited for.
-            let entries = state.withLock { state in names.compactMap { state.entries[$0] } }
-            for entry in entries where entry.topicID == topic.id { entry.log?.refuseCalls() }
-            for partition in names {
-                inTurn(partition) {
-                    guard let entry = state.withLock({ $0.entries[partition] }), entry.topicID == topic.id else {
-                        return
-                    }
-                    state.withLock { $0.entries[partition]?.leaves = .delete }
-                    entry.log?.abandon()
-                    if world.monotonicMilliseconds < end { clearSoon(partition) } else { clearLater(partition) }
-                    hadLogs = true
-                }
+            return numbers.map { (TopicPartition(topic: topic.name, partition: $0), topic.id) }
+        }
+        // All at once, or the next one's flush would begin while this one's is waited for.
+        for (partition, id) in names {
+            if let entry = state.withLock({ $0.entries[partition] }), entry.topicID == id { entry.log?.refuseCalls() }
+        }
+        for (partition, id) in names {
+            inTurn(partition) {
+                guard let entry = state.withLock({ $0.entries[partition] }), entry.topicID == id else { return }
+                state.withLock { $0.entries[partition]?.leaves = .delete }
+                entry.log?.refuseCalls()
+                if world.monotonicMilliseconds < end { clearSoon(partition) } else { clearLater(partition) }
+                hadLogs = true
             }
         }
         // Moves end topic by topic, by the hundred: the next checkpoints will do, as for a broker that was away meanwhile.
@@ -281,6 +280,7 @@ package final class DirectoryLogs: Sendable {
     /// Makes room for another log of the same name, if this one is to go. The caller has the partition's turn.
     func clear(_ partition: TopicPartition) throws(StorageError) {
         guard let entry = state.withLock({ $0.entries[partition] }), let suffix = entry.leaves else { return }
+        entry.log?.abandon()
         let name = PartitionDirectoryName(partition, suffix: suffix, unique: world.randomID())
         do {
             // Where the file system ignores case, the name may lead to another topic's.
