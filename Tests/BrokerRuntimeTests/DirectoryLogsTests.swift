@@ -111,6 +111,22 @@ struct DirectoryLogsTests {
         #expect(try left() == ["t-1"])
     }
 
+    @Test func `logs that move away one after the other have one time to be cleared in`() throws {
+        let (disk, clock) = (CrashStorage(), TestWorld())
+        var world = clock.world
+        world.monotonicNanoseconds = { Int64(disk.callCount) * 1_000_000_000 + clock.world.monotonicNanoseconds() }
+        let logs = try open(disk, Self.topic, world: world)
+        for partition in 0..<3 as Range<PartitionIndex> {
+            var batch = producerBatch(2).build()
+            _ = try log(logs, partition).append(&batch, leaderEpoch: 0, origin: .client, now: 0)
+        }
+        logs.delete([Self.topic], only: [0])
+        logs.delete([Self.topic], only: [1])
+        clock.advance(100)
+        logs.delete([Self.topic], only: [2])
+        #expect(try disk.list("").map(\.name).filter(["t-0", "t-1", "t-2"].contains) == ["t-1"])
+    }
+
     @Test func `a topic's delay keeps what is deleted only while there is room`() throws {
         let disk = MemoryStorageBackend(capacity: 10 << 20)
         let minutes = Mutex<Int64>(0)

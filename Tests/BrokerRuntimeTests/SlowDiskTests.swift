@@ -114,25 +114,6 @@ struct SlowDiskTests {
         await broker.stop()
     }
 
-    @Test(.timeLimit(.minutes(1)), arguments: ["a", "b"])
-    func `of topics that are deleted together none begins a flush while another's is waited for`(held: String)
-        async throws
-    {
-        let storage = HeldStorage()
-        let broker = try await TestBroker(storage: storage).start()
-        let client = try await TestClient(broker)
-        for name in ["a", "b"] { try await client.create(name, configs: [("flush.messages", "1")]) }
-        let all = try ["a", "b"].map { try broker.partitions.leading($0, 0) }
-        storage.hold("\(held)-0/partition.metadata")
-        for partition in all { _ = try partition.append(producerBatch(1).build(), from: .client) }
-        while storage.heldCount == 0, !Task.isCancelled { await Task.yield() }
-        let id = try await client.send(DeleteTopicsRequest(topicNames: ["a", "b"], timeoutMs: 60_000), version: 5)
-        while !all.allSatisfy({ $0.log.failure == .closed }), !Task.isCancelled { await Task.yield() }
-        storage.release()
-        _ = try await client.receive(DeleteTopicsResponse.self, version: 5, id: id)
-        await broker.stop()
-    }
-
     /// Begins an append of so many bytes on a thread of its own, and returns when the storage holds it.
     private func hold(
         _ byteCount: Int, in log: PartitionLog, _ storage: HeldStorage,

@@ -143,7 +143,7 @@ extension PartitionLog {
     package func abandon() {
         refuseCalls()
         let isSecuringRecords = state.withLock { $0.isSecuringRecords }
-        // A gigabyte's fsync takes seconds, and this is the controller's thread.
+        // A gigabyte's fsync takes seconds, and this may be the controller's thread.
         writer.withLock { _ in if isSecuringRecords { closeFiles() } else { flusher.withLock { _ in closeFiles() } } }
     }
 }

@@ -65,6 +65,7 @@ package final class DirectoryLogs: Sendable {
         var highWatermarkSum: Offset = 0
         /// The cluster's, if it is in this directory.
         var metadataLog: PartitionLog?
+        var lastDeletion: (deadline: Int64, ended: Int64) = (.min, .min)
         /// No log is opened any more.
         var isClosed = false
 
@@ -218,15 +219,13 @@ package final class DirectoryLogs: Sendable {
     package func delete(_ topics: [TopicImage], only partitions: [PartitionIndex]? = nil) {
         if partitions == nil { state.withLock { for topic in topics { $0.deletedTopics.insert(topic.id.hashValue) } } }
         var hadLogs = false
-        // On a slow volume the broker would be given up meanwhile.
-        let end = world.monotonicMilliseconds + 500
+        // On a slow volume the broker would be given up meanwhile. Calls that follow each other at once share the time.
+        let now = world.monotonicMilliseconds
+        let end = state.withLock { now - 50 < $0.lastDeletion.ended ? $0.lastDeletion.deadline : now + 500 }
+        defer { state.withLock { $0.lastDeletion = (end, world.monotonicMilliseconds) } }
         let names = topics.flatMap { topic in
             let numbers = partitions ?? topic.partitions.indices.map { PartitionIndex($0) }
             return numbers.map { (TopicPartition(topic: topic.name, partition: $0), topic.id) }
-        }
-        // All at once, or the next one's flush would begin while this one's is waited for.
-        for (partition, id) in names {
-            if let entry = state.withLock({ $0.entries[partition] }), entry.topicID == id { entry.log?.refuseCalls() }
         }
         for (partition, id) in names {
             inTurn(partition) {
