@@ -182,13 +182,6 @@ struct BusyCoordinatorTests {
         await broker.stop()
     }
 
-    private struct Owner: Payer {
-        let owner: String
-        let isAbandoned = false
-
-        func pay(for work: () -> Void) { work() }
-    }
-
     @Test func `owners take turns at a shard`() async throws {
         let (broker, _) = try await start()
         let (groups, door) = (broker.parts.data.groups, DispatchSemaphore(value: 0))

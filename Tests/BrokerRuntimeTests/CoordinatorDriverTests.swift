@@ -56,12 +56,6 @@ struct CoordinatorDriverTests {
         try coordinator.ask(id) { shard, now in shard.add(change, CallToken(0), at: now) }
     }
 
-    private struct Gone: Payer {
-        let owner = "gone"
-        let isAbandoned = true
-        func pay(for work: () -> Void) { work() }
-    }
-
     @Test func `loading takes none of the workers, which followers need`() async throws {
         let broker = try await start()
         for id in ["x", "y"] {
@@ -108,14 +102,14 @@ struct CoordinatorDriverTests {
         let broker = try await start()
         let coordinator = load(broker)
         let owner = Mutex("")
-        coordinator.submit("x", for: Gone(), isKept: true) { shard, _, _ in
+        coordinator.submit("x", for: Owner(owner: "gone", isAbandoned: true), isKept: true) { shard, _, _ in
             owner.withLock { [name = shard.memory.owner] in $0 = name }
         } answer: { _ in
         } refusal: { _ in
         }
         #expect(owner.withLock { $0 } == "gone")
         await confirmation { refused in
-            coordinator.submit("x", for: Gone()) { _, _, _ in
+            coordinator.submit("x", for: Owner(owner: "gone", isAbandoned: true)) { _, _, _ in
                 Issue.record("it is taken")
             } answer: { _ in
             } refusal: { _ in
@@ -135,12 +129,6 @@ struct CoordinatorDriverTests {
         @Sendable func now() -> Int64 { nanoseconds.load(ordering: .relaxed) }
         func idle() {}
         func stop() {}
-    }
-
-    private struct Owner: Payer {
-        let owner: String
-        let isAbandoned = false
-        func pay(for work: () -> Void) { work() }
     }
 
     @Test func `owners of long steps rest together, while others take as many steps as they like`() async throws {
@@ -305,4 +293,12 @@ struct CoordinatorDriverTests {
         #expect(try load(broker).ask("") { shard, _ in shard.transactions.count } == known)
         await broker.stop()
     }
+}
+
+/// A client whose steps cost nothing.
+struct Owner: Payer {
+    let owner: String
+    var isAbandoned = false
+
+    func pay(for work: () -> Void) { work() }
 }

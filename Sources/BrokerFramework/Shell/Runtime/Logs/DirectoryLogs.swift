@@ -65,6 +65,7 @@ package final class DirectoryLogs: Sendable {
         var highWatermarkSum: Offset = 0
         /// The cluster's, if it is in this directory.
         var metadataLog: PartitionLog?
+        /// Until when it could wait for the disk, and when it was over; in monotonic milliseconds.
         var lastDeletion: (deadline: Int64, ended: Int64) = (.min, .min)
         /// No log is opened any more.
         var isClosed = false
@@ -223,17 +224,16 @@ package final class DirectoryLogs: Sendable {
         let now = world.monotonicMilliseconds
         let end = state.withLock { now - 50 < $0.lastDeletion.ended ? $0.lastDeletion.deadline : now + 500 }
         defer { state.withLock { $0.lastDeletion = (end, world.monotonicMilliseconds) } }
-        let names = topics.flatMap { topic in
-            let numbers = partitions ?? topic.partitions.indices.map { PartitionIndex($0) }
-            return numbers.map { (TopicPartition(topic: topic.name, partition: $0), topic.id) }
-        }
-        for (partition, id) in names {
-            inTurn(partition) {
-                guard let entry = state.withLock({ $0.entries[partition] }), entry.topicID == id else { return }
-                state.withLock { $0.entries[partition]?.leaves = .delete }
-                entry.log?.refuseCalls()
-                if world.monotonicMilliseconds < end { clearSoon(partition) } else { clearLater(partition) }
-                hadLogs = true
+        for topic in topics {
+            for number in partitions ?? topic.partitions.indices.map({ PartitionIndex($0) }) {
+                let name = TopicPartition(topic: topic.name, partition: number)
+                inTurn(name) {
+                    guard let entry = state.withLock({ $0.entries[name] }), entry.topicID == topic.id else { return }
+                    state.withLock { $0.entries[name]?.leaves = .delete }
+                    entry.log?.refuseCalls()
+                    if world.monotonicMilliseconds < end { clearSoon(name) } else { clearLater(name) }
+                    hadLogs = true
+                }
             }
         }
         // Moves end topic by topic, by the hundred: the next checkpoints will do, as for a broker that was away meanwhile.

@@ -9,7 +9,7 @@ package final class Flusher: Sendable {
     private let workers: any WorkThreads
     /// By partition: how far its next flush must go, 0 for no other, and since when one is under way, in milliseconds; nil while it waits for its turn.
     private let pending = UnfairMutex<[ObjectIdentifier: (end: Offset, since: Int64?)]>([:])
-    /// When one of them last got its turn, or the first came.
+    /// When one of them last got its turn at the workers, or the first came.
     private let movedAt = Atomic<Int64>(0)
     private let turns = TurnsByName()
     /// For flushes that nobody waits for or that take long, and the partitions that stand in them.
@@ -75,7 +75,7 @@ package final class Flusher: Sendable {
 
     private func run(_ partition: Partition, _ owner: String?) {
         let (key, now) = (ObjectIdentifier(partition), world.monotonicMilliseconds)
-        movedAt.store(now, ordering: .relaxed)
+        if partition.logs.threads == nil { movedAt.store(now, ordering: .relaxed) }
         let end = pending.withLock { exchange(&$0[key], with: (0, now))?.end ?? 0 }
         if end > 0 { secure(partition, upTo: end) }
         let isMore = pending.withLock { pending in
