@@ -7,6 +7,7 @@ import BrokerPluginAPI
 import BrokerPrimitives
 import BrokerTestKit
 import BrokerWire
+import BrokerWorld
 import MemoryStorage
 import NIOCore
 import NIOPosix
@@ -47,8 +48,7 @@ struct TestCluster {
     static let timing = ["controller.quorum.election.timeout.ms": "200", "broker.heartbeat.interval.ms": "500"]
 
     /// Starts a broker that has no controller, and knows only where there are some.
-    func startBroker(_ node: NodeID) async throws -> Broker {
-        let storage = MemoryStorageBackend()
+    func startBroker(_ node: NodeID, on storage: HeldStorage = .init(), world: World = .system) async throws -> Broker {
         var random = SeededChance(seed: UInt64(node))
         _ = try LogDirectoryFormat.write(
             storage, clusterID: "cluster", nodeID: node, voters: .unknown, generator: &random, now: 0)
@@ -56,7 +56,7 @@ struct TestCluster {
             Self.timing.merging([
                 "node.id": "\(node)", "process.roles": "broker",
                 "controller.quorum.bootstrap.servers": nodes.compactMap { voters[$0] }.joined(separator: ","),
-            ]) { $1 })
+            ]) { $1 }, world: world)
     }
 
     /// Starts all of them; none can without another.
@@ -183,6 +183,28 @@ struct ClusterTests {
         brokers.removeLast()
         for broker in brokers { while broker.metadata.image.liveBrokers.count > 3 { await Task.yield() } }
         for broker in brokers { await broker.stop() }
+    }
+
+    @Test func `a broker gives way for a long flush only once a call of its disk has lasted ten seconds`() async throws
+    {
+        let (cluster, storage, clock) = (try await TestCluster(), HeldStorage(), TestWorld())
+        let others = try await cluster.start()
+        let broker = try await cluster.startBroker(4, on: storage, world: clock.world)
+        try await TestClient(broker).create("t", on: [4, 1], configs: [("flush.messages", "2")])
+        while (try? broker.partitions.leading("t", 0)) == nil, !Task.isCancelled { await Task.yield() }
+        let partition = try broker.partitions.leading("t", 0)
+        storage.hold("t-0/000")
+        // Two segments, so that their flush is several calls.
+        _ = try partition.append(producerBatch(1).build(), from: .client)
+        try partition.log.roll(now: 0)
+        _ = try partition.append(producerBatch(1).build(), from: .client)
+        for (milliseconds, expected) in [(9000, false), (9000, false), (10_000, true)] as [(Int64, Bool)] {
+            while storage.heldCount == 0, !Task.isCancelled { await Task.yield() }
+            clock.advance(milliseconds)
+            #expect(broker.partitions.holdsUpOthers == expected)
+            storage.release(holdsNext: !expected)
+        }
+        for broker in [broker] + others { await broker.stop() }
     }
 
     @Test func `what all in sync have acknowledged is there when the leader's node is gone`() async throws {

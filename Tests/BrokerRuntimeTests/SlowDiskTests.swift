@@ -7,6 +7,7 @@ import BrokerTestKit
 import BrokerTesting
 import BrokerWire
 import BrokerWorld
+import DefaultPlugins
 import Dispatch
 import NIOCore
 import NIOPosix
@@ -91,13 +92,15 @@ struct SlowDiskTests {
         async throws
     {
         let (storage, clock) = (HeldStorage(), TestWorld())
-        let broker = try await TestBroker(storage: storage).start(["background.threads": "1"], world: clock.world)
+        let brokers = TestBroker(storage: storage, composition: try PluginSet { DefaultPlugins() })
+        let broker = try await brokers.start(["background.threads": "1"], world: clock.world)
         let client = try await TestClient(broker)
         var all: [Partition] = []
         for name in ["a", "b", "c"] {
             try await client.create(name, configs: [("flush.messages", "1")])
             all.append(try broker.partitions.leading(name, 0))
         }
+        try await client.create("elsewhere", configs: [("flush.messages", "1"), ("storage", "memory")])
         let hold = DispatchSemaphore(value: 0)
         broker.parts.threads.workers.run { hold.wait() }
         storage.hold("b-0/000")
@@ -110,6 +113,8 @@ struct SlowDiskTests {
         #expect(hanging() == [false, false, false])
         clock.advance(16_000)
         #expect(hanging() == [false, true, true])
+        _ = try await broker.produce(to: "elsewhere", partition: 0, key: "k", value: "v")
+        #expect(hanging() == [false, true, true], "another storage says nothing of this disk")
         storage.release()
         await broker.stop()
     }
