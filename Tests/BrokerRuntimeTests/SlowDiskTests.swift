@@ -232,6 +232,28 @@ struct SlowDiskTests {
         for broker in brokers { await broker.stop() }
     }
 
+    @Test(.timeLimit(.minutes(2)), arguments: [("flush.messages", "1"), ("cleanup.policy", "compact")])
+    func `a new replica that is taken up again waits for its flush, whatever is committed`(key: String, value: String)
+        async throws
+    {
+        let cluster = try await TestCluster()
+        async let starting = cluster.start(2)
+        let brokers = try await [cluster.start(1), starting]
+        let (client, disk) = (try await TestClient(brokers[0]), try #require(cluster.storages[2]))
+        while brokers.contains(where: { $0.metadata.image.liveBrokers.count < 2 }) { await Task.yield() }
+        try await client.create("t", on: [1], configs: [(key, value)])
+        _ = try await brokers[0].produce(to: "t", partition: 0, key: "k", value: "v")
+        disk.hold("t-0/000")
+        let move = AlterPartitionReassignmentsRequest(topics: [.init(name: "t", partitions: [.init(replicas: [2])])])
+        _ = try await client.call(move, version: 1)
+        while disk.heldCount == 0, !Task.isCancelled { await Task.yield() }
+        let (replicas, topic) = (brokers[1].partitions, try #require(brokers[1].metadata.image.topics["t"]))
+        let again = try replicas.makePartition(.init(topic: topic.id, partition: 0), topic, topic.partitions[0])
+        #expect(again.highWatermark == 1 && again.unflushedEnd == 1)
+        disk.release()
+        for broker in brokers { await broker.stop() }
+    }
+
     @Test func `a fetch that takes long is answered with what it has`() async throws {
         let clock = TestWorld()
         let isSlow = Atomic(false)

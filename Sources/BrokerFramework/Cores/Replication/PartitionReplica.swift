@@ -35,7 +35,7 @@ package struct PartitionReplica: Sendable {
     package private(set) var logEnd: Offset
     private var flushedEnd: Offset
     /// Below this records do not count before they are flushed.
-    private var flushNeededBelow: Offset = 0
+    private var flushNeededBelow: Offset
     /// `min.insync.replicas`.
     private var minInSyncReplicas: Int
     /// `replica.lag.time.max.ms`.
@@ -48,10 +48,10 @@ package struct PartitionReplica: Sendable {
     /// What the controller was asked for.
     private var proposedISR: [NodeID]?
 
-    /// A replica whose log ends at `logEnd`, all of it on the disk, and of which nobody has said yet what it is to be.
+    /// A replica whose records from `unflushed` on wait for a flush, and of which nobody has said yet what it is to be.
     package init(
-        id: NodeID, partition: PartitionImage, logEnd: Offset, highWatermark: Offset, minInSyncReplicas: Int = 1,
-        maximumLag: Int64
+        id: NodeID, partition: PartitionImage, logEnd: Offset, unflushed: Offset = .max, highWatermark: Offset,
+        minInSyncReplicas: Int = 1, maximumLag: Int64
     ) {
         self.id = id
         self.partition = partition
@@ -59,8 +59,8 @@ package struct PartitionReplica: Sendable {
         self.highWatermark = min(highWatermark, logEnd)
         self.minInSyncReplicas = minInSyncReplicas
         self.maximumLag = maximumLag
-        acknowledgedEnd = logEnd
-        flushedEnd = logEnd
+        flushedEnd = min(unflushed, logEnd)
+        (acknowledgedEnd, flushNeededBelow) = (flushedEnd, logEnd)
     }
 
     /// Whether a record may be taken that all replicas in sync are to have: there are as many as `min.insync.replicas` asks

@@ -293,14 +293,14 @@ package final class ReplicaManager: Sendable {
             throw PartitionError(error)
         }
         state.withLock { $0.unopenable[key] = nil }
-        // What waited for a flush in the former role, or the former process, still does.
-        let (end, flushed) = (log.logEndOffset, max(log.recoveryPoint, log.highWatermark))
-        let mustFlush = end - flushed >= settings.config.flushMessages
-        var replica = PartitionReplica(
-            id: nodeID, partition: image, logEnd: mustFlush ? flushed : end, highWatermark: log.highWatermark,
-            minInSyncReplicas: settings.config.minInSyncReplicas,
+        // What waited for a flush in the former role or process still does, below the high watermark too: followers learn it first.
+        let (end, flushed) = (log.logEndOffset, log.recoveryPoint)
+        let mayBeLastChance = settings.plugins.rewritesRecords && !image.isr.contains(nodeID)
+        let mustFlush = end - flushed >= settings.config.flushMessages || mayBeLastChance
+        let replica = PartitionReplica(
+            id: nodeID, partition: image, logEnd: end, unflushed: mustFlush ? flushed : end,
+            highWatermark: log.highWatermark, minInSyncReplicas: settings.config.minInSyncReplicas,
             maximumLag: config.current.long("replica.lag.time.max.ms"))
-        replica.appended(to: end, mustFlush: mustFlush)
         return Partition(
             topic: name, id: topic.id, log: log, logs: logs, replica: replica, settings: settings,
             lane: logs.threads.map { lane(of: topic.id, key.partition, $0) }
