@@ -54,9 +54,15 @@ extension ClusterTests {
         let log = try await BusyLog(on: 2)
         try await log.move(to: [2])
         let (producer, batch) = (try await TestClient(log.busy), producerBatch(1).build())
-        #expect(try await producer.produce(batch, to: "t").errorCode == .notLeaderOrFollower)
+        let call = try await producer.send(TestClient.produceRequest(batch, "t", acks: 1), version: 12)
+        guard case .elsewhere(_, let lane, _) = try log.busy.partitions.place(of: "t", 0) else {
+            Issue.record("A network thread would wait.")
+            return log.storage.release()
+        }
+        while !lane.isInUse, !Task.isCancelled { await Task.yield() }
         log.storage.release()
-        while try await producer.produce(batch, to: "t").errorCode != .none, !Task.isCancelled {}
+        let answer = try await producer.receive(ProduceResponse.self, version: 12, id: call)
+        #expect(answer.responses.first?.partitionResponses.first?.errorCode == ErrorCode.none)
         for broker in log.brokers { await broker.stop() }
     }
 

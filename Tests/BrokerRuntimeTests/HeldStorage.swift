@@ -9,7 +9,7 @@ final class HeldStorage: StorageBackend {
     enum Call: Hashable {
         /// To bring a file to the disk.
         case synchronize
-        case write
+        case read, write
         /// To tell how much room there is, under the path "".
         case space
     }
@@ -75,7 +75,8 @@ final class HeldStorage: StorageBackend {
 
         func size() throws(StorageError) -> Int64 { try file.size() }
         func read(at offset: Int64, count: Int) throws(StorageError) -> ByteBuffer {
-            try file.read(at: offset, count: count)
+            storage.pass(.read, path)
+            return try file.read(at: offset, count: count)
         }
         func write(_ bytes: ByteBuffer, at offset: Int64) throws(StorageError) {
             storage.pass(.write, path)

@@ -173,6 +173,37 @@ struct SlowDiskTests {
         await broker.stop()
     }
 
+    @Test(.timeLimit(.minutes(2)), arguments: [false, true])
+    func `a log that waits for the disk to open holds no network thread`(isMadeAnew: Bool) async throws {
+        let (storage, config) = (HeldStorage(), ["num.network.threads": "1"])
+        let brokers = TestBroker(storage: storage)
+        var broker = try await brokers.start(config)
+        for name in ["t", "other"] {
+            try await TestClient(broker).create(name)
+            _ = try await broker.produce(to: name, value: "v")
+        }
+        await broker.stop()
+        broker = try await brokers.start(config)
+        let (producer, other) = (try await TestClient(broker), try await TestClient(broker))
+        if isMadeAnew {
+            storage.hold("recovery-point")
+            _ = try await other.call(DeleteTopicsRequest(topicNames: ["t"]), version: 5)
+            try await other.create("t")
+        } else {
+            storage.hold("t-0/", [.read])
+        }
+        let request = TestClient.produceRequest(producerBatch(1).build(), "t", acks: 1)
+        let calls = [try await producer.send(request, version: 12), try await producer.send(request, version: 12)]
+        while storage.heldCount == 0, !Task.isCancelled { await Task.yield() }
+        #expect(try await other.produce(producerBatch(1).build(), to: "other").baseOffset == 1)
+        storage.release()
+        for (offset, call) in zip((isMadeAnew ? 0 : 1 as Offset)..., calls) {
+            let answer = try await producer.receive(ProduceResponse.self, version: 12, id: call)
+            #expect(answer.responses.first?.partitionResponses.first?.baseOffset == offset)
+        }
+        await broker.stop()
+    }
+
     @Test(.timeLimit(.minutes(2))) func `a marker that waits for its partition holds up no other transaction`()
         async throws
     {

@@ -50,7 +50,9 @@ package final class GroupLags: Sendable {
         let led = Dictionary(grouping: wanted) {
             topics.partition($0)?.leader ?? -1
         }
-        let own = led[nodeID, default: []].compactMap { partition in localEnd(of: partition).map { (partition, $0) } }
+        let own = led[nodeID, default: []].compactMap { name in
+            partitions.onOwnDisk(topics[name.topic], name.partition).map { (name, $0.highWatermark) }
+        }
         let now = partitions.world.monotonicMilliseconds
         let ends = state.withLock { state in
             state.ends = state.ends.filter { wanted.contains($0.key) }
@@ -65,13 +67,6 @@ package final class GroupLags: Sendable {
                 group: offset.group, partition: offset.partition, recordCount: max(0, end - offset.offset),
                 milliseconds: history.age(of: offset.offset, at: now))
         }
-    }
-
-    private func localEnd(of partition: TopicPartition) -> Offset? {
-        guard case .here(let found)? = try? partitions.place(of: partition.topic, partition.partition) else {
-            return nil
-        }
-        return found.highWatermark
     }
 
     private func ask(_ leader: NodeID, _ wanted: [TopicPartition]) {

@@ -164,7 +164,7 @@ package final class DirectoryLogs: Sendable {
     private func begin(_ partition: TopicPartition, _ topicID: TopicID) throws(LogError) -> Entry {
         do throws(StorageError) {
             try clear(partition)
-            func isOutdated() -> Bool { isInCheckpoints(former: partition) }
+            func isOutdated() -> Bool { state.withLock { $0.outdated.contains(partition) } }
             if isOutdated() {
                 // Those that are being written may do.
                 try checkpointing.withLock { _ throws(StorageError) in if isOutdated() { try writeCheckpoints() } }
@@ -173,7 +173,10 @@ package final class DirectoryLogs: Sendable {
         return Entry(topicID: topicID)
     }
 
-    func isInCheckpoints(former name: TopicPartition) -> Bool { state.withLock { $0.outdated.contains(name) } }
+    /// Whether a log is to be had without the disk: it is open, or new and in nobody's place.
+    func isAtHand(_ name: TopicPartition) -> Bool {
+        state.withLock { $0.entries[name].map { $0.log != nil && $0.leaves == nil } ?? !$0.outdated.contains(name) }
+    }
 
     /// Runs `body` while nobody else opens the partition's log or lets go of it.
     func inTurn<Result, Failure: Error>(

@@ -5,7 +5,7 @@ internal import BrokerPrimitives
 package enum PartitionPlace: Sendable {
     /// On any thread, unless a plug-in looks at its records.
     case here(Partition)
-    /// Only on threads that may wait for the storage that its topic has chosen, where it is perhaps made first.
+    /// Only on threads that may wait: for the storage that its topic has chosen, or for its log to open.
     case elsewhere(TopicPartition, lane: SideLane, find: @Sendable () throws(PartitionError) -> Partition)
 
     package var topic: TopicPartition {

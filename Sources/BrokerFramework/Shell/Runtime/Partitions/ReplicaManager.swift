@@ -81,10 +81,7 @@ package final class ReplicaManager: Sendable {
     let hasCaughtUp = Atomic(false)
     /// With the offset of the metadata that it was found in.
     let lastHealth = Mutex<(offset: Offset, check: HealthCheck)?>(nil)
-    /// Of the partitions in storages that their topics have chosen.
     private let lanes = UnfairMutex<[TopicID: [PartitionIndex: SideLane]]>([:])
-    /// See `leadingSoon`; in monotonic nanoseconds.
-    private let waitsAreMadeUpAt = Mutex(Int64.min)
     let reconfiguring = TurnsByName()
     /// Held while settings are replaced: older ones must not come last.
     let updating = Mutex(())
@@ -144,43 +141,42 @@ package final class ReplicaManager: Sendable {
     private func place(
         of topic: TopicImage, _ partition: PartitionIndex, ifGone missing: ErrorCode
     ) throws(PartitionError) -> PartitionPlace {
-        guard let threads = storages.threads(of: topic) else { return .here(try leadingSoon(topic, partition)) }
         try check(topic, partition)
-        return .elsewhere(
-            TopicPartition(topic: topic.name, partition: partition),
-            lane: lane(of: topic.id, partition, threads)
-        ) { () throws(PartitionError) in
+        if storages.threads(of: topic) == nil, isAtHand(topic, partition) {
+            return .here(try leading(topic, partition))
+        }
+        return .elsewhere(TopicPartition(topic: topic.name, partition: partition), lane: lane(of: topic, partition)) {
+            () throws(PartitionError) in
             do throws(PartitionError) { return try self.leading(topic.id, partition) } catch {
                 throw error.code == .unknownTopicId ? PartitionError(missing) : error
             }
         }
     }
 
-    /// A topic that was just made anew waits for the checkpoints. Requests do that for a second, and then for a quarter of the time.
-    /// Not at all where those are long.
-    private func leadingSoon(_ topic: TopicImage, _ number: PartitionIndex) throws(PartitionError) -> Partition {
-        if state.withLock({ $0.followed[Key(topic: topic.id, partition: number)] })?.log.isWritingMuch == true {
-            try check(topic, number)
-            throw PartitionError(
-                .notLeaderOrFollower, "A large batch of the former leader's is being written; try again.")
-        }
-        let name = TopicPartition(topic: topic.name, partition: number)
-        guard storages.main.isInCheckpoints(former: name) else { return try leading(topic, number) }
-        let begun = timers.now()
-        let areShort = storages.main.state.withLock { $0.entries.count < 20_000 }
-        guard areShort, waitsAreMadeUpAt.withLock({ $0 }) < begun + 3_000_000_000 else {
-            storages.main.needCheckpoint()
-            throw PartitionError(.notLeaderOrFollower, "The topic was just made anew; try again.")
-        }
-        defer { waitsAreMadeUpAt.withLock { $0 = max($0, begun) + 4 * (timers.now() - begun) } }
-        return try leading(topic, number)
+    /// Whether to make a partition waits neither for the disk, nor for a large batch of its former leader's.
+    private func isAtHand(_ topic: TopicImage, _ number: PartitionIndex) -> Bool {
+        state.withLock { $0.followed[Key(topic: topic.id, partition: number)] }?.log.isWritingMuch != true
+            && storages.main.isAtHand(TopicPartition(topic: topic.name, partition: number))
     }
 
-    /// The one lane of such a partition, before it is made and after.
-    private func lane(of topic: TopicID, _ partition: PartitionIndex, _ threads: SideThreads) -> SideLane {
-        lanes.withLock { lanes in
-            let lane = lanes[topic]?[partition] ?? SideLane(threads, isWanted: true)
-            lanes[topic, default: [:]][partition] = lane
+    /// The partition, if this broker leads it and has it on its own disk. May block.
+    func onOwnDisk(_ topic: TopicImage?, _ number: PartitionIndex) -> Partition? {
+        topic.flatMap { storages.threads(of: $0) == nil ? try? leading($0, number) : nil }
+    }
+
+    /// The one lane of a partition, before it is made and after: no append overtakes those that wait for its log to open.
+    private func lane(of topic: TopicImage, _ number: PartitionIndex) -> SideLane {
+        let made: SideLane
+        if let threads = storages.threads(of: topic) {
+            made = SideLane(threads, isWanted: true)
+        } else {
+            let settings = settings(of: topic)
+            let shared = settings.codecLanes[Int(number) % settings.codecLanes.count]
+            made = SideLane(containment.threads, isWanted: settings.plugins.seeRecords, otherwise: shared)
+        }
+        return lanes.withLock { lanes in
+            let lane = lanes[topic.id]?[number] ?? made
+            lanes[topic.id, default: [:]][number] = lane
             return lane
         }
     }
@@ -301,12 +297,11 @@ package final class ReplicaManager: Sendable {
             id: nodeID, partition: image, logEnd: end, unflushed: mustFlush ? flushed : end,
             highWatermark: log.highWatermark, minInSyncReplicas: settings.config.minInSyncReplicas,
             maximumLag: config.current.long("replica.lag.time.max.ms"))
+        let lane = lane(of: topic, key.partition)
+        // It may be older than the settings.
+        if settings.plugins.seeRecords { lane.setWanted(true) }
         return Partition(
-            topic: name, id: topic.id, log: log, logs: logs, replica: replica, settings: settings,
-            lane: logs.threads.map { lane(of: topic.id, key.partition, $0) }
-                ?? SideLane(
-                    containment.threads, isWanted: settings.plugins.seeRecords,
-                    otherwise: settings.codecLanes[Int(key.partition) % settings.codecLanes.count]),
+            topic: name, id: topic.id, log: log, logs: logs, replica: replica, settings: settings, lane: lane,
             partitions: self)
     }
 

@@ -307,8 +307,9 @@ final class Router: Sendable {
     /// Whether everything is where it was to be brought: after a restart that is so for most, which need not be read then.
     private func hasArrived(_ decision: RoutingDecision) -> Bool {
         let producer = RouterProducerID.of(source.partition, at: decision.offsets.lowerBound, in: decision.leaderEpoch)
+        let image = partitions?.metadata.image.topics[topic]
         return Set(decision.runs.map(\.partition)).allSatisfy { partition in
-            guard case .here(let partition)? = try? partitions?.place(of: topic, partition) else { return false }
+            guard let partition = partitions?.onOwnDisk(image, partition) else { return false }
             return partition.log.hasPassed(producer, epoch: decision.epoch, sequence: decision.sequence)
                 && partition.isAcknowledged(below: partition.log.logEndOffset)
         }
