@@ -1,9 +1,10 @@
 import BrokerCoordinators
-import BrokerRuntime
 import Testing
 
+@testable import BrokerRuntime
+
 struct UncommittedWritesTests {
-    private var writes = UncommittedWrites()
+    private var writes = UncommittedWrites(.init())
 
     @Test mutating func `writes count in the order of the log, in whichever order the news come`() {
         for number in 1...4 { writes.append(WriteToken(UInt64(number)), of: "", end: Int64(number * 10), byteCount: 1) }
@@ -21,6 +22,14 @@ struct UncommittedWritesTests {
         #expect(["a", "b", ""].map(writes.isFarAhead) == [true, false, false])
         _ = writes.decided(below: 0)
         #expect(!writes.isFarAhead("a"))
+    }
+
+    @Test func `what an owner has under way in all shards counts in each`() {
+        var shards = Array(repeating: UncommittedWrites(.init()), count: 3)
+        for index in 0..<2 { shards[index].append(WriteToken(1), of: "a", end: 1, byteCount: 5 << 20) }
+        #expect(shards[2].isFarAhead("a") && !shards[2].isFarAhead("b"))
+        _ = shards[0].decided(below: .max)
+        #expect(!shards[2].isFarAhead("a"))
     }
 
     @Test mutating func `while many together are far ahead, each may have only a little under way`() {

@@ -32,6 +32,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     private let makeShard: @Sendable () -> Shard
     private let perform: @Sendable (CoordinatorErrand<Shard>) -> Void
     private let state = Mutex(State())
+    private let uncommitted = UncommittedWrites.Totals()
 
     /// Held while it is decided who leads what: this is done by several threads, and must be done in turn.
     private let following = Mutex(())
@@ -409,8 +410,7 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
             let partition = try partitions.leading(topic, number)
             return Slot(
                 log: CoordinatorLog(partition: partition, compression: compression),
-                lane: SideLane(threads),
-                blank: makeShard())
+                lane: SideLane(threads), blank: makeShard(), totals: uncommitted)
         } catch {
             logger.error(
                 "a coordinator's partition cannot be opened; its keys are not served",

@@ -36,7 +36,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     private struct State {
         var shard: Shard
         var calls: [CallToken: Answer] = [:]
-        var uncommitted = UncommittedWrites()
+        var uncommitted: UncommittedWrites
         var nextCall: UInt64 = 1
         /// The earliest time for which a timer is set.
         var armed: Int64?
@@ -69,11 +69,11 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     private let appending = Mutex(())
     private let timer = Mutex<(timer: Timers.Timer, number: UInt64)?>(nil)
 
-    init(log: CoordinatorLog<Shard>, lane: SideLane, blank: Shard) {
+    init(log: CoordinatorLog<Shard>, lane: SideLane, blank: Shard, totals: UncommittedWrites.Totals) {
         self.log = log
         self.lane = lane
         self.blank = blank
-        state = Mutex(State(shard: blank))
+        state = Mutex(State(shard: blank, uncommitted: UncommittedWrites(totals)))
     }
 
     /// Cancels all timers but the one that was asked for last: they would pile up until their time.
@@ -249,7 +249,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
             var followUp = carryOut(&state, now)
             followUp.deadline = nil
             state.calls = [:]
-            state.uncommitted = UncommittedWrites()
+            _ = state.uncommitted.decided(below: .max)
             // Timers and flushes may hold the slot for long; what it knew is let go.
             state.shard = blank
             followUp.answers += life.withLock { $0.waiting.take() } ?? []

@@ -1,6 +1,7 @@
 package import BrokerCoordinators
 package import BrokerModel
 internal import BrokerPrimitives
+internal import BrokerWorld
 internal import DequeModule
 
 /// The writes of a shard that lie in its log and are not committed yet, in the order in which they lie there.
@@ -9,10 +10,15 @@ internal import DequeModule
 /// whoever loads its log.
 package struct UncommittedWrites: Sendable {
     private var writes: Deque<(end: Offset, token: WriteToken, owner: String, byteCount: Int)> = []
-    private var byteCounts: [String: Int] = [:]
+    private let totals: Totals
     private var byteCount = 0
 
-    package init() {}
+    /// The bytes of each owner in all shards of a coordinator: they have one way to the followers.
+    package final class Totals: Sendable {
+        fileprivate let byteCounts = UnfairMutex<[String: Int]>([:])
+    }
+
+    package init(_ totals: Totals) { self.totals = totals }
 
     package var isEmpty: Bool { writes.isEmpty }
 
@@ -21,13 +27,13 @@ package struct UncommittedWrites: Sendable {
 
     /// Whether an owner is to wait for the followers: a small request can write megabytes, and all others' writes lie behind them.
     package func isFarAhead(_ owner: String) -> Bool {
-        !owner.isEmpty && byteCounts[owner, default: 0] > min(8 << 20, room(for: owner))
+        !owner.isEmpty && totals.byteCounts.withLock { $0[owner, default: 0] } > min(8 << 20, room(for: owner))
     }
 
     /// Notes a write that ends before `end`.
     package mutating func append(_ token: WriteToken, of owner: String, end: Offset, byteCount: Int) {
         writes.append((end, token, owner, byteCount))
-        byteCounts.add(byteCount, to: owner)
+        totals.byteCounts.withLock { $0.add(byteCount, to: owner) }
         self.byteCount += byteCount
     }
 
@@ -35,7 +41,7 @@ package struct UncommittedWrites: Sendable {
     package mutating func decided(below end: Offset) -> [(token: WriteToken, owner: String)] {
         let decided: Array = writes.prefix { $0.end <= end }
         writes.removeFirst(decided.count)
-        for write in decided { byteCounts.add(-write.byteCount, to: write.owner) }
+        totals.byteCounts.withLock { for write in decided { $0.add(-write.byteCount, to: write.owner) } }
         byteCount = decided.reduce(byteCount) { $0 - $1.byteCount }
         return decided.map { ($0.token, $0.owner) }
     }
