@@ -140,14 +140,17 @@ struct BrokerProduceTests {
         await broker.stop()
     }
 
-    @Test func `what a killed broker had not flushed yet is on the disk before anybody is told of it`() async throws {
+    @Test(arguments: [["log.flush.interval.messages": "1"], ["log.flush.interval.ms": "600000"]])
+    func `what a killed broker had not flushed yet is on the disk before anybody is told of it`(
+        config: [String: String]
+    ) async throws {
         let disk = CrashStorage()
         let killed = try await TestBroker(storage: disk).start()
         try await TestClient(killed).create("t")
         _ = try await killed.produce(to: "t", value: "v")
         let left = disk.reopened()
         await killed.stop()
-        let broker = try await TestBroker(storage: left).start(["log.flush.interval.messages": "1"])
+        let broker = try await TestBroker(storage: left).start(config)
         #expect(try broker.partitions.leading("t", 0).log.recoveryPoint == 1)
         await broker.stop()
     }

@@ -226,8 +226,8 @@ extension DirectoryLogs {
         do {
             let log = try open(name, configuration, in: &entry)
             report(log)
-            // Alone, it serves all that it has from the first request on. What fails here is waited for then.
-            if topic.partitions[Int(name.partition)].replicas.count == 1, log.isFlushDue(now: world.wallTime()) {
+            // Alone, it serves all that it has from the first request on, which may be of any age. What fails is waited for then.
+            if topic.partitions[Int(name.partition)].replicas.count == 1, log.isFlushDue(now: 0) {
                 _ = try? log.flush(now: world.wallTime())
             }
         } catch {
