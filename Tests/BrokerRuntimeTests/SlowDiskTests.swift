@@ -204,6 +204,36 @@ struct SlowDiskTests {
         await broker.stop()
     }
 
+    @Test(.timeLimit(.minutes(2)), arguments: [APIKey.fetch, .offsetForLeaderEpoch, .produce])
+    func `a look into a log that brings no records holds no network thread`(key: APIKey) async throws {
+        let storage = HeldStorage()
+        let broker = try await TestBroker(storage: storage).start(["num.network.threads": "1"])
+        let (asker, other) = (try await TestClient(broker), try await TestClient(broker))
+        try await asker.create("t")
+        _ = try await asker.call(ApiVersionsRequest(clientSoftwareName: "kgo", clientSoftwareVersion: "1"), version: 3)
+        var batch = RecordBatchBuilder(producerID: 7, producerEpoch: 0, baseSequence: 0)
+        batch.append(timestamp: 1, key: nil, value: ByteBuffer(string: "v"))
+        _ = try await asker.produce(batch.build(), to: "t")
+        for epoch: LeaderEpoch in [1, 2] {
+            var later = producerBatch(1).build()
+            _ = try broker.partitions.leading("t", 0).log.append(
+                &later, leaderEpoch: epoch, origin: .raftLeader, now: 0)
+        }
+        storage.hold("t-0/", [.read])
+        var fetch = TestClient.fetchRequest("t", offset: 3)
+        fetch.topics[0].partitions[0].lastFetchedEpoch = 1
+        let end = OffsetForLeaderEpochRequest(topics: [.init(topic: "t", partitions: [.init(leaderEpoch: 1)])])
+        switch key {
+        case .fetch: try await asker.send(fetch, version: 12)
+        case .produce: try await asker.send(TestClient.produceRequest(batch.build(), "t", acks: 1), version: 12)
+        default: try await asker.send(end, version: 4)
+        }
+        while storage.heldCount == 0, !Task.isCancelled { await Task.yield() }
+        #expect(try await other.call(ApiVersionsRequest(), version: 2).errorCode == .none)
+        storage.release()
+        await broker.stop()
+    }
+
     @Test(.timeLimit(.minutes(2))) func `a marker that waits for its partition holds up no other transaction`()
         async throws
     {
@@ -263,21 +293,38 @@ struct SlowDiskTests {
         for broker in brokers { await broker.stop() }
     }
 
-    @Test(.timeLimit(.minutes(2)), arguments: [("flush.messages", "1"), ("cleanup.policy", "compact")])
-    func `a new replica that is taken up again waits for its flush, whatever is committed`(key: String, value: String)
-        async throws
-    {
+    /// Begins to move a topic of one record from the first broker to the second, and returns when that one's disk holds a flush.
+    private func move(
+        _ config: (String, String), holding path: String, isDeleted: Bool = false
+    ) async throws -> ([Broker], HeldStorage) {
         let cluster = try await TestCluster()
         async let starting = cluster.start(2)
         let brokers = try await [cluster.start(1), starting]
         let (client, disk) = (try await TestClient(brokers[0]), try #require(cluster.storages[2]))
         while brokers.contains(where: { $0.metadata.image.liveBrokers.count < 2 }) { await Task.yield() }
-        try await client.create("t", on: [1], configs: [(key, value)])
+        try await client.create("t", on: [1], configs: [config])
         _ = try await brokers[0].produce(to: "t", partition: 0, key: "k", value: "v")
-        disk.hold("t-0/000")
+        if isDeleted { _ = try brokers[0].partitions.leading("t", 0).deleteRecords(before: 1) }
+        disk.hold(path)
         let move = AlterPartitionReassignmentsRequest(topics: [.init(name: "t", partitions: [.init(replicas: [2])])])
         _ = try await client.call(move, version: 1)
         while disk.heldCount == 0, !Task.isCancelled { await Task.yield() }
+        return (brokers, disk)
+    }
+
+    @Test(.timeLimit(.minutes(1))) func `a new replica without records is on the disk before it counts`() async throws {
+        let (brokers, disk) = try await move(
+            ("flush.messages", "1"), holding: "t-0/partition.metadata", isDeleted: true)
+        #expect(brokers[0].metadata.image.topics["t"]?.partitions[0].isr == [1])
+        disk.release()
+        for broker in brokers { await broker.stop() }
+    }
+
+    @Test(.timeLimit(.minutes(2)), arguments: [("flush.messages", "1"), ("cleanup.policy", "compact")])
+    func `a new replica that is taken up again waits for its flush, whatever is committed`(key: String, value: String)
+        async throws
+    {
+        let (brokers, disk) = try await move((key, value), holding: "t-0/000")
         let (replicas, topic) = (brokers[1].partitions, try #require(brokers[1].metadata.image.topics["t"]))
         let again = try replicas.makePartition(.init(topic: topic.id, partition: 0), topic, topic.partitions[0])
         #expect(again.highWatermark == 1 && again.unflushedEnd == 1)

@@ -33,15 +33,13 @@ package enum Properties {
 
     private static func split(_ line: [Unicode.Scalar]) -> (String, String) {
         var end = 0
-        while end < line.count, !isSeparator(line[end]) { end += line[end] == "\\" ? 2 : 1 }
+        while end < line.count, line[end] != "=", line[end] != ":", !isBlank(line[end]) {
+            end += line[end] == "\\" ? 2 : 1
+        }
         end = min(end, line.count)
         var value = line[end...].drop(while: isBlank)
         if value.first == "=" || value.first == ":" { value = value.dropFirst().drop(while: isBlank) }
         return (unescape(line[..<end]), unescape(value))
-    }
-
-    private static func isSeparator(_ scalar: Unicode.Scalar) -> Bool {
-        scalar == "=" || scalar == ":" || isBlank(scalar)
     }
 
     private static func isBlank(_ scalar: Unicode.Scalar) -> Bool {

@@ -253,7 +253,7 @@ final class FetchOperation: Sendable {
     private func read() {
         let follower = follower
         let nearest = nearest
-        var round = PartitionRound(Results(answers: requests.map { Answer(key: $0.key) }, maxBytes: maxBytes))
+        var round = PartitionRound(Results(answers: requests.map { Answer(key: $0.key) }, maxBytes: maxBytes), room: 0)
         if follower != nil { round.answers.spareByteCount = 2 << 20 }
         // With many partitions the time counts from the first records on: to get there may take all of it.
         var end =

@@ -41,7 +41,7 @@ extension FetchRead: PartitionWork {
     package var use: RecordUse { follower == nil ? .asTheyAre : .replicating }
 
     package func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) -> FetchedPartition {
-        try partition.read(self)
+        try partition.read(self, maySearch: room > 0)
     }
 }
 

@@ -15,7 +15,8 @@ struct OffsetForLeaderEpochHandler: APIHandler {
         let isFollower = request.replicaID >= 0 && call.rights.allows(.cluster(.clusterAction))
         var seen: Set<TopicPartition> = []
         var repeatCount = 0
-        var round = PartitionRound(Answers(response: request.response(with: .none)))
+        // Each partition may take seeks.
+        var round = PartitionRound(Answers(response: request.response(with: .none)), room: 0)
         for (topicIndex, topic) in request.topics.enumerated() {
             for (index, wanted) in topic.partitions.enumerated() {
                 round.ask(for: .init(topic: topicIndex, partition: index)) { () throws(PartitionError) in

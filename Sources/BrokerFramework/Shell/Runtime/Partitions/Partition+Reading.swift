@@ -24,7 +24,7 @@ extension Partition {
     }
 
     /// Reads whole batches: for a consumer up to what its isolation lets it see, for a follower up to the log's end.
-    package func read(_ wanted: FetchRead) throws(PartitionError) -> FetchedPartition {
+    package func read(_ wanted: FetchRead, maySearch: Bool = true) throws(PartitionError) -> FetchedPartition {
         try check(wanted.currentLeaderEpoch) { $0.fetchRequests &+= 1 }
         let highWatermark = highWatermark
         let lastStable = log.lastStableOffset(highWatermark: highWatermark)
@@ -50,6 +50,8 @@ extension Partition {
                 throw PartitionError(.offsetOutOfRange, "The epoch \(wanted.lastFetchedEpoch) is not in this log.")
             }
             let agrees = end.epoch >= wanted.lastFetchedEpoch && end.endOffset >= wanted.offset
+            // To look for a hole may take seeks, and brings no records by which the answer would get full.
+            guard agrees || wanted.follower != nil || maySearch else { throw .lackOfRoom }
             if !agrees, wanted.follower != nil || !isHole(end.endOffset, upTo: wanted.offset) {
                 if wanted.follower == nil { try checkLead() }
                 fetched.diverging = end

@@ -45,11 +45,13 @@ struct OffsetLookup: PartitionWork {
     }
 }
 
-/// Work that takes or leaves records as they are, and needs no room.
+/// Work that takes or leaves records as they are, in the lane where there is no room at all.
 struct PlainWork<Answer: Sendable>: PartitionWork {
     var body: @Sendable (Partition) throws(PartitionError) -> Answer
 
     var use: RecordUse { .asTheyAre }
 
-    func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) -> Answer { try body(partition) }
+    func carryOut(on partition: Partition, room: inout Int) throws(PartitionError) -> Answer {
+        if room > 0 { try body(partition) } else { throw .lackOfRoom }
+    }
 }

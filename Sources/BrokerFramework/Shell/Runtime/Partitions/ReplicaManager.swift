@@ -166,17 +166,13 @@ package final class ReplicaManager: Sendable {
 
     /// The one lane of a partition, before it is made and after: no append overtakes those that wait for its log to open.
     private func lane(of topic: TopicImage, _ number: PartitionIndex) -> SideLane {
-        let made: SideLane
-        if let threads = storages.threads(of: topic) {
-            made = SideLane(threads, isWanted: true)
-        } else {
-            let settings = settings(of: topic)
-            let shared = settings.codecLanes[Int(number) % settings.codecLanes.count]
-            made = SideLane(containment.threads, isWanted: settings.plugins.seeRecords, otherwise: shared)
-        }
+        let (threads, settings) = (storages.threads(of: topic), settings(of: topic))
+        let shared = threads == nil ? settings.codecLanes[Int(number) % settings.codecLanes.count] : nil
         return lanes.withLock { lanes in
-            let lane = lanes[topic.id]?[number] ?? made
+            let lane = lanes[topic.id]?[number] ?? SideLane(threads ?? containment.threads, otherwise: shared)
             lanes[topic.id, default: [:]][number] = lane
+            // It may be older than the settings.
+            if threads != nil || settings.plugins.seeRecords { lane.setWanted(true) }
             return lane
         }
     }
@@ -297,12 +293,9 @@ package final class ReplicaManager: Sendable {
             id: nodeID, partition: image, logEnd: end, unflushed: mustFlush ? flushed : end,
             highWatermark: log.highWatermark, minInSyncReplicas: settings.config.minInSyncReplicas,
             maximumLag: config.current.long("replica.lag.time.max.ms"))
-        let lane = lane(of: topic, key.partition)
-        // It may be older than the settings.
-        if settings.plugins.seeRecords { lane.setWanted(true) }
         return Partition(
-            topic: name, id: topic.id, log: log, logs: logs, replica: replica, settings: settings, lane: lane,
-            partitions: self)
+            topic: name, id: topic.id, log: log, logs: logs, replica: replica, settings: settings,
+            lane: lane(of: topic, key.partition), partitions: self)
     }
 
     /// The metadata may have moved on while the partition was made, and its news have passed by. Images are published

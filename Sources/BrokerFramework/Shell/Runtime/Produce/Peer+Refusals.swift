@@ -64,8 +64,10 @@ extension Peer {
             return try partition.append(batch, room: &room)
         }
         let isFranzGo = library.load(ordering: .relaxed) == .franzGo
-        if isFranzGo { try partition.refuseFalseRepeat(header, with: .outOfOrderSequenceNumber) }
-        if batch.isTransactional, isLibrdkafka { try partition.refuseFalseRepeat(header, with: .unknownProducerId) }
+        if isFranzGo || batch.isTransactional && isLibrdkafka, try partition.isFalseRepeat(header, room: room) {
+            let code: ErrorCode = isFranzGo ? .outOfOrderSequenceNumber : .unknownProducerId
+            throw PartitionError(code, "Other records are stored with these sequence numbers.")
+        }
         if !isFranzGo, header.baseSequence > 0, partition.takingLog?.knowsSequence(of: header.producerID) == false {
             try partition.sendBackOnce(header)
         }
@@ -136,18 +138,18 @@ extension Peer {
 }
 
 extension Partition {
-    /// franz-go gives the sequence numbers of a batch that it has given up to the next, and takes a new epoch at the code.
+    /// franz-go gives the sequence numbers of a batch that it has given up to the next, and takes a new epoch if told so.
     /// So does librdkafka after an abort. Their repeats keep their timestamps; not those of all clients do.
-    fileprivate func refuseFalseRepeat(_ header: RecordBatchHeader, with code: ErrorCode) throws(PartitionError) {
-        guard let log = takingLog, let known = log.answer(toRepeated: header), settings.plugins.interceptors == nil,
-            let stored = log.header(from: known.baseOffset), stored.baseOffset == known.baseOffset,
+    fileprivate func isFalseRepeat(_ header: RecordBatchHeader, room: Int) throws(PartitionError) -> Bool {
+        guard let log = takingLog, let known = log.answer(toRepeated: header) else { return false }
+        guard room > Int32.max else { throw .lackOfRoom }
+        guard let stored = log.header(from: known.baseOffset), stored.baseOffset == known.baseOffset,
             stored.recordCount == header.recordCount, !stored.attributes.contains(.deleteHorizon)
-        else { return }
+        else { return false }
         // Where the broker has changed nothing the checksum tells, too. Only a transaction can afford a mistake: it is aborted.
         let isAsSent = stored.attributes == header.attributes && stored.maxTimestamp == header.maxTimestamp
         let differs = isAsSent && header.attributes.contains(.transactional) && stored.checksum != header.checksum
-        guard differs || stored.baseTimestamp != header.baseTimestamp else { return }
-        throw PartitionError(code, "Other records are stored with these sequence numbers.")
+        return settings.plugins.interceptors == nil && (differs || stored.baseTimestamp != header.baseTimestamp)
     }
 }
 

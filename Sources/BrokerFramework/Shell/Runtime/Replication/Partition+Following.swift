@@ -271,6 +271,8 @@ extension Partition {
             try log.truncateFullyAndStart(at: offset, in: epoch, now: world.wallTime())
             tell { $0.appended(to: offset) }
             logs.needCheckpoint()
+            // No record may come whose flush would keep its directory.
+            if settings.config.flushMessages == 1 { try log.flush(now: world.wallTime()) }
         }
     }
 
