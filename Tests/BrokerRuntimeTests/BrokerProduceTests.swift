@@ -155,6 +155,21 @@ struct BrokerProduceTests {
         await broker.stop()
     }
 
+    @Test func `the topic id that a start gives back to a log outlasts the next power cut`() async throws {
+        let (disk, config, path) = (CrashStorage(), ["log.flush.interval.messages": "1"], "t-0/partition.metadata")
+        let killed = try await TestBroker(storage: disk).start(config)
+        try await TestClient(killed).create("t")
+        _ = try await killed.produce(to: "t", value: "v")
+        let left = disk.reopened()
+        await killed.stop()
+        let size = try left.file(path).size()
+        try left.remove(path)
+        try left.synchronizeAll()
+        let broker = try await TestBroker(storage: left).start(config)
+        for seed in 1...20 as ClosedRange<UInt64> { #expect((try? left.crash(seed: seed).file(path).size()) == size) }
+        await broker.stop()
+    }
+
     @Test func `a broker is embedded with a list of plug-ins and a few keys`() async throws {
         let broker = try await Broker.start(
             PluginSet { DefaultPlugins() },

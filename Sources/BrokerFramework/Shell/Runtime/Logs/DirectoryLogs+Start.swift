@@ -129,7 +129,8 @@ extension DirectoryLogs {
                 }
                 log.note(isOutdated: false)
                 // Or it would pass for the next topic of its name, too. Failing that, the next append writes the id.
-                if log.isNameless { try? log.makeDirectory() }
+                let isNamed = log.isNameless && (try? log.makeDirectory()) != nil
+                if isNamed, log.configuration.flushMessages == 1 { _ = try? log.flush(now: world.wallTime()) }
                 // Where all depends on one other replica, the controller has to know who comes next.
                 let isTold =
                     !wasInOrder || isDamaged || ends[0].epoch > partition.leaderEpoch
