@@ -17,7 +17,7 @@ struct UncommittedWritesTests {
 
     @Test mutating func `who has megabytes under way waits for them, and nobody else`() {
         for (number, owner) in ["a", "", "b", "a", ""].enumerated() {
-            writes.append(WriteToken(UInt64(number)), of: owner, end: Int64(number), byteCount: 5 << 20)
+            writes.append(WriteToken(UInt64(number)), of: owner, end: Int64(number), byteCount: 2 << 20)
         }
         #expect(["a", "b", ""].map(writes.isFarAhead) == [true, false, false])
         _ = writes.decided(below: 0)
@@ -32,13 +32,16 @@ struct UncommittedWritesTests {
         #expect(!shards[2].isFarAhead("a"))
     }
 
-    @Test mutating func `while many together are far ahead, each may have only a little under way`() {
-        for number in 1...33 {
-            writes.append(WriteToken(UInt64(number)), of: "\(number)", end: Int64(number), byteCount: 1 << 20)
+    @Test func `while many together are far ahead in any shard, each may have only a little under way`() {
+        var other = writes
+        for number in 1...17 {
+            other.append(WriteToken(UInt64(number)), of: "\(number)", end: Int64(number), byteCount: 1 << 20)
         }
-        #expect(["2", "new", ""].map(writes.isFarAhead) == [true, false, false])
+        #expect(["17", "new", ""].map(writes.isFarAhead) == [true, false, false])
         #expect(["new", ""].map(writes.room) == [64 << 10, .max])
-        _ = writes.decided(below: 1)
-        #expect(!writes.isFarAhead("2") && writes.room(for: "new") == .max)
+        _ = other.decided(below: 1)
+        #expect(writes.isFarAhead("17") && writes.room(for: "new") == .max)
+        _ = other.decided(below: 9)
+        #expect(!writes.isFarAhead("17"))
     }
 }
