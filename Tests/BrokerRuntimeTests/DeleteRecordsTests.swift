@@ -1,10 +1,13 @@
 import BrokerTestKit
+import BrokerMetadata
 import BrokerModel
+import BrokerPluginAPI
 import BrokerPrimitives
-import BrokerRuntime
 import BrokerWire
 import NIOCore
 import Testing
+
+@testable import BrokerRuntime
 
 /// What becomes of records that somebody deletes.
 @Suite(.timeLimit(.minutes(2)))
@@ -54,6 +57,25 @@ struct DeleteRecordsTests {
         #expect(try await client.deleteRecords("t", before: 3).lowWatermark == 3)
         storage.refuse([])
         await broker.stop()
+    }
+
+    @Test func `a former leader has noted on its disk what the next one tells to be deleted`() async throws {
+        let cluster = try await TestCluster()
+        async let starting = cluster.start(2)
+        let brokers = try await [cluster.start(1), starting]
+        let (client, disk) = (try await TestClient(brokers[0]), try #require(cluster.storages[1]))
+        while brokers.contains(where: { $0.metadata.image.liveBrokers.count < 2 }) { await Task.yield() }
+        try await client.create("t", on: [1, 2])
+        _ = try await client.produce(producerBatch(4).build(), to: "t", acks: -1)
+        // As far as a request comes that loses its leader.
+        _ = try brokers[0].partitions.leading("t", 0).deleteRecords(before: 3)
+        let move = AlterPartitionReassignmentsRequest(topics: [.init(name: "t", partitions: [.init(replicas: [2, 1])])])
+        _ = try await client.call(move, version: 1)
+        _ = try await client.call(ElectLeadersRequest(topicPartitions: nil), version: 2)
+        let next = try await TestClient(brokers[1])
+        while try await next.deleteRecords("t", before: 3).errorCode != .none { try Task.checkCancellation() }
+        #expect(try disk.file(Self.checkpoint).size() == "0\n1\nt 0 3\n".utf8.count)
+        for broker in brokers { await broker.stop() }
     }
 
     @Test func `internal topics keep their records`() async throws {

@@ -2,7 +2,7 @@ package import BrokerModel
 package import BrokerPluginAPI
 package import BrokerPrimitives
 package import NIOCore
-internal import Synchronization
+package import Synchronization
 
 /// The log of one partition, in Kafka's files.
 ///
@@ -32,6 +32,8 @@ package final class PartitionLog: Sendable {
     let hasDirectory: Atomic<Bool>
     private let largeAppendCount = Atomic(0)
     private let committed = Atomic<Offset>(0)
+    /// Where the log begins at least after a crash, as whoever writes the checkpoints has said.
+    package let securedStart = Atomic<Offset>(0)
     private let gapOffset: Atomic<Offset>
     private let followedEpoch = Atomic<LeaderEpoch>(-1)
     /// Where it ended when it was opened.

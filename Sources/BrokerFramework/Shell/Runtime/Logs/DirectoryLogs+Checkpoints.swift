@@ -24,19 +24,16 @@ extension DirectoryLogs {
         try checkpointingStarts.withLock { lastBegun throws(StorageError) in
             guard lastBegun <= time else { return }
             let begun = world.monotonicNanoseconds()
-            let (entries, waiters) = state.withLock { ($0.entries, exchange(&$0.startWaiters, with: [])) }
+            let entries = state.withLock { $0.entries }
             // Logs that were not opened keep what was noted of them before.
             let starts = entries.compactMapValues { entry in
                 let start = entry.log?.logStartOffset ?? entry.facts.logStartOffset
                 return start > 0 && entry.leaves == nil ? start : nil
             }
-            do throws(StorageError) { try directory.write(.logStart, starts) } catch {
-                state.withLock { $0.startWaiters += waiters }
-                if !waiters.isEmpty { needCheckpoint() }
-                throw error
-            }
+            try directory.write(.logStart, starts)
             lastBegun = begun
-            for done in waiters { done() }
+            for (name, entry) in entries { entry.log?.securedStart.store(starts[name] ?? 0, ordering: .releasing) }
+            state.withLock { $0.areStartsAwaited = false }
         }
     }
 
@@ -67,13 +64,10 @@ extension DirectoryLogs {
 
     func needCheckpoint() { state.withLock { $0.needsCheckpoint = true } }
 
-    /// Calls `done` once the disk has where logs start now. Those who wait share a file; what fails is tried again within 5 s.
-    func checkpointLogStarts(on threads: any WorkThreads, then done: @escaping @Sendable () -> Void) {
-        let isFirst = state.withLock { state in
-            state.startWaiters.append(done)
-            return state.startWaiters.count == 1
-        }
-        if isFirst { threads.runFirst { [self] in try? checkpointLogStarts() } }
+    /// Who comes too late for a file that is being written asks again; what fails is tried again within 5 s.
+    func checkpointLogStartsSoon(on threads: any WorkThreads) {
+        guard !state.withLock({ exchange(&$0.areStartsAwaited, with: true) }) else { return }
+        threads.runFirst { [self] in if (try? checkpointLogStarts()) == nil { needCheckpoint() } }
     }
 
     func writeCheckpoints() throws(StorageError) {

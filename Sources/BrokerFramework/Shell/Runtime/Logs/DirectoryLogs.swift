@@ -57,8 +57,8 @@ package final class DirectoryLogs: Sendable {
         /// Whether the checkpoints tell what a start must not believe: that policies have judged what they are to judge anew, or that a
         /// log begins where it no longer does.
         var needsCheckpoint = false
-        /// Called when the logs' starts are on the disk next.
-        var startWaiters: [@Sendable () -> Void] = []
+        /// Whether a follower waits for the logs' starts to be on the disk.
+        var areStartsAwaited = false
         /// As the checkpoints that were written last have them.
         var recoveryPoints: [TopicPartition: Offset] = [:]
         /// Of those that were last noted alone: it shows without a copy of them whether any has moved.
@@ -141,6 +141,7 @@ package final class DirectoryLogs: Sendable {
             configuration: configuration, facts: entry.facts, now: world.wallTime())
         guard log.topicID == entry.topicID else { throw .closed }
         log.highWatermark = min(entry.highWatermark ?? 0, log.logEndOffset)
+        log.securedStart.store(entry.facts.logStartOffset, ordering: .releasing)
         if entry.isOutdated {
             log.openGap(at: log.logStartOffset)
             log.note(isOutdated: log.gap != nil)

@@ -32,8 +32,6 @@ package final class Partition: Sendable {
         /// About how many bytes lie above the high watermark.
         var uncommittedByteCount = 0
         var acknowledgements = Acknowledgements()
-        /// Where a follower's log began before each move that is not in the checkpoints yet.
-        var formerStarts: [Offset] = []
         /// Where a follower was last answered with records of a later epoch than its leader's.
         var doubted: FollowedEnd?
         /// Whether it is a copy that began from nothing, and was not in sync since.

@@ -83,15 +83,19 @@ extension Partition {
     var isAwaited: Bool { state.withLock { !$0.waiters.isEmpty && $0.replica.highWatermark < $0.replica.logEnd } }
 
     /// Whether anything may change here that a fetch depends on, though the leader says nothing more.
-    var isUnsettled: Bool {
-        state.withLock { $0.replica.highWatermark < $0.replica.logEnd || !$0.formerStarts.isEmpty }
+    var isUnsettled: Bool { state.withLock { $0.replica.highWatermark < $0.replica.logEnd } }
+
+    /// Has the checkpoints note where the log begins, in whichever role that has moved. Answers whether they have it already.
+    func secureStart() -> Bool {
+        if log.securedStart.load(ordering: .acquiring) >= log.logStartOffset { return true }
+        logs.checkpointLogStartsSoon(on: flusher.threads(of: self))
+        return false
     }
 
     /// What the leader is to be told of this replica; nil if it follows nobody any more, or could take nothing.
     var followedEnd: FollowedEnd? {
-        let (epoch, isGone, start) = state.withLock {
-            ($0.replica.partition.leaderEpoch, $0.isGone, $0.formerStarts.first)
-        }
+        let (epoch, isGone) = state.withLock { ($0.replica.partition.leaderEpoch, $0.isGone) }
+        let start = min(log.securedStart.load(ordering: .acquiring), log.logStartOffset)
         guard !isGone, log.failure == nil else { return nil }
         // One with a gap must not count as having anything. It asks out of range, which only a leader that is there tells it.
         // Behind damage may lie what nobody else has: asked beyond all offsets, the leader tells how much of that it has.
@@ -99,7 +103,7 @@ extension Partition {
         if log.gap != nil, !isInSync {
             end = log.recovery.firstGap == nil || log.isNameless ? .unknown : LogEnd(epoch: end.epoch, offset: .max)
         }
-        return FollowedEnd(log: end, leaderEpoch: epoch, logStartOffset: start ?? log.logStartOffset)
+        return FollowedEnd(log: end, leaderEpoch: epoch, logStartOffset: start)
     }
 
     /// Appends what the leader has sent from this log's end on. Answers whether it has to be flushed before the leader may
@@ -184,14 +188,8 @@ extension Partition {
 
     /// The leader hears of it when the checkpoints have it; records go on coming meanwhile.
     private func advanceStart(to offset: Offset) {
-        let former = log.logStartOffset
-        guard (try? log.advanceLogStart(to: offset)) != nil else { return }
-        state.withLock { $0.formerStarts.append(former) }
-        logs.checkpointLogStarts(on: flusher.threads(of: self)) { [weak self] in
-            _ = self?.state.withLock { $0.formerStarts.removeFirst() }
-        }
+        guard (try? log.advanceLogStart(to: offset)) != nil, !isIntake else { return }
         // Until its own next check it would need room for twice as much as its leader.
-        guard !isIntake else { return }
         flusher.threads(of: self).run(for: topic.topic) { [self] in
             _ = try? log.clean { try deleteSegments(below: log.logStartOffset) }
         }

@@ -68,7 +68,7 @@ extension ReplicaFetcher {
             // It was added just now, and is flushed before the next request.
             let isEarly = unflushed.contains(key) && partition.unflushedEnd != nil
             if isEarly { maxWait = 0 }
-            if isEarly || partition.isUnsettled { stirred.insert(key) }
+            if !partition.secureStart() || isEarly || partition.isUnsettled { stirred.insert(key) }
             if isEarly { return nil }
             let end = partition.followedEnd
             if end == nil { partitions[key] = nil }
