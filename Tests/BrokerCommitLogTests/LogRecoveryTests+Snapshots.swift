@@ -36,6 +36,20 @@ extension LogRecoveryTests {
         #expect(try again.append(batch(1, producer: 5, producerEpoch: 0, sequence: 0)).isDuplicate != makesRoom)
     }
 
+    @Test(arguments: 1...20)
+    func `no producer is forgotten for want of a descriptor`(failingCall: Int) throws {
+        let log = try open(storage)
+        try log.append(batch(1, producer: 5, producerEpoch: 0, sequence: 0))
+        try log.roll(now: 0)
+        try log.append(batch(1))
+        storage.inject(.fail(at: failingCall, .tooManyOpenFiles))
+        _ = try? log.flush(now: 0)
+        storage.inject(nil)
+        _ = try log.deleteSegments(below: 1)
+        let again = try reopen(clean: false, recoveryPoint: 0)
+        #expect(try again.append(batch(1, producer: 5, producerEpoch: 0, sequence: 0)).isDuplicate)
+    }
+
     @Test(arguments: 0...2)
     func `an epoch that was copied behind a hole begins before that after a crash, too`(flushCount: Int) throws {
         let log = try open(storage)

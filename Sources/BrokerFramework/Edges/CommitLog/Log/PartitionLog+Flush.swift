@@ -129,10 +129,12 @@ extension PartitionLog {
             let bytes = ProducerSnapshot.encode(snapshot.producers)
             // It may replace all that is left of producers whose records are gone.
             let durability = work.activeSize == 0 && snapshot.offset <= work.recoveryPoint ? .all : durability
-            if try writeIfThereIsRoom(bytes, to: files.path(snapshot.offset, .snapshot), durably: durability) {
+            do {
+                try storage.replaceWhole(files.path(snapshot.offset, .snapshot), with: bytes, durably: durability)
                 written.append(snapshot)
-            } else {
-                work.snapshotsLackRoom = true
+            } catch {
+                guard error.passes else { throw error }
+                if error.code == .noSpace { work.snapshotsLackRoom = true }
             }
         }
         let touchesIndexes = !work.sealedToIndex.isEmpty
@@ -165,13 +167,11 @@ extension PartitionLog {
     func writeIfThereIsRoom(
         _ bytes: ByteBuffer, to path: String, durably: ReplacementDurability
     ) throws(StorageError) -> Bool {
-        do {
-            try storage.replaceWhole(path, with: bytes, durably: durably)
-            return true
-        } catch {
+        do { try storage.replaceWhole(path, with: bytes, durably: durably) } catch {
             guard error.passes else { throw error }
             return false
         }
+        return true
     }
 
     private static func accept(_ work: FlushWork, now: Timestamp, in state: inout LogState) {
