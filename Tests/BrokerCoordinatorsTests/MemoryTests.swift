@@ -177,6 +177,28 @@ struct MemoryTests {
         }
     }
 
+    @Test func `a transaction stays its user's, in whosever step it is aborted`() throws {
+        let bench = TransactionBench()
+        bench.shard.memory.owner = "user"
+        let producer = try #require(bench.producer(bench.begin()))
+        bench.add([0], producer)
+        bench.shard.memory.owner = "another"
+        bench.advance(70_000)
+        #expect(bench.markers.map(\.owner) == ["user"])
+    }
+
+    @Test func `who has used up the room of those at work stops no wide transaction of another`() throws {
+        let bench = TransactionBench(room: 16 << 20, takenByOthers: 20 << 20)
+        func transact(_ id: String, of owner: String) -> Bool {
+            bench.shard.memory.owner = owner
+            return bench.producer(bench.begin(id)).map { bench.code(bench.add(Array(0..<100), $0, to: id)) }
+                == ErrorCode.none
+        }
+        for id in 0..<5 { bench.begin("\(id)") }
+        #expect((0..<5).prefix { transact("\($0)", of: "greedy") }.count == 1)
+        #expect(transact("wide", of: "other"))
+    }
+
     @Test func `on a full broker each transaction gives back what its user has taken`() throws {
         let bench = TransactionBench(room: 16 << 20, takenByOthers: 21 << 20)
         for _ in 0..<50 {

@@ -9,6 +9,7 @@ import BrokerTesting
 import BrokerWire
 import BrokerWorld
 import Logging
+import NIOCore
 import Synchronization
 import Testing
 
@@ -63,6 +64,22 @@ struct CoordinatorDriverTests {
             try begin(id, at: coordinator)
             coordinator.stop()
         }
+        await broker.stop()
+    }
+
+    @Test func `what is not served is told with what to do`() async throws {
+        let broker = try await start()
+        let sound = load(broker)
+        try begin("x", at: sound)
+        #expect(sound.health("ids").isOK)
+        let loading = load(broker, threads: BorrowedThreads(execute: { _ in })).health("ids")
+        #expect(!loading.isOK && loading.detail.hasPrefix("1 partitions of t are being read"))
+        var builder = RecordBatchBuilder()
+        builder.append(timestamp: 0, key: nil, value: nil)
+        let junk = builder.build(payload: ByteBuffer(string: "no gzip"), compression: .gzip)
+        _ = try broker.partitions.leading("t", 0).append(junk, from: .coordinator)
+        let failed = load(broker).health("ids")
+        #expect(!failed.isOK && failed.detail.contains("cannot be read") && failed.detail.contains("start it"))
         await broker.stop()
     }
 
@@ -291,6 +308,28 @@ struct CoordinatorDriverTests {
         await settle()
         let known = try first.ask("") { shard, _ in shard.transactions.count }
         #expect(try load(broker).ask("") { shard, _ in shard.transactions.count } == known)
+        await broker.stop()
+    }
+
+    @Test func `what has waited for a write is its owner's, whoever is committed with that`() async throws {
+        let broker = try await TestBroker().start(world: clock.world, timers: clock.timers)
+        try await TestClient(broker).create("u", configs: [("flush.messages", "1")])
+        let shard = TransactionShard(settings: .init())
+        let slot = CoordinatorSlot(
+            log: CoordinatorLog(partition: try broker.partitions.leading("u", 0), compression: .none),
+            lane: SideLane(BorrowedThreads(execute: { $0() })), blank: shard, totals: .init())
+        let now = CoordinatorTime(monotonic: 0, wall: 0)
+        _ = slot.activate(shard, at: now)
+        var end: Offset = 0
+        for id in ["a", "a", "b"] {
+            let followUp = try slot.submit(about: id, at: now, answer: { _ in }) { shard, call, now in
+                shard.memory.owner = id
+                shard.begin(
+                    InitProducerIdRequest(transactionalID: id, transactionTimeoutMs: 1), fresh: 7, call, at: now)
+            }
+            end = followUp.awaited?.end ?? end
+        }
+        #expect(slot.committed(below: end, nil, at: now).awaited?.owner == "a")
         await broker.stop()
     }
 }

@@ -40,17 +40,6 @@ struct HealthTests {
         #expect(report.json(isVerbose: true).contains(#"{"name":"controller","ok":true,"#))
     }
 
-    @Test func `groups that are not served are told with what to do`() {
-        func coordinator(loadingCount: Int, failedCount: Int) -> HealthCheck {
-            .coordinator("groups", of: "__consumer_offsets", loadingCount: loadingCount, failedCount: failedCount)
-        }
-        #expect(coordinator(loadingCount: 0, failedCount: 0).isOK)
-        let loading = coordinator(loadingCount: 3, failedCount: 0)
-        #expect(!loading.isOK && loading.detail.hasPrefix("3 partitions of __consumer_offsets are being read"))
-        let failed = coordinator(loadingCount: 3, failedCount: 1)
-        #expect(!failed.isOK && failed.detail.contains("cannot be read") && failed.detail.contains("start it"))
-    }
-
     @Test func `startup tells how far the recovery is, and is fine once started`() {
         var progress = StartProgress.Snapshot()
         progress.phase = .recovering

@@ -19,6 +19,7 @@ package struct MemoryShare: Sendable {
     package var owner = ""
     /// What each has taken since there was last room for everything.
     private var taken: [String: Int] = [:]
+    var ownByteCount: Int { taken[owner, default: 0] }
     /// The same by group or transactional id: markers and timers, which give it back, work for nobody.
     private var takers: [String: (owner: String, byteCount: Int)] = [:]
     private var isLoaded = false
@@ -44,12 +45,12 @@ package struct MemoryShare: Sendable {
     package static func shareCount(of limit: Int) -> Int { min(4, limit / (128 << 20)) }
 
     /// Who has taken little gets in while there is less than half as much again: the room is not all theirs who came first.
-    /// A few do beyond that, since groups can grow without asking.
+    /// A few do beyond that, since groups can grow without asking. At work it may take a part of what is left, which so never ends.
     func hasRoom(for more: Int, _ purpose: Purpose) -> Bool {
-        guard more > 0, case let sum = sum(with: more), sum / purpose.rawValue > limit / 4 else {
-            return true
-        }
-        return taken[owner, default: 0] + more <= limit / 2048 && (sum / 6 <= limit / 4 || taken.count < 16)
+        guard more > 0, case let sum = sum(with: more), sum / purpose.rawValue > limit / 4 else { return true }
+        let left = limit / 4 - sum / 6
+        if purpose == .atWork, ownByteCount + more <= left / 10 { return true }
+        return ownByteCount + more <= limit / 2048 && (left >= 0 || taken.count < 16)
     }
 
     /// What is added from now on is what clients ask for.

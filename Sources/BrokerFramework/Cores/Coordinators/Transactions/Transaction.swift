@@ -51,7 +51,7 @@ package struct Transaction: Hashable, Sendable {
     package var version: Int16 = 0
     /// The newest of this broker's connections over which its producer has added to a transaction. Not written down.
     var connection: UInt64 = 0
-    /// Whose producer has last begun with this id, or ended a transaction; empty if unknown. Not written down.
+    /// Whose request has last changed it; empty if unknown. Not written down.
     var owner = ""
 
     /// The last epoch that a client is given; one more is left, to shut it out.

@@ -118,7 +118,9 @@ extension TransactionShard {
         let byteCount = next.byteCount(as: id)
         let more = byteCount - transaction.byteCount(as: id)
         // Idle ids must not stop a few large ones. Of 50 shards together these leave room for new ids.
-        let isModest = byteCount <= MemoryShare.smallByteCount || openByteCount + more <= memory.limit / 256
+        let isModest =
+            byteCount <= MemoryShare.smallByteCount
+            || min(openByteCount, memory.ownByteCount) + more <= memory.limit / 256
         guard memory.hasRoom(for: more, isModest ? .atWork : .large) else {
             // Clients ask again after that.
             return reply(call, .added(.concurrentTransactions))

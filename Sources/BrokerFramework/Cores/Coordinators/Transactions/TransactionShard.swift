@@ -162,6 +162,7 @@ package struct TransactionShard: CoordinatorShard {
         switch writes.removeValue(forKey: token) {
         case .change(let id, let next, let reply, let call):
             changing.remove(id)
+            memory.owner = next.owner
             if failure == nil { apply(next, to: id) } else { tryAgain(id) }
             if let reply, let call { self.reply(call, failure.map { reply.failed($0.ofCoordinator()) } ?? reply) }
             // Who waits for an abort would ask for the same write again at once, without end.
@@ -184,8 +185,6 @@ package struct TransactionShard: CoordinatorShard {
     }
 
     private mutating func apply(_ next: Transaction, to id: String) {
-        var next = next
-        if next.state != .ongoing, !memory.owner.isEmpty { next.owner = memory.owner }
         store(next, as: id)
         if next.state == .ongoing { setTimeout(of: id, next) } else { timers.cancel(.timeout(id)) }
         guard next.isDecided else { return }
@@ -215,6 +214,8 @@ package struct TransactionShard: CoordinatorShard {
 
     /// Writes down what becomes of a transaction; until it is, nothing else may.
     mutating func change(_ id: String, to next: Transaction, reply: TransactionReply? = nil, _ call: CallToken? = nil) {
+        var next = next
+        if call != nil, !memory.owner.isEmpty { next.owner = memory.owner }
         changing.insert(id)
         write([next.record(for: id)], for: .change(id, next, reply, call))
     }

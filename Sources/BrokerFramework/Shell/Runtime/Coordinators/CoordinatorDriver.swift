@@ -226,9 +226,18 @@ package final class CoordinatorDriver<Shard: CoordinatorShard>: Sendable {
     /// How many shards are not there because their partition's log cannot be opened or read.
     package var failedCount: Int { slots.count { $0.hasEnded } + state.withLock { $0.unopenable.count } }
 
-    /// - Parameter name: what the shards keep.
+    /// Whether this broker serves everything that it coordinates: `name` is what the shards keep.
     func health(_ name: String) -> HealthCheck {
-        .coordinator(name, of: topic, loadingCount: loadingCount, failedCount: failedCount)
+        let (loading, failed) = (loadingCount, failedCount)
+        if failed > 0 {
+            return HealthCheck(
+                name, isOK: false,
+                "\(failed) partitions of \(topic) cannot be read, and their \(name) are not served. "
+                    + "The log says why; where other replicas are in sync, stop this broker, remove those partitions' directories, and start it."
+            )
+        }
+        let detail = loading == 0 ? "All \(name) are served." : "\(loading) partitions of \(topic) are being read."
+        return HealthCheck(name, isOK: loading == 0, detail)
     }
 
     private var slots: [Slot] { state.withLock { $0.slots }.sorted { $0.key < $1.key }.map(\.value) }

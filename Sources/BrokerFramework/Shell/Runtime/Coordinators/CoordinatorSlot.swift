@@ -189,11 +189,14 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         if failure == .kafkaStorageError { return FollowUp(isTorn: true) }
         return state.withLock { state in
             defer { state.shard.memory.owner = "" }
-            for write in state.uncommitted.decided(below: end) {
+            var followUp = FollowUp()
+            // One by one: what has waited for a write is written in that one's name.
+            while let write = state.uncommitted.popDecided(below: end) {
                 state.shard.memory.owner = write.owner
                 state.shard.written(write.token, failure, at: now)
+                followUp = carryOut(&state, now, after: consume followUp)
             }
-            return carryOut(&state, now)
+            return followUp
         }
     }
 
@@ -229,9 +232,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
             }
             guard let waiting else { return FollowUp() }
             state.shard = shard
-            var followUp = carryOut(&state, now)
-            followUp.answers += waiting
-            return followUp
+            return carryOut(&state, now, after: FollowUp(answers: waiting))
         }
     }
 
@@ -249,7 +250,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
             var followUp = carryOut(&state, now)
             followUp.deadline = nil
             state.calls = [:]
-            _ = state.uncommitted.decided(below: .max)
+            while state.uncommitted.popDecided(below: .max) != nil {}
             // Timers and flushes may hold the slot for long; what it knew is let go.
             state.shard = blank
             followUp.answers += life.withLock { $0.waiting.take() } ?? []
@@ -260,11 +261,11 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     // MARK: Effects
 
     /// Carries out what the shard asks for, until it asks for nothing more.
-    private func carryOut(_ state: inout State, _ now: CoordinatorTime) -> FollowUp {
-        var followUp = FollowUp()
-        while true {
-            let effects = state.shard.takeEffects()
-            guard !effects.isEmpty else { break }
+    private func carryOut(_ state: inout State, _ now: CoordinatorTime, after: consuming FollowUp? = nil) -> FollowUp {
+        var followUp = after.take() ?? FollowUp()
+        let owner = state.shard.memory.owner
+        defer { state.shard.memory.owner = owner }
+        while case let effects = state.shard.takeEffects(), !effects.isEmpty {
             for effect in effects {
                 switch effect {
                 case .reply(let call, let reply):

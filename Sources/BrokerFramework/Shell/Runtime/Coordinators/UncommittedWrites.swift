@@ -38,12 +38,11 @@ package struct UncommittedWrites: Sendable {
         count(byteCount, for: owner)
     }
 
-    /// Whether everything below `end` is committed is known: answers the writes that are decided by that.
-    package mutating func decided(below end: Offset) -> [(token: WriteToken, owner: String)] {
-        let decided: Array = writes.prefix { $0.end <= end }
-        writes.removeFirst(decided.count)
-        for write in decided { count(-write.byteCount, for: write.owner) }
-        return decided.map { ($0.token, $0.owner) }
+    /// Whether everything below `end` is committed is known: takes the first write that is decided by that.
+    package mutating func popDecided(below end: Offset) -> (token: WriteToken, owner: String)? {
+        guard let first = writes.first, first.end <= end else { return nil }
+        count(-writes.removeFirst().byteCount, for: first.owner)
+        return (first.token, first.owner)
     }
 
     private func count(_ byteCount: Int, for owner: String) {
