@@ -324,13 +324,20 @@ struct ProducerStateTests {
     }
 
     @Test(arguments: [1, 2] as [Offset])
-    func `a producer is as old as its records where a hole was copied behind them`(next: Offset) throws {
+    func `behind old records and a hole a producer goes on with any number, and its repeats are known`(next: Offset)
+        throws
+    {
         let log = try open(MemoryStorageBackend(), smallSegments { $0.producerExpirationMilliseconds = 100 })
         var other = batch(1)
         other.setInteger(next, at: other.readerIndex)
         for bytes in [idempotent(0), other] { _ = try log.appendReplicated(bytes, now: 5000) }
         log.removeExpiredProducers(now: 5001)
-        #expect(log.activeProducers.isEmpty == (next == 2))
+        var table = ProducerStateTable()
+        for producer in log.activeProducers { table.restore(producer) }
+        let restored = ProducerSnapshot.decode(ProducerSnapshot.encode(table))?[7]
+        #expect(restored?.maySkipAhead == (next == 2) && restored?.lastOffset == 0)
+        #expect(try log.append(idempotent(0), now: 5001).isDuplicate)
+        #expect(((try? log.append(idempotent(9), now: 5001)) != nil) == (next == 2))
     }
 
     @Test func `a follower keeps its producers when its clock is set right`() throws {

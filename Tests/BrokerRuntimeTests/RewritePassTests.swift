@@ -143,7 +143,7 @@ private struct Chosen: RecordFilter {
         #expect(left == old.buffer)
     }
 
-    @Test func `an emptied batch goes, unless it is the last of a producer that is remembered`() throws {
+    @Test func `an emptied batch goes, unless its producer is remembered by it`() throws {
         let batches = [
             try batch(0, 5, producer: 7), try batch(5, 5, producer: 7), try batch(10, 5), try batch(15, 5, producer: 8),
         ]
@@ -154,6 +154,15 @@ private struct Chosen: RecordFilter {
         let last = try RecordBatch(try #require(left[1]))
         try last.validateChecksum()
         #expect(last.header.recordCount == 0 && last.header.baseSequence == 5 && last.header.lastOffset == 9)
+    }
+
+    @Test func `all batches stay by which a repeat is known`() throws {
+        let batches = try (0..<7).map { try batch($0, 1, producer: 7) }
+        var known = producer(batches[0])
+        for batch in batches.dropFirst() { known.append(batch.header, at: 0) }
+        var pass = pass(Chosen(kept: []), producers: [known])
+        for batch in batches { _ = pass.observe(batch) }
+        #expect(batches.filter { pass.left(of: $0) != nil }.map(\.header.baseOffset) == [2, 3, 4, 5, 6])
     }
 
     @Test func `the last batch of a log stays, though empty, until another follows`() throws {

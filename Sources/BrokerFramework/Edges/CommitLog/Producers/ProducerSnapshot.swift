@@ -32,6 +32,7 @@ package enum ProducerSnapshot {
         var bytes = ByteBufferAllocator().buffer(capacity: headByteCount + 4 + list.count * entryByteCount)
         bytes.writeMultipleIntegers(version, UInt32(0), Int32(0))
         for producer in list {
+            if producer.maySkipAhead, producer.batches.last != nil { write(producer, nil, at: -1, to: &bytes) }
             for batch in producer.batches.all.dropLast() {
                 write(producer, batch, at: min(batch.timestamp, producer.lastTimestamp), to: &bytes)
             }
@@ -73,7 +74,7 @@ package enum ProducerSnapshot {
             producer.lastTimestamp = Timestamp(timestamp)
             producer.coordinatorEpoch = coordinatorEpoch
             if start >= 0 { producer.transactionStart = start }
-            producer.maySkipAhead = offset < 0 && delta == 1
+            if offset < 0 { producer.maySkipAhead = delta == 1 }
             if offset >= 0 {
                 producer.batches.append(
                     ProducerState.Batch(

@@ -118,10 +118,14 @@ package struct ProducerStateTable: Sendable {
     /// Forgets producers that have been idle for `lifetime` and have no open transaction, and verifications as old. What the
     /// broker itself has brought here is known for ever: it may bring it again after any time.
     package mutating func removeExpired(now: Timestamp, lifetime: Int64) {
-        producers = producers.filter { _, producer in
+        producers = producers.compactMapValues { [holeEnd] in
+            var producer = $0
+            guard producer.isForgettable else { return producer }
             // Its leader may have forgotten it, and cleaned its last batches away: what was copied tells a false sequence then.
-            let copied = producer.batches.last.flatMap { $0.lastOffset < holeEnd ? $0.timestamp : nil }
-            return !producer.isForgettable || now - (copied ?? producer.lastTimestamp) < lifetime
+            if let last = producer.batches.last, last.lastOffset < holeEnd, now - last.timestamp >= lifetime {
+                producer.maySkipAhead = true
+            }
+            return now - producer.lastTimestamp < lifetime ? producer : nil
         }
         verifications = verifications.filter { now - $0.value.timestamp < lifetime }
     }

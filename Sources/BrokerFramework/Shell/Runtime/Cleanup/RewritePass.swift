@@ -17,7 +17,7 @@ package struct RewritePass {
     private let aborted: [ProducerID: [ClosedRange<Offset>]]
     /// The offset after the last record that all may read. Its batch stays, empty if need be: readers learn by it that there is no more.
     private let logEnd: Offset
-    /// Those that the log remembers. Their last batch stays, empty if need be: it says which sequence comes next.
+    /// Those that the log remembers. Their last batches stay, empty if need be: a copy learns by them what is a repeat, and what comes next.
     private let producers: [ProducerID: ProducerState]
     /// What the ends of transactions go by; nil where the pass does not begin with the log, since their records may come before.
     private let markers: Markers?
@@ -134,7 +134,7 @@ package struct RewritePass {
         if header.nextOffset == logEnd { return true }
         guard let producer = producers[header.producerID] else { return false }
         return producer.lastOffset >= 0
-            ? producer.lastOffset == header.lastOffset
+            ? producer.batches.all.contains { $0.lastOffset == header.lastOffset }
             : header.attributes.contains(.control) && producer.epoch == header.producerEpoch
     }
 
