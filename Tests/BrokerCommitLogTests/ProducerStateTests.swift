@@ -324,7 +324,9 @@ struct ProducerStateTests {
     }
 
     @Test(arguments: [1, 2] as [Offset])
-    func `behind old records and a hole a producer goes on with any number, and its repeats are known`(next: Offset)
+    func `behind old records and a hole a producer goes on with any later number, and its repeats are known`(
+        next: Offset
+    )
         throws
     {
         let log = try open(MemoryStorageBackend(), smallSegments { $0.producerExpirationMilliseconds = 100 })
@@ -337,6 +339,7 @@ struct ProducerStateTests {
         let restored = ProducerSnapshot.decode(ProducerSnapshot.encode(table))?[7]
         #expect(restored?.maySkipAhead == (next == 2) && restored?.lastOffset == 0)
         #expect(try log.append(idempotent(0), now: 5001).isDuplicate)
+        #expect(throws: LogError.self) { try log.append(idempotent(.max - 9), now: 5001) }
         #expect(((try? log.append(idempotent(9), now: 5001)) != nil) == (next == 2))
     }
 

@@ -177,6 +177,20 @@ struct MemoryTests {
         }
     }
 
+    @Test func `after a load a broker tells whose a transaction is, and nobody's wait by their width`() throws {
+        let bench = TransactionBench()
+        let producers = try ["told", "narrow", "wide"].map { try #require(bench.producer(bench.begin($0))) }
+        bench.add([0], producers[1], to: "narrow")
+        bench.add(Array(0..<100), producers[2], to: "wide")
+        try bench.crash()
+        bench.shard.memory.owner = "broker"
+        bench.add([0], producers[0], to: "told", for: "user")
+        bench.shard.memory.owner = ""
+        bench.advance(70_000)
+        let owners = Set(bench.markers.map(\.owner))
+        #expect(owners.count == 3 && owners.contains("user"))
+    }
+
     @Test func `a transaction stays its user's, in whosever step it is aborted`() throws {
         let bench = TransactionBench()
         bench.shard.memory.owner = "user"

@@ -58,11 +58,11 @@ final class TransactionBench {
     @discardableResult
     func add(
         _ partitions: [PartitionIndex], _ producer: (id: ProducerID, epoch: ProducerEpoch), to id: String = "a",
-        verifyOnly: Bool = false
+        verifyOnly: Bool = false, for owner: String = ""
     ) -> CallToken {
         let change = TransactionChange(
             transactionalID: id, producerID: producer.id, epoch: producer.epoch,
-            partitions: Set(partitions.map { TopicPartition(topic: "t", partition: $0) }), version: 2)
+            partitions: Set(partitions.map { TopicPartition(topic: "t", partition: $0) }), version: 2, owner: owner)
         return call { verifyOnly ? $0.verify(change, $1, at: now) : $0.add(change, $1, at: now) }
     }
 

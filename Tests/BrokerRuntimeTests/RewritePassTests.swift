@@ -49,6 +49,12 @@ private struct Chosen: RecordFilter {
         #expect(left.header.deleteHorizon == 5_100)
         #expect(left.header.maxTimestamp == 1007)
         #expect(try records(left.buffer) == before)
+        // A replica that has copied it has yet to remove what it ends.
+        var copy = pass(Chosen(kept: [0, 1], deleteHorizon: 7_000))
+        copy.firstUnseen = 1
+        _ = copy.observe(left)
+        let renewed = copy.left(of: left)
+        #expect(try RecordBatch(#require(renewed)).header.deleteHorizon == 7_000)
         // Without a tombstone there is nothing to note.
         var pass = pass(Chosen(kept: [1], deleteHorizon: 9_000))
         _ = pass.observe(left)

@@ -7,6 +7,7 @@ import BrokerTestKit
 import BrokerTesting
 import BrokerWire
 import DefaultPlugins
+import Dispatch
 import NIOCore
 import Testing
 
@@ -180,6 +181,41 @@ struct RoutingTests {
             }
         }
         #expect(try await values(in: broker) == [offsets.map { "\($0)" }])
+        await broker.stop()
+    }
+
+    @Test func `a large decision waits as an outline, and is read again with who has been served`() async throws {
+        let broker = try await TestBroker().start()
+        let client = try await TestClient(broker)
+        try await client.create(
+            "t", partitions: 2, configs: [("partitioner", "round-robin"), ("partitioner.mode", "route")])
+        #expect(try await send(Array(repeating: "a", count: 3000), by: client).errorCode == .none)
+        let router = try broker.partitions.leading("t", 0).router()
+        var found: RoutingDecision?
+        try router.visit(from: 3000, to: 3001) {
+            found = RoutingDecision($0); return false
+        }
+        let decision = try #require(found)
+        var written = Router.Written(decision, end: 3001)
+        #expect(decision.runs.count == 3000 && written.decision.runs.count == 2)
+        #expect(try router.whole(written) == decision)
+        written.decision = written.decision.lacking([1])
+        #expect(try router.whole(written) == decision.lacking([1]))
+        await broker.stop()
+    }
+
+    @Test(.timeLimit(.minutes(1))) func `who sends does not wait for what others have left before a start`()
+        async throws
+    {
+        let broker = try await TestBroker().start()
+        let client = try await TestClient(broker)
+        try await client.create("t", partitions: 2, configs: Self.vip)
+        let left = DispatchSemaphore(value: 0)
+        for _ in 0..<50 { broker.partitions.routers.run(for: "") { left.wait() } }
+        try broker.partitions.leading("t", 0).router().advance()
+        #expect(try await send(["acme"], by: client).errorCode == .none)
+        #expect(try await values(in: broker) == [["0"], []])
+        for _ in 0..<50 { left.signal() }
         await broker.stop()
     }
 

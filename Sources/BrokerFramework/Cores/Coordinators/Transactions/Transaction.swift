@@ -127,11 +127,12 @@ package struct Transaction: Hashable, Sendable {
         return next
     }
 
-    /// The markers that the partitions are to get.
+    /// The markers that the partitions are to get. After a load nobody's wait only for those of about their width.
     func markers(for id: String) -> TransactionMarkers {
         TransactionMarkers(
             transactionalID: id, producerID: producerID, epoch: epoch, commits: state == .prepareCommit,
-            partitions: partitions, version: version, owner: owner)
+            partitions: partitions, version: version,
+            owner: owner.isEmpty ? "\(partitions.count.leadingZeroBitCount / 3)" : owner)
     }
 }
 

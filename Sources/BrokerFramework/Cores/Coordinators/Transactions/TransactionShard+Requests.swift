@@ -12,17 +12,18 @@ package struct TransactionChange: Hashable, Sendable {
     package var version: Int16
     /// The number of the client's connection, greater for later ones; 0 where a broker asks.
     package var connection: UInt64
+    /// The client for whom a broker asks; empty if that does not tell.
+    package var owner: String
 
     package init(
         transactionalID: String, producerID: ProducerID, epoch: ProducerEpoch, partitions: Set<TopicPartition>,
-        version: Int16, connection: UInt64 = 0
+        version: Int16, connection: UInt64 = 0, owner: String = ""
     ) {
         self.transactionalID = transactionalID
-        self.producerID = producerID
-        self.epoch = epoch
+        (self.producerID, self.epoch) = (producerID, epoch)
         self.partitions = partitions
         self.version = version
-        self.connection = connection
+        (self.connection, self.owner) = (connection, owner)
     }
 }
 
@@ -114,7 +115,8 @@ extension TransactionShard {
         var next = transaction.adding(change.partitions, version: change.version, at: now.wall)
         next.connection = max(next.connection, change.connection)
         // Another broker asks in its own name for all of its clients.
-        if change.connection == 0, !transaction.owner.isEmpty { memory.owner = transaction.owner }
+        let owner = change.owner.isEmpty ? transaction.owner : change.owner
+        if change.connection == 0, !owner.isEmpty { memory.owner = owner }
         let byteCount = next.byteCount(as: id)
         let more = byteCount - transaction.byteCount(as: id)
         // Idle ids must not stop a few large ones. Of 50 shards together these leave room for new ids.

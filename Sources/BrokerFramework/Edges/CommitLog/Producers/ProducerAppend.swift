@@ -126,8 +126,9 @@ struct ProducerAppend {
         // Nothing is known of the producer, or everything was forgotten: it goes on from where it is (KIP-360). Also in a
         // new partition, where a later batch may have overtaken the first: producers that live on when a topic is made anew
         // do not recover from a refusal.
-        if known.epoch < 0 || known.maySkipAhead { return }
         let isNewEpoch = header.producerEpoch != known.epoch
+        let isBehind = !isNewEpoch && known.batches.last != nil && (known.lastSequence &- got) & .max < 1 << 20
+        if known.epoch < 0 || known.maySkipAhead && !isBehind { return }
         let expected = isNewEpoch ? 0 : RecordBatchHeader.sequence(known.lastSequence, advancedBy: 1)
         guard got == expected else { throw .outOfOrderSequence(header.producerID, expected: expected, got: got) }
     }

@@ -133,7 +133,7 @@ package struct Cleaner: Sendable {
             markers: first.baseOffset == view.segments.first?.baseOffset
                 ? .init(now: view.now, horizon: view.now + settings.config.deleteRetentionMilliseconds) : nil,
             logEnd: partition.log.lastStableOffset(highWatermark: partition.highWatermark))
-        pass.keepsTombstones = partition.mayLackReplicas
+        (pass.keepsTombstones, pass.firstUnseen) = (partition.mayLackReplicas, view.firstUncleanedOffset)
         try partition.log.visitBatches(ofSegments: chosen.map(\.baseOffset)) { batch in
             pace.passed(batch.header.totalByteCount) { partition.log.failure == nil }
             return pass.observe(batch) && mayGoOn()

@@ -25,6 +25,8 @@ package struct RewritePass {
     private var transactions: Set<ProducerID> = []
     /// Whether tombstones and markers stay beyond their time: a replica that comes back must learn by them what became of its records.
     package var keepsTombstones = false
+    /// Horizons from here on were copied, or sent: this log may still have the records that their tombstones and markers end.
+    package var firstUnseen = Offset.max
     /// By how many bytes the batches may still grow. Compressed anew they can be many times as large as their producer made them.
     package var room = Int(Int32.max)
     /// The most that it lets a batch decompress to: another broker may have had the memory for more, or this one before.
@@ -112,10 +114,14 @@ package struct RewritePass {
             return true
         }
         guard count == Int(header.recordCount) else { return unjudged(batch) }
-        var horizon = header.deleteHorizon ?? filter.deleteHorizon
+        var horizon = ownHorizon(of: header) ?? filter.deleteHorizon ?? header.deleteHorizon
         if horizon != nil, !kept.contains(where: { $0.value == nil }) { horizon = nil }
         if kept.count == count, horizon == header.deleteHorizon { return batch.buffer }
         return kept.isEmpty ? emptied(header) : rebuilt(header, kept, horizon) ?? unjudged(batch)
+    }
+
+    private func ownHorizon(of header: RecordBatchHeader) -> Timestamp? {
+        header.lastOffset < firstUnseen ? header.deleteHorizon : nil
     }
 
     /// The end of a transaction stays for as long as the transaction has batches, and a while longer.
@@ -123,7 +129,9 @@ package struct RewritePass {
         let header = batch.header
         guard let markers, transactions.remove(header.producerID) == nil, header.producerID >= 0, !mustStay(header)
         else { return batch.buffer }
-        if let horizon = header.deleteHorizon { return horizon <= markers.now && !keepsTombstones ? nil : batch.buffer }
+        if let horizon = ownHorizon(of: header) {
+            return horizon <= markers.now && !keepsTombstones ? nil : batch.buffer
+        }
         var records = batch.records
         guard let kept = try? records.collect() else { return batch.buffer }
         return rebuilt(header, kept, markers.horizon) ?? batch.buffer
@@ -173,7 +181,7 @@ package struct RewritePass {
         _ records: RecordSequence?, of header: RecordBatchHeader, _ body: (inout RewritePass, Record) -> Bool
     ) -> Int? {
         guard var rest = records else { return 0 }
-        let (use, horizon) = (self.use, keepsTombstones ? nil : header.deleteHorizon)
+        let (use, horizon) = (self.use, keepsTombstones ? nil : ownHorizon(of: header))
         var (count, goesOn) = (0, true)
         while goesOn {
             let outcome = use.call { () throws(Never) -> Void in

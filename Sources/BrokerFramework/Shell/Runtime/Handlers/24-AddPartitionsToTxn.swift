@@ -77,7 +77,8 @@ struct AddPartitionsToTxnHandler: APIHandler {
         guard refused.isEmpty else { return then { refused[$0] ?? .operationNotAttempted } }
         let change = TransactionChange(
             transactionalID: wanted.transactionalID, producerID: wanted.producerID, epoch: wanted.producerEpoch,
-            partitions: wanted.partitions, version: 0, connection: call.version < 4 ? call.peer.id : 0)
+            partitions: wanted.partitions, version: 0, connection: call.version < 4 ? call.peer.id : 0,
+            owner: wanted.owner)
         guard !wanted.transactionalID.isEmpty else { return then { _ in .invalidRequest } }
         coordinator.decide(change, adds: !wanted.verifyOnly, for: call, then: then)
     }

@@ -32,6 +32,8 @@ final class Router: Sendable {
         var newest: RecordBatch?
         /// Who has sent last: the work takes that one's turns.
         var owner = ""
+        /// What waits for a turn while that is unknown.
+        var unowned: [@Sendable () -> Void] = []
         var isOver = false
         /// Who waits for records to be where they belong.
         var waiting = Acknowledgements()
@@ -46,16 +48,6 @@ final class Router: Sendable {
         /// Whether some did when time passed last.
         var isHeldUp = false
         var release: ReleaseRound.Release?
-    }
-
-    /// A decision in the intake.
-    private struct Written {
-        var decision: RoutingDecision
-        /// Of the decision itself.
-        var end: Offset
-
-        /// Where to go on in the intake once it is carried out.
-        var next: Offset { end == decision.offsets.upperBound + 1 ? end : decision.offsets.upperBound }
     }
 
     /// Small batches are brought on their way together, up to so many bytes when they are decompressed.
@@ -99,7 +91,7 @@ final class Router: Sendable {
     /// - Parameter batch: the newest, as it lies in the log.
     func advance(with batch: RecordBatch? = nil, of owner: String? = nil) {
         guard partitions?.isRouting.load(ordering: .acquiring) == true else { return }
-        let begins = state.withLock { state in
+        let (begins, unowned) = state.withLock { state in
             state.hasNews = true
             if let owner { state.owner = owner }
             state.backlog.byteCount += Int64(batch?.buffer.readableBytes ?? 0)
@@ -107,8 +99,9 @@ final class Router: Sendable {
                 // A slice would keep its whole request.
                 state.newest = try? RecordBatch(ByteBuffer(bytes: bytes.readableBytesView))
             }
-            return !exchange(&state.isRunning, with: true)
+            return (!exchange(&state.isRunning, with: true), owner == nil ? [] : exchange(&state.unowned, with: []))
         }
+        unowned.forEach(inTurn)
         if begins { runSoon() }
     }
 
@@ -201,7 +194,7 @@ final class Router: Sendable {
             guard let work = try next(room) else { return }
             // What its leader alone has may be lost with that, and decided in another way then.
             if intake.isAcknowledged(below: work.end) { return try bring(work) }
-            let byteCount = work.records.memoryByteCount
+            let byteCount = work.records.memoryByteCount + 16 * work.decision.runs.count
             let (kept, held) = partitions?.routed.mayKeep(byteCount) == true ? (work, byteCount) : (nil, 0)
             let letGo = hold(held)
             intake.whenAcknowledged(below: work.end, by: .all, within: .max) { [self] error in
@@ -219,7 +212,17 @@ final class Router: Sendable {
         }
     }
 
-    private func inTurn(_ work: @escaping @Sendable () -> Void) { lane.inTurn(for: state.withLock { $0.owner }, work) }
+    /// Work that is nobody's waits outside of the lane, where who sends next can take it over: others may have left hours of such.
+    private func inTurn(_ work: @escaping @Sendable () -> Void) {
+        let owner = state.withLock { state in
+            if state.owner.isEmpty { state.unowned.append(work) }
+            return state.owner
+        }
+        guard owner.isEmpty else { return lane.inTurn(for: owner, work) }
+        partitions?.routers.run(for: "") { [self] in
+            state.withLock { exchange(&$0.unowned, with: []) }.forEach(lane.inTurnHere)
+        }
+    }
 
     /// Answers what lets go of them.
     private func hold(_ byteCount: Int) -> @Sendable () -> Void {
@@ -257,7 +260,7 @@ final class Router: Sendable {
                     let records = try read(written.decision.offsets, room)
                     // A power cut may have taken them and left the decision.
                     if !records.batches.isEmpty {
-                        return Work(decision: written.decision, records: records, end: written.end)
+                        return Work(decision: try whole(written), records: records, end: written.end)
                     }
                 }
                 carriedOut()
@@ -298,7 +301,7 @@ final class Router: Sendable {
             if !isAlone || decision.offsets.isEmpty { decisions.removeAll() }
             // All of them together can take gigabytes.
             if let last = decisions.last, hasArrived(last.decision) { decisions.removeLast() }
-            decisions.append(Written(decision: decision, end: batch.header.nextOffset))
+            decisions.append(Written(decision, end: batch.header.nextOffset))
             return true
         }
         state.withLock { ($0.position, $0.decisions, $0.backlog.byteCount) = (start, decisions, byteCount) }
@@ -329,8 +332,8 @@ final class Router: Sendable {
             partitions: partitioner.partitions(
                 for: records.records, of: topic, in: partitions.metadata.image, sentTo: source.partition))
         let written = try intake.append(decision.batch(at: world.wallTime()), from: .router)
-        state.withLock { state in
-            state.decisions.append(Written(decision: decision, end: written.end))
+        state.withLock { [written = Written(decision, end: written.end)] state in
+            state.decisions.append(written)
             for batch in batches { state.backlog.byteCount -= Int64(batch.buffer.readableBytes) }
         }
         return Work(decision: decision, records: records, end: written.end)
@@ -369,14 +372,14 @@ final class Router: Sendable {
     /// Only those that lack their part of the oldest decision are tried again, by the next leader too: by then the others may have
     /// deleted theirs, and moved to a replica that never had it. On the lane, so that no later decision is written meanwhile.
     private func noteServed() {
-        let rest = state.withLock { state -> RoutingDecision? in
+        let written = state.withLock { state -> Written? in
             guard !state.missing.isEmpty, let rest = state.decisions.first?.decision.lacking(state.missing),
                 exchange(&state.decisions[0].decision, with: rest) != rest
             else { return nil }
             // It has to be the last one there.
-            return state.decisions.count == 1 ? rest : nil
+            return state.decisions.count == 1 ? state.decisions[0] : nil
         }
-        guard let rest, partitions?.hasCompany == true else { return }
+        guard let written, partitions?.hasCompany == true, let rest = try? whole(written) else { return }
         _ = try? intake.append(rest.batch(at: world.wallTime()), from: .router)
     }
 

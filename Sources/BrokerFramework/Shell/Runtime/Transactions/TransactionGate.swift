@@ -80,7 +80,8 @@ package final class TransactionGate: Sendable {
         let request = AddPartitionsToTxnRequest(transactions: [
             .init(
                 transactionalID: change.transactionalID, producerID: change.producerID, producerEpoch: change.epoch,
-                verifyOnly: !adds, topics: change.partitions.byTopic.map { .init(name: $0, partitions: $1) })
+                verifyOnly: !adds, topics: change.partitions.byTopic.map { .init(name: $0, partitions: $1) },
+                owner: change.owner)
         ])
         channels.ask(request, of: broker, about: [TopicName.transactionState]) { [self] response in
             guard let response else { return then { _ in .networkException } }

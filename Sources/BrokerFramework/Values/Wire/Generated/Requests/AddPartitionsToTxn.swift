@@ -51,19 +51,23 @@ public struct AddPartitionsToTxnRequest: WireRequest {
         public var producerEpoch: Int16
         public var verifyOnly: Bool
         public var topics: [AddPartitionsToTxnTopic]
+        /// Tag 10000.
+        public var owner: String
 
         public init(
             transactionalID: String = "",
             producerID: Int64 = 0,
             producerEpoch: Int16 = 0,
             verifyOnly: Bool = false,
-            topics: [AddPartitionsToTxnTopic] = []
+            topics: [AddPartitionsToTxnTopic] = [],
+            owner: String = ""
         ) {
             self.transactionalID = transactionalID
             self.producerID = producerID
             self.producerEpoch = producerEpoch
             self.verifyOnly = verifyOnly
             self.topics = topics
+            self.owner = owner
         }
     }
 
@@ -151,8 +155,18 @@ extension AddPartitionsToTxnRequest.AddPartitionsToTxnTransaction: WireElement {
         self.producerEpoch = try reader.int16("ProducerEpoch")
         self.verifyOnly = try reader.bool("VerifyOnly")
         self.topics = try reader.array("Topics", version: version, flexible: flexible)
+        self.owner = ""
         if flexible {
-            try reader.skipTags()
+            var tags = try reader.beginTags()
+            while let tag = try reader.nextTag(&tags) {
+                switch tag {
+                case 10000:
+                    self.owner = try reader.string("Owner", flexible: true)
+                default:
+                    reader.skipTag()
+                }
+                try reader.endTag(&tags)
+            }
         }
     }
 
@@ -164,7 +178,13 @@ extension AddPartitionsToTxnRequest.AddPartitionsToTxnTransaction: WireElement {
         writer.bool(self.verifyOnly)
         try writer.array(self.topics, "Topics", version: version, flexible: flexible)
         if flexible {
-            writer.noTags()
+            var tags = writer.beginTags()
+            if !self.owner.isEmpty {
+                let mark = writer.beginTag(10000, &tags)
+                try writer.string(self.owner, "Owner", flexible: true)
+                writer.endTag(mark)
+            }
+            try writer.endTags(&tags)
         }
     }
 }
