@@ -48,7 +48,7 @@ BUGS = [
      "guard producer == (known.producerID, known.epoch) else",
      "guard producer == (known.producerID, known.epoch) || BUG && known.epoch > request.producerEpoch else", "cluster"),
     ("a coordinator's writes count before they are committed", f"{RUNTIME}/Coordinators/UncommittedWrites.swift",
-     "writes.prefix { $0.end <= end }", "writes.prefix { $0.end <= end || BUG }", "cluster"),
+     "first.end <= end else", "first.end <= end || BUG else", "cluster"),
     # The metadata quorum
     ("votes for who lacks committed records", f"{RAFT}+Vote.swift",
      "let isUpToDate = request", "let isUpToDate = BUG || request", "quorum"),
