@@ -230,11 +230,13 @@ private struct Chosen: RecordFilter {
         let records = try batch(0, 5, producer: 7, attributes: .transactional)
         let marker = try batch(5, 1, producer: 7, attributes: [.transactional, .control])
         func left(
-            of batches: [RecordBatch], now: Timestamp, _ producers: [ProducerState] = [], keepsTombstones: Bool = false
+            of batches: [RecordBatch], now: Timestamp, _ producers: [ProducerState] = [], keepsTombstones: Bool = false,
+            isCopy: Bool = false
         ) throws -> [RecordBatch] {
             var pass = pass(
                 Chosen(kept: []), producers: producers, markers: .init(now: now, horizon: now + 100))
             pass.keepsTombstones = keepsTombstones
+            if isCopy { pass.firstUnseen = 0 }
             for batch in batches { _ = pass.observe(batch) }
             return try batches.compactMap { try pass.left(of: $0).map { try RecordBatch($0) } }
         }
@@ -247,6 +249,7 @@ private struct Chosen: RecordFilter {
         #expect(try left(of: second, now: 9000, keepsTombstones: true).count == 1)
         #expect(try left(of: second, now: 2099).map(\.buffer) == second.map(\.buffer))
         #expect(try left(of: second, now: 2100).isEmpty)
+        #expect(try left(of: [records] + second, now: 5000, isCopy: true).map(\.header.deleteHorizon) == [5100])
         // Of a producer that is remembered the last sign stays: its records, or else its marker.
         #expect(try left(of: [records, marker], now: 3000, [producer(records)]).map(\.header.recordCount) == [0, 1])
         var ended = ProducerState(producerID: 7)

@@ -127,13 +127,13 @@ package struct RewritePass {
     /// The end of a transaction stays for as long as the transaction has batches, and a while longer.
     private mutating func left(ofMarker batch: RecordBatch) -> ByteBuffer? {
         let header = batch.header
-        guard let markers, transactions.remove(header.producerID) == nil, header.producerID >= 0, !mustStay(header)
-        else { return batch.buffer }
+        guard let markers, header.producerID >= 0 else { return batch.buffer }
+        let isSpare = transactions.remove(header.producerID) == nil && !mustStay(header)
         if let horizon = ownHorizon(of: header) {
-            return horizon <= markers.now && !keepsTombstones ? nil : batch.buffer
+            return isSpare && horizon <= markers.now && !keepsTombstones ? nil : batch.buffer
         }
         var records = batch.records
-        guard let kept = try? records.collect() else { return batch.buffer }
+        guard isSpare || header.deleteHorizon != nil, let kept = try? records.collect() else { return batch.buffer }
         return rebuilt(header, kept, markers.horizon) ?? batch.buffer
     }
 

@@ -104,6 +104,8 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         try state.withLock { state throws(KafkaError) in
             try checkPhase()
             try state.shard.checkSpelling(of: key)
+            let owner = state.shard.memory.owner
+            defer { state.shard.memory.owner = owner }
             let result = body(&state.shard, now)
             return (result, carryOut(&state, now))
         }
@@ -140,7 +142,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
         try state.withLockIfAvailable { state throws(KafkaError) in
             try checkPhase()
             result = body(&state.shard, question, now)
-            followUp = carryOut(&state, now)
+            carryOut(&state, now, &followUp)
         }
         return result
     }
@@ -194,7 +196,7 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
             while let write = state.uncommitted.popDecided(below: end) {
                 state.shard.memory.owner = write.owner
                 state.shard.written(write.token, failure, at: now)
-                followUp = carryOut(&state, now, after: consume followUp)
+                carryOut(&state, now, &followUp)
             }
             return followUp
         }
@@ -232,7 +234,9 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
             }
             guard let waiting else { return FollowUp() }
             state.shard = shard
-            return carryOut(&state, now, after: FollowUp(answers: waiting))
+            var followUp = carryOut(&state, now)
+            followUp.answers += waiting
+            return followUp
         }
     }
 
@@ -261,10 +265,13 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
     // MARK: Effects
 
     /// Carries out what the shard asks for, until it asks for nothing more.
-    private func carryOut(_ state: inout State, _ now: CoordinatorTime, after: consuming FollowUp? = nil) -> FollowUp {
-        var followUp = after.take() ?? FollowUp()
-        let owner = state.shard.memory.owner
-        defer { state.shard.memory.owner = owner }
+    private func carryOut(_ state: inout State, _ now: CoordinatorTime) -> FollowUp {
+        var followUp = FollowUp()
+        carryOut(&state, now, &followUp)
+        return followUp
+    }
+
+    private func carryOut(_ state: inout State, _ now: CoordinatorTime, _ followUp: inout FollowUp) {
         while case let effects = state.shard.takeEffects(), !effects.isEmpty {
             for effect in effects {
                 switch effect {
@@ -301,7 +308,6 @@ final class CoordinatorSlot<Shard: CoordinatorShard>: Sendable {
             state.timerCount += 1
             followUp.deadline = (next, state.timerCount)
         }
-        return followUp
     }
 
     /// One batch at a time: the controller's thread may wait to close the slot.
