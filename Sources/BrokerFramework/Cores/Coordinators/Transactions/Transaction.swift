@@ -127,7 +127,7 @@ package struct Transaction: Hashable, Sendable {
         return next
     }
 
-    /// The markers that the partitions are to get. After a load nobody's wait only for those of about their width.
+    /// The markers that the partitions are to get. Without an owner, as after a load, those of about one width share their turns.
     func markers(for id: String) -> TransactionMarkers {
         TransactionMarkers(
             transactionalID: id, producerID: producerID, epoch: epoch, commits: state == .prepareCommit,

@@ -114,7 +114,7 @@ extension TransactionShard {
         }
         var next = transaction.adding(change.partitions, version: change.version, at: now.wall)
         next.connection = max(next.connection, change.connection)
-        // Another broker asks in its own name for all of its clients.
+        // A broker asks in its own name for all of its clients, and Kafka's do not tell for which.
         let owner = change.owner.isEmpty ? transaction.owner : change.owner
         if change.connection == 0, !owner.isEmpty { memory.owner = owner }
         let byteCount = next.byteCount(as: id)

@@ -127,7 +127,8 @@ struct ProducerAppend {
         // new partition, where a later batch may have overtaken the first: producers that live on when a topic is made anew
         // do not recover from a refusal.
         let isNewEpoch = header.producerEpoch != known.epoch
-        let isBehind = !isNewEpoch && known.batches.last != nil && (known.lastSequence &- got) & .max < 1 << 20
+        // Numbers go round: only those that are a little behind are surely late repeats.
+        var isBehind: Bool { !isNewEpoch && known.batches.last != nil && (known.lastSequence &- got) & .max < 1 << 20 }
         if known.epoch < 0 || known.maySkipAhead && !isBehind { return }
         let expected = isNewEpoch ? 0 : RecordBatchHeader.sequence(known.lastSequence, advancedBy: 1)
         guard got == expected else { throw .outOfOrderSequence(header.producerID, expected: expected, got: got) }

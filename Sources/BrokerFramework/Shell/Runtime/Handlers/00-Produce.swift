@@ -129,7 +129,7 @@ struct ProduceHandler: APIHandler {
         if call.eventLoop.inEventLoop { call.holdNext() }
         let change = TransactionChange(
             transactionalID: id, producerID: producer.producerID, epoch: producer.epoch,
-            partitions: Set(asked.map(\.batch.partition)), version: 2, owner: call.owner)
+            partitions: Set(asked.map(\.batch.partition)), version: 2)
         gate.ask(change, adds: call.version >= 12, for: call) { verdict in
             let codes = asked.map { entry -> ErrorCode in
                 // One client has one identity.

@@ -37,7 +37,7 @@ struct TxnOffsetCommitHandler: APIHandler {
         // Also where the transaction is open here: only its coordinator knows whose the producer id is.
         let change = TransactionChange(
             transactionalID: request.transactionalID, producerID: request.producerID, epoch: request.producerEpoch,
-            partitions: [partition.topic], version: 2, owner: call.owner)
+            partitions: [partition.topic], version: 2)
         gate.ask(change, adds: call.version >= 5, for: call) { [self] verdict in
             let code = verdict(partition.topic)
             let rest: @Sendable () -> Void = {

@@ -194,7 +194,8 @@ final class Router: Sendable {
             guard let work = try next(room) else { return }
             // What its leader alone has may be lost with that, and decided in another way then.
             if intake.isAcknowledged(below: work.end) { return try bring(work) }
-            let byteCount = work.records.memoryByteCount + 16 * work.decision.runs.count
+            let byteCount =
+                work.records.memoryByteCount + MemoryLayout<RoutingDecision.Run>.stride * work.decision.runs.count
             let (kept, held) = partitions?.routed.mayKeep(byteCount) == true ? (work, byteCount) : (nil, 0)
             let letGo = hold(held)
             intake.whenAcknowledged(below: work.end, by: .all, within: .max) { [self] error in
@@ -212,14 +213,15 @@ final class Router: Sendable {
         }
     }
 
-    /// Work that is nobody's waits outside of the lane, where who sends next can take it over: others may have left hours of such.
+    /// Work that is nobody's waits outside of the lane, where who sends next can take it over: others may have left much of it.
     private func inTurn(_ work: @escaping @Sendable () -> Void) {
+        guard let threads = partitions?.routers else { return }
         let owner = state.withLock { state in
             if state.owner.isEmpty { state.unowned.append(work) }
             return state.owner
         }
         guard owner.isEmpty else { return lane.inTurn(for: owner, work) }
-        partitions?.routers.run(for: "") { [self] in
+        threads.run(for: "") { [self] in
             state.withLock { exchange(&$0.unowned, with: []) }.forEach(lane.inTurnHere)
         }
     }

@@ -42,11 +42,13 @@ package final class TransactionGate: Sendable {
     package func ask(
         _ change: TransactionChange, adds: Bool, for payer: any Payer, then: @escaping @Sendable (Verdict) -> Void
     ) {
+        var change = change
+        change.owner = payer.owner
         let leader = self.leader(of: change.transactionalID)
         guard leader >= 0 else { return then { _ in .coordinatorNotAvailable } }
         if leader == nodeID { return coordinator.decide(change, adds: adds, for: payer, then: then) }
         let line = CoordinatorPartitioning.partition(of: change.transactionalID, count: Self.mostQuestions)
-        turns.wait(for: "\(leader) \(line) \(payer.owner)") { [self] turn in
+        turns.wait(for: "\(leader) \(line) \(payer.owner)") { [self, change] turn in
             threads.run { [self] in
                 if payer.isAbandoned { return then { _ in .coordinatorNotAvailable } }
                 // Those before it may have waited for a broker that stands still.
