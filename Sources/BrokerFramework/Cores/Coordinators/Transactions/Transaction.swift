@@ -144,7 +144,7 @@ package struct TransactionMarkers: Hashable, Sendable {
     package var commits: Bool
     package var partitions: Set<TopicPartition>
     package var version: Int16
-    /// Whose transaction it is; empty if the coordinator has only loaded it.
+    /// Whose transaction it is; a class of widths if the coordinator has only loaded it.
     package var owner: String
 }
 
