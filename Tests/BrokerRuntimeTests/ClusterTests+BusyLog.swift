@@ -23,8 +23,7 @@ private struct BusyLog {
         brokers = try await cluster.start()
         (storage, busy) = (try #require(cluster.storages[held]), brokers[Int(held) - 1])
         client = try await TestClient(brokers[2])
-        try await client.create("t", on: [1, 2], configs: [("max.message.bytes", "9000000")])
-        while brokers[0].metadata.image.topics["t"] == nil { await Task.yield() }
+        try await brokers.create("t", on: [1, 2], configs: [("max.message.bytes", "9000000")])
         storage.hold("t-0/000", [.write])
         var batch = RecordBatchBuilder()
         batch.append(timestamp: 1, key: nil, value: ByteBuffer(repeating: 7, count: 5 << 20))
@@ -74,7 +73,7 @@ extension ClusterTests {
         try await log.move(to: [1])
         _ = try await log.client.call(DeleteTopicsRequest(topics: [.init(name: "t")], timeoutMs: 10_000), version: 6)
         await log.until { $0 == nil }
-        try await log.client.create("t", on: [held])
+        try await [log.brokers[2]].create("t", on: [held])
         await log.until { $0 != nil }
         log.storage.release()
         let producer = try await TestClient(log.busy)

@@ -70,6 +70,33 @@ struct TestCluster {
     }
 }
 
+extension [Broker] {
+    /// Makes a topic of one partition, and returns when all know of it: as in Kafka, the controller answers before they do.
+    func create(_ topic: String, on replicas: [NodeID], configs: [(String, String)] = []) async throws {
+        try await until { image in replicas.allSatisfy(image.liveBrokers.map(\.id).contains) }
+        let wanted = CreateTopicsRequest.CreatableTopic(
+            name: topic, numPartitions: -1, replicationFactor: -1,
+            assignments: [.init(partitionIndex: 0, brokerIDs: replicas)],
+            configs: configs.map { .init(name: $0.0, value: $0.1) })
+        let response = try await TestClient(self[0]).call(CreateTopicsRequest(topics: [wanted]), version: 7)
+        let made = try #require(response.topics.first)
+        try #require(made.errorCode == .none)
+        try await until { $0.topics[made.topicID] != nil }
+    }
+
+    /// Returns when that holds for the metadata of each, and each has done what follows from it.
+    func until(_ holds: (MetadataImage) -> Bool) async throws {
+        for broker in self {
+            while !holds(broker.metadata.image) {
+                try Task.checkCancellation()
+                await Task.yield()
+            }
+            // The controller's thread shows an image before it tells the partitions.
+            await withCheckedContinuation { done in broker.controller.describeQuorum { _ in done.resume() } }
+        }
+    }
+}
+
 /// One after the other: nodes that get no processor for too long are taken for dead by the others.
 @Suite(.serialized, .timeLimit(.minutes(2)))
 struct ClusterTests {
@@ -190,8 +217,7 @@ struct ClusterTests {
         let (cluster, storage, clock) = (try await TestCluster(), HeldStorage(), TestWorld())
         let others = try await cluster.start()
         let broker = try await cluster.startBroker(4, on: storage, world: clock.world)
-        try await TestClient(broker).create("t", on: [4, 1], configs: [("flush.messages", "2")])
-        while (try? broker.partitions.leading("t", 0)) == nil, !Task.isCancelled { await Task.yield() }
+        try await (others + [broker]).create("t", on: [4, 1], configs: [("flush.messages", "2")])
         let partition = try broker.partitions.leading("t", 0)
         storage.hold("t-0/000")
         // Two segments, so that their flush is several calls.
@@ -210,11 +236,10 @@ struct ClusterTests {
     @Test func `what all in sync have acknowledged is there when the leader's node is gone`() async throws {
         let cluster = try await TestCluster()
         var brokers = try await cluster.start()
-        try await TestClient(brokers[0]).create("t", on: [2, 3, 1])
+        try await brokers.create("t", on: [2, 3, 1])
         func leader() -> Broker? {
             brokers.first { $0.metadata.image.topics["t"]?.partitions.first?.leader == $0.nodeID }
         }
-        while leader() == nil { await Task.yield() }
         var client = try await TestClient(try #require(leader()))
         for number in 0..<20 {
             #expect(try await client.produce(producerBatch(3).build(), to: "t").baseOffset == Int64(number) * 3)
@@ -244,9 +269,8 @@ struct ClusterTests {
     @Test func `a partition that moves takes its records along, and leaves nothing behind`() async throws {
         let brokers = try await TestCluster().start()
         let client = try await TestClient(brokers[0])
-        try await client.create("t", on: [1])
+        try await brokers.create("t", on: [1])
         func partition(_ broker: Broker) -> PartitionImage? { broker.metadata.image.topics["t"]?.partitions.first }
-        while partition(brokers[0]) == nil { await Task.yield() }
         for _ in 0..<20 { #expect(try await client.produce(producerBatch(3).build(), to: "t").errorCode == .none) }
 
         for target: [NodeID] in [[2, 3], [3, 1], [1]] {
@@ -255,7 +279,7 @@ struct ClusterTests {
                     .init(name: "t", partitions: [.init(partitionIndex: 0, replicas: target)])
                 ]), version: 1)
             #expect(answer.responses.first?.partitions.first?.errorCode == ErrorCode.none)
-            while brokers.contains(where: { partition($0)?.replicas != target }) { await Task.yield() }
+            try await brokers.until { $0.topics["t"]?.partitions.first?.replicas == target }
             let leader = try #require(brokers.first { $0.nodeID == target[0] })
             while partition(leader)?.leader != target[0] { await Task.yield() }
             #expect(try await TestClient(leader).fetch("t", offset: 0).values.count == 60)
@@ -288,11 +312,10 @@ struct ClusterTests {
         let brokers = try await TestCluster().start()
         let client = try await TestClient(brokers[0])
         let configs = ["leader", "follower"].map { ("\($0).replication.throttled.replicas", "*") }
-        try await client.create("t", on: [1], configs: configs)
+        try await brokers.create("t", on: [1], configs: configs)
         let rates: [(String, String?)] = ["leader", "follower"].map { ("\($0).replication.throttled.rate", "1000000") }
         _ = try await client.alter(.broker, "", rates)
         func partition() -> PartitionImage? { brokers[1].metadata.image.topics["t"]?.partitions.first }
-        while partition() == nil || brokers[0].metadata.image.topics["t"] == nil { await Task.yield() }
         var batch = RecordBatchBuilder()
         batch.append(timestamp: 1, key: nil, value: ByteBuffer(repeating: 7, count: 500_000))
         for _ in 0..<6 { #expect(try await client.produce(batch.build(), to: "t").errorCode == .none) }

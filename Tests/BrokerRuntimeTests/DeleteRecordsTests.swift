@@ -64,8 +64,7 @@ struct DeleteRecordsTests {
         async let starting = cluster.start(2)
         let brokers = try await [cluster.start(1), starting]
         let (client, disk) = (try await TestClient(brokers[0]), try #require(cluster.storages[1]))
-        while brokers.contains(where: { $0.metadata.image.liveBrokers.count < 2 }) { await Task.yield() }
-        try await client.create("t", on: [1, 2])
+        try await brokers.create("t", on: [1, 2])
         _ = try await client.produce(producerBatch(4).build(), to: "t", acks: -1)
         // As far as a request comes that loses its leader.
         _ = try brokers[0].partitions.leading("t", 0).deleteRecords(before: 3)

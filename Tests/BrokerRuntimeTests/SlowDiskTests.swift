@@ -284,10 +284,9 @@ struct SlowDiskTests {
         async let starting = cluster.start(2)
         let brokers = try await [cluster.start(1), starting]
         let hold = DispatchSemaphore(value: 0)
-        let client = try await TestClient(brokers[0])
-        while brokers[0].metadata.image.liveBrokers.count < 2 { await Task.yield() }
+        try await brokers.until { $0.liveBrokers.count == 2 }
         brokers[1].parts.threads.workers.run { hold.wait() }
-        try await client.create("t", on: [1, 2])
+        try await brokers.create("t", on: [1, 2])
         while brokers[1].partitions.all.isEmpty, !Task.isCancelled { await Task.yield() }
         hold.signal()
         for broker in brokers { await broker.stop() }
@@ -301,8 +300,8 @@ struct SlowDiskTests {
         async let starting = cluster.start(2)
         let brokers = try await [cluster.start(1), starting]
         let (client, disk) = (try await TestClient(brokers[0]), try #require(cluster.storages[2]))
-        while brokers.contains(where: { $0.metadata.image.liveBrokers.count < 2 }) { await Task.yield() }
-        try await client.create("t", on: [1], configs: [config])
+        try await brokers.until { $0.liveBrokers.count == 2 }
+        try await brokers.create("t", on: [1], configs: [config])
         _ = try await brokers[0].produce(to: "t", partition: 0, key: "k", value: "v")
         if isDeleted { _ = try brokers[0].partitions.leading("t", 0).deleteRecords(before: 1) }
         disk.hold(path)

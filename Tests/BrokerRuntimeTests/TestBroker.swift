@@ -78,16 +78,6 @@ extension TestClient {
         return try #require(response.topics.first)
     }
 
-    /// With one partition, on these brokers.
-    func create(_ topic: String, on brokers: [NodeID], configs: [(String, String)] = []) async throws {
-        let wanted = CreateTopicsRequest.CreatableTopic(
-            name: topic, numPartitions: -1, replicationFactor: -1,
-            assignments: [.init(partitionIndex: 0, brokerIDs: brokers)],
-            configs: configs.map { .init(name: $0.0, value: $0.1) })
-        let response = try await call(CreateTopicsRequest(topics: [wanted]), version: 7)
-        #expect(response.topics.map(\.errorCode) == [.none])
-    }
-
     /// Sets configs, and deletes those without a value.
     func alter(
         _ kind: ConfigResource.Kind, _ name: String, _ configs: [(String, String?)]
