@@ -34,6 +34,14 @@ struct ClientQuotasImageTests {
         #expect(image.quotas.quota(.consumerByteRate, user: "u", clientID: "c") == nil)
     }
 
+    @Test func `client ids that are one text in two spellings have a quota and a meter each`() throws {
+        let ids = ["\u{E9}", "e\u{301}"]
+        let quotas = try image(zip(ids, [1.0, 2.0]).map { (ClientQuotaEntity(clientID: .exactly($0)), $1) }).quotas
+        let found = ids.map { quotas.quota(kind, user: "u", clientID: $0) }
+        #expect(found.map(\.?.value) == [1, 2])
+        #expect(found[0]?.sharers.hashValue != found[1]?.sharers.hashValue)
+    }
+
     @Test func `who is measured together is who the quota is shared by`() throws {
         let expected: [(level: Int, sharers: ClientQuotaEntity, isNamed: Bool)] = [
             (0, Self.levels[0], true), (1, Self.levels[0], false), (2, Self.levels[2], true),

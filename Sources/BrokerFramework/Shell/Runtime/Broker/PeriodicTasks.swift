@@ -1,6 +1,7 @@
 import BrokerCommitLog
 import BrokerMetadata
 import BrokerModel
+import BrokerPrimitives
 import BrokerWorld
 import Logging
 import Synchronization
@@ -205,8 +206,9 @@ final class PeriodicTasks: Sendable {
     }
 
     private func cleaningFailed(_ partition: TopicPartition, _ error: any Error) {
-        // The topic was deleted meanwhile, or the broker is ending.
-        if case LogError.closed = error { return }
+        // The topic was deleted meanwhile, another broker leads it, or this one is ending.
+        let code = (error as? LogError)?.code ?? (error as? PartitionError)?.code
+        if code == .notLeaderOrFollower || code == .unknownTopicOrPartition { return }
         logger.error("cleaning failed", metadata: ["partition": "\(partition)", "error": "\(error)"])
     }
 }

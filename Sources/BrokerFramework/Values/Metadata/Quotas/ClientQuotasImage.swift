@@ -25,9 +25,8 @@ public struct ClientQuotasImage: Sendable {
         let old = all[entity]
         var quotas = old ?? [:]
         quotas[record.key] = record.remove ? nil : record.value
-        // As it was first spelled; each record repeats the names.
-        let known = all.index(forKey: entity).map { all[$0].key } ?? entity
-        let size = [known.user, known.clientID].reduce(256) { $0 + ($1?.text?.utf8.count ?? 0) }
+        // Each record repeats the names.
+        let size = [entity.user, entity.clientID].reduce(256) { $0 + ($1?.text?.utf8.count ?? 0) }
         let growth = quotas.count - (old?.count ?? 0)
         byteCount += size * growth
         keys[record.key, default: 0] += growth

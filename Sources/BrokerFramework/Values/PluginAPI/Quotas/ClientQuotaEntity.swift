@@ -21,6 +21,18 @@ public struct ClientQuotaEntity: Hashable, Sendable {
             case .anyOther: nil
             }
         }
+
+        /// Byte by byte, as in Kafka: Unicode's equivalent spellings are different names.
+        public static func == (left: Name, right: Name) -> Bool {
+            guard let left = left.text, let right = right.text else { return left.text == right.text }
+            return left.utf8.elementsEqual(right.utf8)
+        }
+
+        public func hash(into hasher: inout Hasher) {
+            var text = text ?? ""
+            text.withUTF8 { hasher.combine(bytes: UnsafeRawBufferPointer($0)) }
+            hasher.combine(text.utf8.count)
+        }
     }
 
     public var user: Name?
@@ -57,16 +69,10 @@ public struct ClientQuotaEntity: Hashable, Sendable {
 }
 
 extension ClientQuotaEntity: Comparable {
-    public static func < (left: Self, right: Self) -> Bool { left.order.lexicographicallyPrecedes(right.order) }
-
-    private var order: [String] {
-        // Nothing, then everyone else, then names.
-        Dimension.allCases.map { dimension in
-            switch self[dimension] {
-            case nil: ""
-            case .anyOther: "0"
-            case .exactly(let name): "1\(name)"
-            }
-        }
+    public static func < (left: Self, right: Self) -> Bool {
+        left.order.lexicographicallyPrecedes(right.order) { $0.utf8.lexicographicallyPrecedes($1.utf8) }
     }
+
+    /// Nothing, then everyone else, then names.
+    private var order: [String] { Dimension.allCases.map { self[$0].map { $0.text.map { "1" + $0 } ?? "0" } ?? "" } }
 }
