@@ -22,7 +22,7 @@ struct BrokerLifeTests {
         _ command: Command, _ cluster: inout Cluster
     ) throws -> Command.Response {
         try cluster.decide { controller, generator in
-            command.decide(DecisionInput(controller, .broker), using: &generator)
+            controller.decide(command, for: .broker, using: SeededChance(seed: generator.next()))
         }
     }
 

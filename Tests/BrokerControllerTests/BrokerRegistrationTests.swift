@@ -117,8 +117,8 @@ struct BrokerRegistrationTests {
         var cluster = try Cluster(brokers: 1)
         let blocks = try (0..<5).map { _ in
             try cluster.decide { controller, random in
-                AllocateProducerIdsRequest(brokerID: 1, brokerEpoch: 2).decide(
-                    DecisionInput(controller, .broker), using: &random)
+                controller.decide(
+                    AllocateProducerIdsRequest(brokerID: 1, brokerEpoch: 2), for: .broker, using: random)
             }
         }
         let size = ProducerID(blocks[0].producerIDLen)
@@ -130,8 +130,8 @@ struct BrokerRegistrationTests {
         var cluster = try Cluster(brokers: 1)
         try cluster.commit([.producerIDs(ProducerIdsRecord(brokerID: 1, brokerEpoch: 2, nextProducerID: .max - 1))])
         let answer = try cluster.decide { controller, random in
-            AllocateProducerIdsRequest(brokerID: 1, brokerEpoch: 2).decide(
-                DecisionInput(controller, .broker), using: &random)
+            controller.decide(
+                AllocateProducerIdsRequest(brokerID: 1, brokerEpoch: 2), for: .broker, using: random)
         }
         #expect(answer.errorCode == .unknownServerError && cluster.controller.image.nextProducerID == .max - 1)
     }

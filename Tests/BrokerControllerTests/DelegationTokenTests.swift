@@ -40,7 +40,7 @@ struct DelegationTokenTests {
                 client: RequestContext(principal: "User:\(user)", host: "", listener: "", clientID: nil),
                 rights: .asked { allowed.contains($0) }
             ) { _, _ in nil }
-            return try cluster.decide { request.decide(DecisionInput($0, context), using: &$1) }
+            return try cluster.decide { $0.decide(request, for: context, using: SeededChance(seed: $1.next())) }
         }
     }
 

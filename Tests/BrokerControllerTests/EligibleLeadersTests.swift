@@ -296,7 +296,7 @@ struct EligibleLeadersTests {
             var request = BrokerRegistrationRequest(brokerID: broker, incarnationID: id(900))
             request.logs = [RecoveredLog(try cluster.topic("t").id, 0, ends: [LogEnd(epoch: 0, offset: end)])]
             _ = try cluster.decide { controller, random in
-                request.decide(DecisionInput(controller, .broker), using: &random)
+                controller.decide(request, for: .broker, using: SeededChance(seed: random.next()))
             }
         }
         #expect(try partition(cluster).leader == 3)

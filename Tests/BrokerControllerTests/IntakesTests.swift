@@ -82,7 +82,7 @@ struct IntakesTests {
         ])
         var decided: [MetadataRecord] = []
         _ = try cluster.decide { controller, generator in
-            let decision = request.decide(DecisionInput(controller, .broker), using: &generator)
+            let decision = controller.decide(request, for: .broker, using: SeededChance(seed: generator.next()))
             decided = decision.records
             return decision
         }

@@ -350,7 +350,7 @@ private struct Unjudged: ControllerCommand {
 
     func response(to error: KafkaError, version: Int16) -> UnregisterBrokerResponse { .init(errorCode: error.code) }
 
-    func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+    func decide(_ input: inout DecisionInput) -> Decision<Response> {
         Decision(records: [record], reply: .init())
     }
 }

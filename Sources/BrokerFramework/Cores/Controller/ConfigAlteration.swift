@@ -35,7 +35,7 @@ extension ConfigAlteration {
         alterations.reduce(0) { image.config(of: $1.resource).values.reduce($0) { $0 + $1.utf8.count } }
     }
 
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+    package func decide(_ input: inout DecisionInput) -> Decision<Response> {
         input.controller.alterConfigs(self, for: input.context, judge: input.judge)
     }
 

@@ -69,24 +69,22 @@ extension CreateAclsRequest: ClusterAlteration {
     }
 
     /// Decides which ACLs are new. What is there already is answered like what is created.
-    package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        guard input.controller.settings.keepsAcls else { return refused(input.context, with: .noAcls) }
+    package func alter(_ input: inout DecisionInput) throws(KafkaError) -> Decision<Response> {
+        guard input.controller.settings.keepsAcls else { throw .noAcls }
         var decision = Decision(reply: CreateAclsResponse())
         var seen: Set<AccessControlEntry> = []
         for creation in creations {
             do throws(KafkaError) {
                 let entry = try AccessControlEntry(creation)
                 if !input.controller.image.acls.contains(entry), seen.insert(entry).inserted {
-                    decision.records.append(.accessControlEntry(.init(entry, id: .random(using: &random))))
+                    decision.records.append(.accessControlEntry(.init(entry, id: .random(using: &input.generator))))
                 }
                 decision.reply.results.append(.init(errorMessage: nil))
             } catch {
                 decision.reply.results.append(.init(errorCode: error.code, errorMessage: error.message))
             }
         }
-        guard decision.records.count <= Controller.maximumAclsPerRequest else {
-            return refused(input.context, with: .tooManyAcls)
-        }
+        guard decision.records.count <= Controller.maximumAclsPerRequest else { throw .tooManyAcls }
         return decision
     }
 
@@ -105,8 +103,8 @@ extension DeleteAclsRequest: ClusterAlteration {
     }
 
     /// Decides which ACLs go: those that each filter means.
-    package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        guard input.controller.settings.keepsAcls else { return refused(input.context, with: .noAcls) }
+    package func alter(_ input: inout DecisionInput) throws(KafkaError) -> Decision<Response> {
+        guard input.controller.settings.keepsAcls else { throw .noAcls }
         var decision = Decision(reply: DeleteAclsResponse())
         var deleted: Set<AccessControlEntry> = []
         var (matchCount, lookCount) = (0, 0)
@@ -141,7 +139,7 @@ extension DeleteAclsRequest: ClusterAlteration {
             matchCount += result.matchingAcls.count
             // The quorum waits meanwhile.
             guard matchCount <= Controller.maximumAclsPerRequest, lookCount <= all.count + 1_000_000 else {
-                return refused(input.context, with: .tooManyAcls)
+                throw .tooManyAcls
             }
             decision.reply.filterResults.append(result)
         }

@@ -84,7 +84,5 @@ extension AlterPartitionRequest.PartitionData {
 }
 
 extension AlterPartitionRequest: ControllerCommand {
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        input.controller.alterPartition(self)
-    }
+    package func decide(_ input: inout DecisionInput) -> Decision<Response> { input.controller.alterPartition(self) }
 }

@@ -1,6 +1,6 @@
 package import BrokerMetadata
 package import BrokerModel
-import BrokerPrimitives
+package import BrokerPrimitives
 package import BrokerWire
 
 /// How brokers come and go.
@@ -176,7 +176,7 @@ extension BrokerRegistrationRequest: ControllerCommand {
         }
     }
 
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+    package func decide(_ input: inout DecisionInput) throws(KafkaError) -> Decision<Response> {
         let known = input.controller.image.brokers[brokerID]
         if let known, known.incarnation == incarnationID {
             // Asked for again, since the answer did not arrive, or to tell more.
@@ -188,9 +188,7 @@ extension BrokerRegistrationRequest: ControllerCommand {
             }
             return Decision(records: records, reply: BrokerRegistrationResponse(brokerEpoch: known.epoch))
         }
-        if let refusal = input.controller.refusal(of: self, isLocal: input.context.isLocal) {
-            return Decision(reply: BrokerRegistrationResponse(errorCode: refusal))
-        }
+        if let code = input.controller.refusal(of: self, isLocal: input.context.isLocal) { throw KafkaError(code) }
         let registration = input.controller.register(
             BrokerImage(self), nextOffset: input.controller.image.offset + 1,
             recovered: input.controller.recovered(by: self),
@@ -214,9 +212,7 @@ extension BrokerImage {
 }
 
 extension BrokerHeartbeatRequest: ControllerCommand {
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        input.controller.heartbeat(self)
-    }
+    package func decide(_ input: inout DecisionInput) -> Decision<Response> { input.controller.heartbeat(self) }
 
     package func sender(in image: MetadataImage) -> NodeID? {
         image.brokers[brokerID]?.epoch == brokerEpoch && !wantShutDown ? brokerID : nil

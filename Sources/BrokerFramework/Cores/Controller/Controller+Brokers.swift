@@ -1,6 +1,6 @@
 import BrokerMetadata
 import BrokerModel
-import BrokerPrimitives
+package import BrokerPrimitives
 package import BrokerWire
 
 extension Controller {
@@ -58,13 +58,11 @@ extension Controller {
 }
 
 extension AllocateProducerIdsRequest: ControllerCommand {
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        guard input.controller.image.brokers[brokerID] != nil else {
-            return Decision(reply: AllocateProducerIdsResponse(errorCode: .staleBrokerEpoch))
-        }
+    package func decide(_ input: inout DecisionInput) throws(KafkaError) -> Decision<Response> {
+        guard input.controller.image.brokers[brokerID] != nil else { throw KafkaError(.staleBrokerEpoch) }
         let (first, count) = (input.controller.image.nextProducerID, Controller.producerIDBlockSize)
         let (next, isBeyond) = first.addingReportingOverflow(ProducerID(count))
-        guard !isBeyond else { return Decision(reply: Response(errorCode: .unknownServerError)) }
+        guard !isBeyond else { throw KafkaError(.unknownServerError) }
         let record = ProducerIdsRecord(brokerID: brokerID, brokerEpoch: brokerEpoch, nextProducerID: next)
         return Decision(
             records: [.producerIDs(record)], reply: Response(producerIDStart: first, producerIDLen: Int32(count)))
@@ -72,7 +70,5 @@ extension AllocateProducerIdsRequest: ControllerCommand {
 }
 
 extension UnregisterBrokerRequest: ClusterAlteration {
-    package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        input.controller.unregister(self)
-    }
+    package func alter(_ input: inout DecisionInput) -> Decision<Response> { input.controller.unregister(self) }
 }

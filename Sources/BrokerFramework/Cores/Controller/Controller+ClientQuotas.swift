@@ -91,8 +91,8 @@ extension Controller {
 extension AlterClientQuotasRequest: ControllerRequest {
     package func actions(in image: MetadataImage) -> [AuthorizableAction] { [.cluster(.alterConfigs)] }
 
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        guard input.context.rights.allows(.cluster(.alterConfigs)) else { return refused(input.context) }
+    package func decide(_ input: inout DecisionInput) throws(KafkaError) -> Decision<Response> {
+        guard input.context.rights.allows(.cluster(.alterConfigs)) else { throw .noRight }
         return input.controller.alterClientQuotas(self)
     }
 

@@ -105,8 +105,8 @@ extension CreatePartitionsRequest: ControllerRequest {
 
     package func actions(in image: MetadataImage) -> [AuthorizableAction] { topics.map { .topic(.alter, $0.name) } }
 
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        input.controller.createPartitions(self, for: input.context, judge: input.judge, generator: &random)
+    package func decide(_ input: inout DecisionInput) -> Decision<Response> {
+        input.controller.createPartitions(self, for: input.context, judge: input.judge, generator: &input.generator)
     }
 
     package func response(to error: KafkaError, version: Int16) -> CreatePartitionsResponse {

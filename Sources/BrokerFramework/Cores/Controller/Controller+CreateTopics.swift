@@ -225,7 +225,7 @@ extension CreateTopicsRequest: ControllerRequest {
         [.cluster(.create)] + topics.flatMap { [.topic(.create, $0.name), .topic(.describeConfigs, $0.name)] }
     }
 
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+    package func decide(_ input: inout DecisionInput) -> Decision<Response> {
         let rights = input.context.rights
         func isAllowed(_ topic: CreatableTopic) -> Bool {
             rights.allows(.cluster(.create)) || rights.allows(.topic(.create, topic.name))
@@ -233,7 +233,7 @@ extension CreateTopicsRequest: ControllerRequest {
         var allowed = self
         allowed.topics.removeAll { !isAllowed($0) }
         var decision = input.controller.createTopics(
-            allowed, for: input.context, judge: input.judge, generator: &random)
+            allowed, for: input.context, judge: input.judge, generator: &input.generator)
         decision.reply.topics += topics.filter { !isAllowed($0) }.map {
             .init(name: $0.name, errorCode: .topicAuthorizationFailed, errorMessage: "Not authorized.")
         }

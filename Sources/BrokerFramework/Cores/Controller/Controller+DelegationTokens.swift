@@ -139,38 +139,32 @@ extension CreateDelegationTokenRequest: TokenChange {
         ["a delegation token of \((owner ?? "its requester").excerpt)"]
     }
 
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        do throws(KafkaError) {
-            return try input.controller.createToken(self, for: input.context, using: &random)
-        } catch { return refused(input.context, with: error) }
+    package func decide(_ input: inout DecisionInput) throws(KafkaError) -> Decision<Response> {
+        try input.controller.createToken(self, for: input.context, using: &input.generator)
     }
 }
 
 extension RenewDelegationTokenRequest: TokenChange {
     /// Lets a token be good for another while.
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        do throws(KafkaError) {
-            let token = try input.controller.token(with: hmac, for: input.context)
-            let usual = input.controller.usualTokenPeriod
-            let period = renewPeriodMs > 0 ? min(usual, renewPeriodMs) : usual
-            let renewed = token.ending(at: input.controller.settings.wallTime() + period)
-            return Decision(
-                records: [.delegationToken(renewed)], reply: Response(expiryTimestampMs: renewed.expirationTimestamp))
-        } catch { return refused(input.context, with: error) }
+    package func decide(_ input: inout DecisionInput) throws(KafkaError) -> Decision<Response> {
+        let token = try input.controller.token(with: hmac, for: input.context)
+        let usual = input.controller.usualTokenPeriod
+        let period = renewPeriodMs > 0 ? min(usual, renewPeriodMs) : usual
+        let renewed = token.ending(at: input.controller.settings.wallTime() + period)
+        return Decision(
+            records: [.delegationToken(renewed)], reply: Response(expiryTimestampMs: renewed.expirationTimestamp))
     }
 }
 
 extension ExpireDelegationTokenRequest: TokenChange {
     /// Lets a token end earlier; at once if the period is negative.
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        do throws(KafkaError) {
-            let token = try input.controller.token(with: hmac, for: input.context, mayBeOver: expiryTimePeriodMs < 0)
-            guard expiryTimePeriodMs >= 0 else {
-                return Decision(records: [token.removal], reply: Response(expiryTimestampMs: expiryTimePeriodMs))
-            }
-            let changed = token.ending(at: input.controller.settings.wallTime() + expiryTimePeriodMs)
-            return Decision(
-                records: [.delegationToken(changed)], reply: Response(expiryTimestampMs: changed.expirationTimestamp))
-        } catch { return refused(input.context, with: error) }
+    package func decide(_ input: inout DecisionInput) throws(KafkaError) -> Decision<Response> {
+        let token = try input.controller.token(with: hmac, for: input.context, mayBeOver: expiryTimePeriodMs < 0)
+        guard expiryTimePeriodMs >= 0 else {
+            return Decision(records: [token.removal], reply: Response(expiryTimestampMs: expiryTimePeriodMs))
+        }
+        let changed = token.ending(at: input.controller.settings.wallTime() + expiryTimePeriodMs)
+        return Decision(
+            records: [.delegationToken(changed)], reply: Response(expiryTimestampMs: changed.expirationTimestamp))
     }
 }

@@ -81,7 +81,7 @@ extension DeleteTopicsRequest: ControllerRequest {
         return names.flatMap { [.topic(.delete, $0), .topic(.describe, $0)] }
     }
 
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+    package func decide(_ input: inout DecisionInput) -> Decision<Response> {
         input.controller.deleteTopics(self, for: input.context)
     }
 

@@ -66,15 +66,12 @@ extension AssignReplicasToDirsRequest: ControllerCommand {
         self.init(brokerID: id, brokerEpoch: broker.epoch, directories: [DirectoryData(id: present, topics: topics)])
     }
 
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        guard let broker = input.controller.image.brokers[brokerID], broker.epoch == brokerEpoch else {
-            return Decision(reply: AssignReplicasToDirsResponse(errorCode: .staleBrokerEpoch))
-        }
+    package func decide(_ input: inout DecisionInput) throws(KafkaError) -> Decision<Response> {
+        let image = input.controller.image
+        guard image.brokers[brokerID]?.epoch == brokerEpoch else { throw KafkaError(.staleBrokerEpoch) }
         var records: [MetadataRecord] = []
         func assign(_ number: PartitionIndex, of topic: TopicID, to directory: KafkaUUID) -> ErrorCode {
-            guard let partition = input.controller.image.topics.partition(number, of: topic) else {
-                return .unknownTopicOrPartition
-            }
+            guard let partition = image.topics.partition(number, of: topic) else { return .unknownTopicOrPartition }
             guard let index = partition.replicas.firstIndex(of: brokerID) else { return .notLeaderOrFollower }
             var places = partition.directories
             if places.count != partition.replicas.count {
@@ -101,12 +98,10 @@ extension AssignReplicasToDirsRequest: ControllerCommand {
 }
 
 extension ControllerRegistrationRequest: ControllerCommand {
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+    package func decide(_ input: inout DecisionInput) throws(KafkaError) -> Decision<Response> {
         // 3.7-IV0 brought the record; nodes that are older could not read on.
         guard input.controller.image.features["metadata.version"] ?? 0 >= 15 else {
-            let error = KafkaError(
-                .unsupportedVersion, "Controllers register with metadata.version 15 (3.7-IV0) and later.")
-            return Decision(reply: response(to: error, version: input.context.version))
+            throw KafkaError(.unsupportedVersion, "Controllers register with metadata.version 15 (3.7-IV0) and later.")
         }
         let record = RegisterControllerRecord(
             controllerID: controllerID, incarnationID: incarnationID, zkMigrationReady: zkMigrationReady,

@@ -130,9 +130,7 @@ extension Controller {
 }
 
 extension ElectLeadersRequest: ClusterAlteration {
-    package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        input.controller.electLeaders(self)
-    }
+    package func alter(_ input: inout DecisionInput) -> Decision<Response> { input.controller.electLeaders(self) }
 
     package func response(to error: KafkaError, version: Int16) -> ElectLeadersResponse {
         ElectLeadersResponse(

@@ -108,7 +108,7 @@ extension Controller {
 }
 
 extension UpdateFeaturesRequest: ClusterAlteration {
-    package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+    package func alter(_ input: inout DecisionInput) -> Decision<Response> {
         input.controller.updateFeatures(self, version: input.context.version, supported: BrokerFeatures.supported)
     }
 }

@@ -81,7 +81,7 @@ extension Controller {
 }
 
 extension AlterPartitionReassignmentsRequest: ClusterAlteration {
-    package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+    package func alter(_ input: inout DecisionInput) -> Decision<Response> {
         input.controller.alterPartitionReassignments(self)
     }
 }

@@ -94,7 +94,7 @@ extension AlterUserScramCredentialsRequest: ClusterAlteration {
 
     package func subjects(in image: MetadataImage) -> [String] { users.map { "user \($0.excerpt)" } }
 
-    package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+    package func alter(_ input: inout DecisionInput) -> Decision<Response> {
         input.controller.alterScramCredentials(self)
     }
 

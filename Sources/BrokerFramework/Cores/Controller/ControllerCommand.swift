@@ -7,7 +7,9 @@ package import BrokerWire
 /// A change of the cluster's metadata as a value, which can go to wherever it is decided.
 package protocol ControllerCommand: WireRequest {
     /// Decides it. May be called again with the same command, when the judge has answered or the metadata is another.
-    func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response>
+    ///
+    /// - Throws: why nothing of it is done.
+    func decide(_ input: inout DecisionInput) throws(KafkaError) -> Decision<Response>
 
     /// The broker that shows by this that it is there; nil if none does.
     func sender(in image: MetadataImage) -> NodeID?
@@ -65,25 +67,20 @@ extension ControllerRequest {
     package func subjects(in image: MetadataImage) -> [String] {
         actions(in: image).map { "\($0.resource) \($0.name.excerpt)" }
     }
-
-    /// The decision where nothing of it is done: as a rule, since the asker has no right to.
-    func refused(_ context: ControllerRequestContext, with error: KafkaError = .noRight) -> Decision<Response> {
-        Decision(reply: response(to: error, version: context.version))
-    }
 }
 
 /// A request that is refused as a whole unless the asker may alter the cluster.
 package protocol ClusterAlteration: ControllerRequest {
     /// Decides it for who may.
-    func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response>
+    func alter(_ input: inout DecisionInput) throws(KafkaError) -> Decision<Response>
 }
 
 extension ClusterAlteration {
     package func actions(in image: MetadataImage) -> [AuthorizableAction] { [.cluster(.alter)] }
 
-    package func decide(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
-        guard input.context.rights.allows(.cluster(.alter)) else { return refused(input.context) }
-        return alter(input, using: &random)
+    package func decide(_ input: inout DecisionInput) throws(KafkaError) -> Decision<Response> {
+        guard input.context.rights.allows(.cluster(.alter)) else { throw .noRight }
+        return try alter(&input)
     }
 }
 
@@ -93,11 +90,18 @@ package struct DecisionInput {
     var context: ControllerRequestContext
     /// What is asked about each topic that could change; nil where nobody is.
     var judge: TopicJudge?
+    var generator: any RandomNumberGenerator
+}
 
-    package init(_ controller: Controller, _ context: ControllerRequestContext, judge: TopicJudge? = nil) {
-        self.controller = controller
-        self.context = context
-        self.judge = judge
+extension Controller {
+    package func decide<Command: ControllerCommand>(
+        _ command: Command, for context: ControllerRequestContext, judge: TopicJudge? = nil,
+        using generator: some RandomNumberGenerator
+    ) -> Decision<Command.Response> {
+        var input = DecisionInput(controller: self, context: context, judge: judge, generator: generator)
+        do { return try command.decide(&input) } catch {
+            return Decision(reply: command.response(to: error, version: context.version))
+        }
     }
 }
 

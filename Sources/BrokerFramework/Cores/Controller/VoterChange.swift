@@ -54,7 +54,7 @@ package protocol VoterChange: ClusterAlteration {
 }
 
 extension VoterChange {
-    package func alter(_ input: DecisionInput, using random: inout some RandomNumberGenerator) -> Decision<Response> {
+    package func alter(_ input: inout DecisionInput) -> Decision<Response> {
         Decision(reply: response(to: KafkaError(.none), version: input.context.version))
     }
 }

@@ -112,9 +112,8 @@ package final class ControllerDriver: Sendable {
     func refusal<Request: ControllerRequest>(
         of request: Request, for context: ControllerRequestContext, _ image: MetadataImage
     ) -> Request.Response? {
-        var generator = world.generator
-        let decision = request.decide(
-            DecisionInput(Controller(image: image, settings: settings), context), using: &generator)
+        let controller = Controller(image: image, settings: settings)
+        let decision = controller.decide(request, for: context, using: world.generator)
         return decision.records.isEmpty ? decision.reply : nil
     }
 

@@ -380,14 +380,15 @@ final class QuorumController {
         let isJudged = context.client != nil && !policyReview.isEmpty
         let decide: @Sendable () -> (Decision<Command.Response>, [TopicChange]) = {
             [world, controller = active.controller] in
-            var (generator, unjudged) = (world.generator, [TopicChange]())
+            var unjudged: [TopicChange] = []
             let judge: TopicJudge = { change in
                 if let refusal = verdicts.byChange[change] { return refusal }
                 unjudged.append(change)
                 return KafkaError(.requestTimedOut, "The topic policies have not judged this yet.")
             }
-            let input = DecisionInput(controller, context, judge: isJudged ? judge : nil)
-            return (command.decide(input, using: &generator), unjudged)
+            let decision = controller.decide(
+                command, for: context, judge: isJudged ? judge : nil, using: world.generator)
+            return (decision, unjudged)
         }
         guard context.isLarge else {
             return conclude(command, decide(), context, verdicts, then)
