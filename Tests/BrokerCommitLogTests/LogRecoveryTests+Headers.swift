@@ -47,6 +47,31 @@ extension LogRecoveryTests {
         #expect(try reopen(clean: false, recoveryPoint: recoveryPoint).gap == nil)
     }
 
+    @Test func `F: an index that points into a batch is not taken for damage`() throws {
+        _ = try written()
+        var entries = ByteBuffer()
+        for number: Int32 in [1, 7] { entries.writeInteger(number) }
+        try storage.file(path(0, .offsetIndex)).overwrite(with: entries)
+        #expect(try reopen(clean: true).header(from: 3)?.baseOffset == 2)
+    }
+
+    @Test(arguments: [[10, 20, 30], [10, 30, 20]] as [[Timestamp]], [true, false])
+    func `F: an index that has lost its end makes no record older`(times: [Timestamp], isZeroed: Bool) throws {
+        // Of one that was cut off only the last batches can tell.
+        guard isZeroed || times.last == 30 else { return }
+        var configuration = LogConfiguration()
+        configuration.indexIntervalBytes = 0
+        let log = try open(storage, configuration)
+        for time in [1] + times { try log.append(batch(timestamp: time)) }
+        try log.roll(now: 0)
+        try log.close(now: 0)
+        var index = try #require(try storage.readWhole(path(0, .timeIndex)))
+        index.moveWriterIndex(to: 12)
+        if isZeroed { index.writeRepeatingByte(0, count: 24) }
+        try storage.file(path(0, .timeIndex)).overwrite(with: index)
+        #expect(try reopen(clean: true, recoveryPoint: 4).segments().first?.largestTimestamp == 30)
+    }
+
     @Test func `F: an index that points too far hides no record`() throws {
         _ = try written()
         let size = try Int32(reopen(clean: true).segments()[0].size / 3)

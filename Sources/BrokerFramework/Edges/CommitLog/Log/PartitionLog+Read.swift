@@ -164,14 +164,15 @@ extension PartitionLog {
         _ offset: Offset, in file: any StorageFile, from hint: Int, limit: Int, damage: [DamagedRange]
     ) throws(LogError) -> (position: Int, end: Int)? {
         var scanner = BatchScanner(file, from: hint, limit: limit)
-        while let (header, position) = try nextBatch(&scanner, past: damage, for: offset) {
-            // An index has no checksum, and a wrong entry would hide the records in between.
-            if position == hint, hint > 0, header.baseOffset > offset {
-                return try locate(offset, in: file, from: 0, limit: limit, damage: damage)
+        do {
+            while true {
+                guard let (header, position) = try nextBatch(&scanner, past: damage, for: offset) else { return nil }
+                if position == hint, hint > 0, header.baseOffset > offset { break }
+                if header.lastOffset >= offset { return (position, position + header.totalByteCount) }
             }
-            if header.lastOffset >= offset { return (position, position + header.totalByteCount) }
-        }
-        return nil
+        } catch { guard hint > 0, scanner.position == hint else { throw error } }
+        // An index has no checksum: a wrong entry would hide the records in between, or pass for damage.
+        return try locate(offset, in: file, from: 0, limit: limit, damage: damage)
     }
 
     /// The next batch that is not part of known damage; nil at the scanner's limit.

@@ -26,7 +26,7 @@ struct SegmentFiles: Sendable {
         of segment: Segment, behind earlier: @autoclosure () -> [Segment], configuration: LogConfiguration,
         snapshots: [Offset]
     ) throws(StorageError) -> Segment {
-        if let loaded = try readIndexes(of: segment) { return try withoutRemains(loaded) }
+        if let loaded = try readIndexes(of: segment) { return loaded }
         let base = segment.baseOffset
         let file = log(of: segment)
         var producers = ProducerStateTable()
@@ -51,21 +51,8 @@ struct SegmentFiles: Sendable {
         return rebuilt
     }
 
-    /// The segment without what a failed write may have left behind its last batch (row Q of `LogRecoveryRow`).
-    private func withoutRemains(_ segment: Segment) throws(StorageError) -> Segment {
-        let from = segment.offsetIndex?.entries.last.map { Int($0.position) } ?? 0
-        var scanner = BatchScanner(log(of: segment), from: from, limit: segment.size)
-        var end = segment.baseOffset
-        while end < segment.nextOffset {
-            guard case .batch(let header, _) = try scanner.next() else { return segment }
-            end = header.nextOffset
-        }
-        var trimmed = segment
-        if end == segment.nextOffset { trimmed.size = scanner.position }
-        return trimmed
-    }
-
-    /// Nil if one of them is missing or cannot belong to the segment.
+    /// Nil if one of them is missing or cannot belong to the segment. A sealed one comes without what a failed write may have left
+    /// behind its last batch (row Q of `LogRecoveryRow`).
     func readIndexes(of segment: Segment) throws(StorageError) -> Segment? {
         let base = segment.baseOffset
         guard let offsetBytes = try storage.readWhole(path(base, .offsetIndex)),
@@ -75,19 +62,19 @@ struct SegmentFiles: Sendable {
         let transactionBytes = try storage.readWhole(path(base, .transactionIndex)) ?? ByteBuffer()
         guard let aborted = TransactionIndex.decode(transactionBytes) else { return nil }
         if let last = offsets.entries.last, Int(last.position) >= segment.size { return nil }
+        // No checksum covers an index, and by the last entry of this one retention deletes, on all replicas: it must be true, and no
+        // later one may be zeroed or cut off.
         if let last = times.entries.last, try !isTrue(last, of: segment, offsets) { return nil }
-        // A segment with records has at least the entry that sealing it added, unless no record has a timestamp.
-        if times.entries.isEmpty, segment.size > 0 {
-            guard let last = offsets.entries.last else { return nil }
-            var scanner = BatchScanner(log(of: segment), from: Int(last.position), limit: segment.size)
-            while case .batch(let header, _) = try scanner.next() {
-                if header.maxTimestamp > 0 { return nil }
-                // Its entry looks like an empty slot.
-                if header.maxTimestamp == 0 { times.append(timestamp: 0, relativeOffset: 0) }
-            }
-            guard scanner.position == segment.size else { return nil }
-        }
+        guard timeBytes.readableBytes <= max(1, times.entries.count) * TimeIndex.entryByteCount else { return nil }
         var loaded = segment
+        var scanner = BatchScanner(log(of: segment), from: offsets.position(for: .max), limit: segment.size)
+        while scanner.position < loaded.size, case .batch(let header, _) = try scanner.next() {
+            guard header.maxTimestamp <= times.entries.last?.timestamp ?? 0 else { return nil }
+            // Its entry looks like an empty slot.
+            if header.maxTimestamp == 0 { times.append(timestamp: 0, relativeOffset: 0) }
+            if header.nextOffset == segment.nextOffset { loaded.size = scanner.position }
+        }
+        if times.entries.isEmpty, scanner.position < loaded.size { return nil }
         loaded.offsetIndex = offsets
         loaded.timeIndex = times
         loaded.aborted = aborted
@@ -97,7 +84,6 @@ struct SegmentFiles: Sendable {
         return loaded
     }
 
-    /// No checksum covers an index, and by its last entry retention deletes, on all replicas.
     private func isTrue(_ entry: TimeIndex.Entry, of segment: Segment, _ offsets: OffsetIndex) throws(StorageError)
         -> Bool
     {
