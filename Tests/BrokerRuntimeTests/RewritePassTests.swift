@@ -226,6 +226,25 @@ private struct Chosen: RecordFilter {
         #expect(left == [nil, committed.buffer, marker.buffer])
     }
 
+    @Test(arguments: [true, false], [0, 2, 5] as [Offset])
+    func `nothing goes where a marker contradicts what is said to be aborted`(commits: Bool, from first: Offset) throws
+    {
+        let records = try [0, 2].map { try batch($0, 2, producer: 7, attributes: .transactional) }
+        var marker = RecordBatchBuilder(
+            baseOffset: 4, producerID: 7, producerEpoch: 0, attributes: [.transactional, .control])
+        marker.append(
+            timestamp: 1, key: (commits ? ControlRecordType.commit : .abort).key,
+            value: EndTransactionMarker(commits: commits, coordinatorEpoch: 0).value)
+        let batches = records + [try RecordBatch(marker.build())]
+        var pass = pass(
+            Chosen(kept: []),
+            aborted: [AbortedTransaction(producerID: 7, firstOffset: first, lastOffset: 9, lastStableOffset: 0)])
+        for batch in batches { _ = pass.observe(batch) }
+        let isTrue = first == (commits ? 5 : 0)
+        let left = batches.compactMap { pass.left(of: $0) }
+        #expect(left.count == (isTrue ? 1 : 3) && (pass.obstacle == nil) == isTrue)
+    }
+
     @Test func `the end of a transaction stays a while longer than its records`() throws {
         let records = try batch(0, 5, producer: 7, attributes: .transactional)
         let marker = try batch(5, 1, producer: 7, attributes: [.transactional, .control])
@@ -275,6 +294,6 @@ private struct Chosen: RecordFilter {
         let batches = try [batch(0, 2, codec), batch(2, 100, codec)]
         let goesOn = batches.map { pass.observe($0) }
         let left = batches.map { pass.left(of: $0) }
-        #expect(goesOn == [true, false] && pass.isBlocked && left == [nil, batches[1].buffer])
+        #expect(goesOn == [true, false] && pass.obstacle != nil && left == [nil, batches[1].buffer])
     }
 }

@@ -149,9 +149,9 @@ package struct Cleaner: Sendable {
             case (var pass, let chosen)? = try observe(range, of: partition, view, policy, filter),
             let last = chosen.last
         else { return }
-        if pass.isBlocked {
+        if let obstacle = pass.obstacle {
             logger.warning(
-                "compaction ends at a batch that is damaged, or decompresses to more than an eighth of the memory",
+                "compaction ends at \(obstacle)",
                 metadata: ["partition": "\(partition.topic)", "offset": "\(pass.end)"])
         }
         // It ended early, where the last one did: there is nothing new to go by.

@@ -31,8 +31,10 @@ package struct RewritePass {
     package var room = Int(Int32.max)
     /// The most that it lets a batch decompress to: another broker may have had the memory for more, or this one before.
     package var largestByteCount = Machine.usableByteCount / 8
-    /// Whether it has ended at a batch that is larger, or does not decompress.
-    package private(set) var isBlocked = false
+    /// Why it has ended early, where an operator has to know.
+    package private(set) var obstacle: String?
+    /// Whether the batches of each producer's open transaction were taken for aborted.
+    private var verdicts: [ProducerID: Set<Bool>] = [:]
     private var isFull = false
 
     /// The offset after what the filter has judged, as far as is known; from there on everything stays.
@@ -67,6 +69,7 @@ package struct RewritePass {
     /// Takes note of a batch; answers whether there is room for more.
     package mutating func observe(_ batch: RecordBatch) -> Bool {
         let header = batch.header
+        if header.attributes.contains(.transactional), header.recordCount > 0 { checkVerdict(on: batch) }
         if !isFull, !isAborted(header), !header.attributes.contains(.control) {
             let count = withRecords(of: batch) { pass, records in
                 pass.judge(records, of: header) { pass, record in
@@ -82,6 +85,19 @@ package struct RewritePass {
         }
         if !isFull { end = header.lastOffset + 1 }
         return !isFull
+    }
+
+    /// No checksum covers the index of aborted transactions: where a marker contradicts it, nothing is removed.
+    private mutating func checkVerdict(on batch: RecordBatch) {
+        let (header, id) = (batch.header, batch.header.producerID)
+        if !header.attributes.contains(.control) {
+            verdicts[id, default: []].insert(isAborted(header))
+        } else if let marker = try? EndTransactionMarker(batch),
+            verdicts.removeValue(forKey: id)?.contains(marker.commits) == true
+        {
+            (isFull, end) = (true, 0)
+            obstacle = "a marker that contradicts a .txnindex: stop the broker, and remove the log's .index files"
+        }
     }
 
     /// What is left of a batch; nil if nothing is.
@@ -167,7 +183,9 @@ package struct RewritePass {
         if let small = records(within: min(largestByteCount, 4 << 20)) { return body(&self, small) }
         return Self.largeBatchLock.withLock { _ in
             let large = records(within: largestByteCount)
-            if large == nil { isBlocked = true }
+            if large == nil {
+                obstacle = "a batch that is damaged, or decompresses to more than an eighth of the memory"
+            }
             return body(&self, large)
         }
     }
